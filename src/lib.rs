@@ -47,6 +47,8 @@
 //! Everything that a test needs is in [`prelude`]. The other modules are the parts of the `akrida` command; they are
 //! public for its own tests and may change at any time.
 
+#![warn(missing_docs)]
+
 mod app;
 pub mod cli;
 mod commands;

@@ -10,7 +10,7 @@ const FILE_LINES_MAX: usize = 500;
 const CRATE_LINES_MAX: usize = 12_000;
 
 /// The crates without clock, socket or disk. Their `clippy.toml` bans those of the standard library.
-const PURE: [&str; 13] = [
+const PURE: [&str; 14] = [
     "analysis",
     "cluster",
     "criteria",
@@ -20,6 +20,7 @@ const PURE: [&str; 13] = [
     "markup",
     "model",
     "replica",
+    "results",
     "scenario",
     "state",
     "template",

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use akrida_actors::engine::user_pool::UserPool;
 use akrida_actors::engine::{EngineOptions, RowOrigin};
 use akrida_http::HttpOptions;
+use akrida_model::assignment::Assignment;
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_model::plan::classes::ClassShare;
@@ -14,7 +15,6 @@ use akrida_users::clock::PlanClock;
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::session::functions;
 use akrida_users::shared::context::{ArbiterContext, StopMode};
-use akrida_wire::Assignment;
 
 use crate::engine::{DRAWING, Prepared, launched, options, prepared};
 use crate::support::{Reply, Served, Users, assignment, in_time, response, scenario_with_data, until};

@@ -11,25 +11,25 @@ use akrida_actors::engine::user_pool::UserPool;
 use akrida_actors::engine::{Compile, Engine, EngineOptions, Prepared as Compiled, RowOrigin, RunLinks};
 use akrida_actors::observer::ObserverOptions;
 use akrida_actors::worker::{MasterSideLink, RunWarning};
-use akrida_cluster::worker::RunEvent;
 use akrida_http::HttpOptions;
+use akrida_model::assignment::Assignment;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::ids::{RunId, UserIndex};
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::rows::request::RowRequest;
 use akrida_model::stats::measurements::Arrivals;
+use akrida_model::stop_reason::StopReason;
 use akrida_scenario::Format;
 use akrida_scenario::model::Scenario;
-use akrida_state::command::StopReason;
 use akrida_users::clock::PlanClock;
 use akrida_users::session::functions;
 use akrida_users::shared::context::{StopMode, UserSpec};
 use akrida_users::shared::exhausted::RunExhausted;
 use akrida_users::shared::permit::SendPermit;
 use akrida_users::shared::row_link::AskRows;
-use akrida_wire::Assignment;
 
 use crate::support::{Reply, Served, assignment, in_time, response, scenario_with_data, until};
 
@@ -394,7 +394,7 @@ async fn a_run_can_bring_its_scenario_and_rows_then_come_from_the_leader() {
     let Prepared { users, asked, .. } = &launched(compiling(), &assignment, true).await;
     users.start(first_user()).await;
     until(|| !asked.borrow().is_empty()).await;
-    assert!(matches!(asked.borrow()[0], AskRows { run: RunId(1), event: RunEvent::RowsWanted { feeder: 0, .. } }));
+    assert!(matches!(asked.borrow()[0], AskRows { run: RunId(1), request: RowRequest::Lease { feeder: 0, .. } }));
     users.give_rows(0, &[RowRange { low: 4, high: 6 }]);
     server.has_read(2).await;
     until(|| asked.borrow().len() > 1).await;
@@ -403,7 +403,7 @@ async fn a_run_can_bring_its_scenario_and_rows_then_come_from_the_leader() {
     assert_eq!(server.lines(), ["GET /4", "GET /5"]);
     users.stop_all(StopMode::Now).await;
     until(|| {
-        asked.borrow().last().is_some_and(|asked| asked.event == RunEvent::RowsClosed { feeder: 0, unused: Vec::new() })
+        asked.borrow().last().is_some_and(|asked| asked.request == RowRequest::Close { feeder: 0, unused: Vec::new() })
     })
     .await;
 }

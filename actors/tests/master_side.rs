@@ -10,6 +10,7 @@ use akrida_cluster::coordinator::{OperatorCommand, Settings};
 use akrida_coordinator::master_side::{FromHost, HostLink, ToHost};
 use akrida_coordinator::messages::{Propose, Submit};
 use akrida_coordinator::{CoordinatorActor, LocalLog, OpenLog};
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -18,7 +19,6 @@ use akrida_state::cluster_version;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::master_side::{HostId, HostKind};
 use akrida_transport::Attach;
-use akrida_wire::Assignment;
 use akrida_wire::master_side::{HostRequest, Segment};
 use futures_util::future::LocalBoxFuture;
 
@@ -77,7 +77,7 @@ async fn segments_and_warnings_flow_while_the_run_is_prepared() {
     spec.distribution.master_side = Some(HostKind::Client);
     let start = Submit { order: OperatorCommand::Start(RUN, Box::new(spec)), request: None };
     coordinator.send(start).await.unwrap().unwrap();
-    let has_reasons = |view: &Option<Arc<akrida_state::view::RunView>>| {
+    let has_reasons = |view: &Option<Arc<akrida_results::view::RunView>>| {
         view.as_ref().is_some_and(|view| !view.validity.reasons.is_empty())
     };
     let view = in_time(published.views.wait_for(has_reasons)).await.unwrap().clone().unwrap();

@@ -13,6 +13,7 @@ use akrida_actors::observer::ObserverOptions;
 use akrida_actors::worker::{AwaitEnd, Retire, WorkerActor, WorkerEnd};
 use akrida_cluster::worker::Sealed;
 use akrida_http::HttpOptions;
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::{Incarnation, RunId, Seq, UserIndex, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -25,7 +26,7 @@ use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
 use akrida_users::clock::PlanClock;
 use akrida_users::session::functions;
 use akrida_users::shared::context::{StopMode, UserSpec};
-use akrida_wire::{Assignment, FromWorker, Greeting, ToWorker};
+use akrida_wire::{FromWorker, Greeting, ToWorker};
 use futures_util::future::LocalBoxFuture;
 
 use crate::support::{Reply, Served, in_time, response, scenario_with_data, until};

@@ -7,9 +7,9 @@ use akrida_cluster::coordinator::{Coordinator, Decision, Input, Now, OperatorCom
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_results::view::RunView;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::record::Record;
-use akrida_state::view::RunView;
 use akrida_state::worker::WorkerProfile;
 use akrida_state::{ClusterState, Entry};
 use akrida_wire::body::unpack;

@@ -10,8 +10,8 @@ use akrida_cluster::exit::Exit;
 use akrida_os::stdio::print_all;
 use akrida_report::fit::Layout;
 use akrida_report::{compare, html, junit, markdown};
+use akrida_results::verdict::INVALID;
 use akrida_run::outputs::write;
-use akrida_state::verdict::INVALID;
 use anyhow::{Context, ensure};
 
 use crate::cli::CompareArgs;

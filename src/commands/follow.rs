@@ -7,11 +7,12 @@ use akrida_client::{ClientError, ClusterClient, Detail, limits};
 use akrida_cluster::exit::Exit;
 use akrida_model::ids::RunId;
 use akrida_os::stdio::print_to_stderr;
+use akrida_results::verdict::evaluate;
+use akrida_results::view::RunView;
 use akrida_run::follow::watch;
 use akrida_run::outcome::announce;
 use akrida_run::outputs::print_summary;
-use akrida_state::verdict::{Gate, evaluate};
-use akrida_state::view::RunView;
+use akrida_state::gate::Gate;
 
 use super::queue::await_turn;
 use crate::cli::FollowArgs;

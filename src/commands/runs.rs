@@ -12,8 +12,8 @@ use akrida_report::csv::CsvWriter;
 use akrida_report::fit::Layout;
 use akrida_report::html::{self, Theme};
 use akrida_report::{console, json, junit, markdown, summary};
+use akrida_results::view::{RunView, Status};
 use akrida_run::outputs::write;
-use akrida_state::view::{RunView, Status};
 use anyhow::{Context, bail, ensure};
 
 use super::attend::attend;

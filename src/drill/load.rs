@@ -1,7 +1,7 @@
 //! Compares the load during a drill with that before it, from the time series of the run.
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{HistoryPoint, RunView};
+use akrida_results::view::{HistoryPoint, RunView};
 
 /// Seconds at the end of a series that may lack the figures of some workers.
 const UNSETTLED_S: u64 = 2;

@@ -4,7 +4,7 @@
 use akrida_api::masters::Authorization;
 use akrida_api::{MasterUrl, paths};
 use akrida_model::ids::{Incarnation, RunId};
-use akrida_state::command::StopReason;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::master_side::{HostAction, HostId, HostKind};
 use akrida_state::run::RunPhase;
 use akrida_wire::body::pack;

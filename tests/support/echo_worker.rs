@@ -11,6 +11,7 @@ use akrida_actors::observer::ObserverOptions;
 use akrida_actors::worker::{MasterSideLink, MasterSideSegment, WorkerActor};
 use akrida_cluster::worker::Sealed;
 use akrida_http::HttpOptions;
+use akrida_model::assignment::Assignment;
 use akrida_model::document::Format;
 use akrida_model::ids::{Incarnation, UserIndex, WorkerId};
 use akrida_model::plan::slots::SlotSet;
@@ -21,7 +22,6 @@ use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
 use akrida_users::clock::PlanClock;
 use akrida_users::shared::context::{StopMode, UserSpec};
-use akrida_wire::Assignment;
 use akrida_wire::handshake::secret::Secret;
 use futures_util::future::LocalBoxFuture;
 

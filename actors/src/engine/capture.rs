@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::WorkerId;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::mask::Masker;
-use akrida_wire::Assignment;
 
 use super::Engine;
 

@@ -5,9 +5,9 @@ use std::time::Instant;
 
 use actix::fut::{ActorFutureExt, WrapFuture};
 use actix::{AsyncContext, Context};
-use akrida_cluster::limits::CLASS_LAG_MAX;
 use akrida_cluster::worker::open_load::OpenLoad;
 use akrida_model::plan::arrivals::{Arrival, LatePolicy};
+use akrida_users::shared::backlog::CLASS_LAG_MAX;
 use akrida_users::shared::context::UserSpec;
 use akrida_users::shared::dispatcher::ArrivalDispatcher;
 

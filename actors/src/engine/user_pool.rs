@@ -5,16 +5,16 @@ use std::future::ready;
 use std::sync::Arc;
 
 use akrida_cluster::worker::{LoadOrder, Sealed};
+use akrida_model::assignment::Assignment;
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::exchange::RowReply;
 use akrida_model::rows::ranges::RowRange;
 use akrida_scenario::model::Scenario;
-use akrida_state::rows::exchange::RowReply;
 use akrida_users::clock::PlanClock;
 use akrida_users::shared::context::{StopMode, UserSpec};
-use akrida_wire::Assignment;
 use futures_util::future::LocalBoxFuture;
 
 use super::{EngineServices, RunLinks};

@@ -8,12 +8,13 @@ use std::time::{Duration, Instant};
 use actix::{Actor, ActorFutureExt, AsyncContext, Context, SpawnHandle, WrapFuture};
 use akrida_cluster::limits::NOT_NOW_RETRY;
 use akrida_cluster::worker::{HookAction, Input, Output, RunEvent, Sealed, WorkerCore};
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_os::container::cpu::QuotaMeter;
 use akrida_samples::capture::RunCapture;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_users::shared::permit::SendPermit;
-use akrida_wire::{Assignment, FromWorker, ToWorker};
+use akrida_wire::{FromWorker, ToWorker};
 use tokio::sync::{oneshot, watch};
 
 use super::load::{Done, Load};

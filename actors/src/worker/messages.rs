@@ -103,8 +103,8 @@ impl Handler<RunWarning> for WorkerActor {
 impl Handler<AskRows> for WorkerActor {
     type Result = ();
 
-    fn handle(&mut self, AskRows { run, event }: AskRows, context: &mut Context<Self>) {
-        self.step(Input::OfRun { run, event }, context);
+    fn handle(&mut self, AskRows { run, request }: AskRows, context: &mut Context<Self>) {
+        self.step(Input::OfRun { run, event: RunEvent::Rows(request) }, context);
     }
 }
 

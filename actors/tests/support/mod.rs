@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use actix::{Actor, Addr, Context, Handler};
 use akrida_http::HttpOptions;
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::{RunId, UserIndex};
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::ClassShare;
@@ -30,7 +31,6 @@ use akrida_users::native::registry::NativeUsers;
 use akrida_users::session::functions;
 use akrida_users::shared::context::{ArbiterContext, SharedContext, UserSpec};
 use akrida_users::steps::program::Program;
-use akrida_wire::Assignment;
 use minijinja::{Environment, Error};
 use socket2::SockRef;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

@@ -9,8 +9,8 @@ use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::observe::{ObserveSpec, ServerAccess};
 use akrida_model::samples::{CaptureSettings, PPM, check_trace_url};
 use akrida_model::settings::{self, RunSettings};
-use akrida_state::baselines::{BaselineMode, BaselineSpec};
-use akrida_state::verdict::Gate;
+use akrida_state::baseline_spec::{BaselineMode, BaselineSpec};
+use akrida_state::gate::Gate;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

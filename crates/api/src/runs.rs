@@ -5,7 +5,7 @@ use std::sync::Arc;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
-use akrida_state::view::line::RunLine;
+use akrida_results::view::line::RunLine;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -1,8 +1,8 @@
 //! Time series by endpoint and by worker, and the ranking of workers.
 
 use akrida_model::stats::breakdown::{Counts, Point};
-use akrida_state::view::RunView;
-use akrida_state::view::breakdown::{self, WorkerOrder};
+use akrida_results::view::RunView;
+use akrida_results::view::breakdown::{self, WorkerOrder};
 use serde::Serialize;
 use utoipa::ToSchema;
 

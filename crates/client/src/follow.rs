@@ -7,7 +7,7 @@ use std::sync::Arc;
 use akrida_api::EditRun;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::ids::RunId;
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::{RunView, Status};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 

@@ -26,15 +26,6 @@ pub const LINK_QUEUE_FRAMES_MAX: usize = 1_024;
 /// Largest message between masters: a snapshot of the state, which each of them has in memory.
 pub const PEER_MESSAGE_BYTES_MAX: usize = 2 * 1024 * 1024 * 1024;
 
-/// How long an arrival waits for a free user before it is dropped.
-pub const LATE_ARRIVAL_WAIT: Duration = Duration::from_secs(60);
-
-/// Arrivals of one class that wait on one arbiter; further ones are dropped.
-pub const LATE_ARRIVALS_MAX: usize = 1_000_000;
-
-/// How much further behind with its arrivals than another a class may be before it gets a user's place from it.
-pub const CLASS_LAG_MAX: Duration = Duration::from_secs(1);
-
 /// How much later than it was due a worker must run for the time between to count as a pause of its process.
 pub const PAUSE_MIN: Duration = Duration::from_secs(1);
 

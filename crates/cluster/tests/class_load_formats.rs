@@ -8,10 +8,10 @@ use akrida_model::rows::iterations::{IterationPool, IterationProgress, Iteration
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
 use akrida_model::stats::run::MergedIntervals;
+use akrida_results::validity::Verdict;
+use akrida_results::view::RunView;
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
-use akrida_state::view::RunView;
-use akrida_state::view::validity::Verdict;
 use akrida_state::worker::WorkerProfile;
 
 use crate::fixtures::state_after;

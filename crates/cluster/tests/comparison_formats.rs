@@ -12,7 +12,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_model::stats::run::MergedIntervals;
-use akrida_state::baselines::{BaselineMode, BaselineSpec};
+use akrida_state::baseline_spec::{BaselineMode, BaselineSpec};
 use akrida_state::command::{Command, RunSpec};
 
 use crate::fixtures::first_second;

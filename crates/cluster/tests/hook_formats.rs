@@ -2,9 +2,9 @@
 
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookPlan, HookValues};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_results::view::hooks::HookStatus;
 use akrida_state::command::Command;
 use akrida_state::hooks::{HookChange, HookJob, HookRecord, HookState};
-use akrida_state::view::hooks::HookStatus;
 use akrida_wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
 
 use crate::golden::compare;

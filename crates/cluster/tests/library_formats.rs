@@ -8,7 +8,7 @@ use akrida_model::ids::RunId;
 use akrida_state::audit::Author;
 use akrida_state::command::Command;
 use akrida_state::library::{LibraryChange, SavedScenario};
-use akrida_state::ownership::Owner;
+use akrida_state::owner::Owner;
 use akrida_state::provenance::{Content, Provenance, Recipe, Source};
 
 use crate::fixtures::state_after;

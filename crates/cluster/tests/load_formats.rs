@@ -6,9 +6,9 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::delta::{Delta, Interval};
 use akrida_model::stats::load_report::{LoadReport, LoadTime, UsersOutOfRows};
 use akrida_model::stats::run::MergedIntervals;
+use akrida_results::view::RunView;
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
-use akrida_state::view::RunView;
 use akrida_state::worker::WorkerProfile;
 use akrida_wire::FromWorker;
 

@@ -3,8 +3,9 @@
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::cluster_version::RELEASE_0_2;
-use akrida_state::command::{Command, QueuePolicy, RunSpec, StopReason};
+use akrida_state::command::{Command, QueuePolicy, RunSpec};
 use akrida_state::queue::DequeueReason;
 use akrida_state::worker::WorkerProfile;
 

@@ -3,11 +3,11 @@
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::rows::exchange::{Closing, ExchangeId, RowAction, RowExchange, RowReply};
 use akrida_model::rows::ranges::RowRange;
 use akrida_state::ClusterState;
 use akrida_state::cluster_version::RELEASE_0_3;
 use akrida_state::command::{Command, RunSpec, UniqueFeeder};
-use akrida_state::rows::exchange::{Closing, ExchangeId, RowAction, RowExchange, RowReply};
 use akrida_state::worker::WorkerProfile;
 use akrida_wire::{FromWorker, ToWorker};
 

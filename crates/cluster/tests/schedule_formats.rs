@@ -4,7 +4,7 @@ use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::{Command, QueuePolicy, RunSpec};
-use akrida_state::ownership::Owner;
+use akrida_state::owner::Owner;
 use akrida_state::queue::DequeueReason;
 use akrida_state::requirements::{Requirements, Server, Support};
 use akrida_state::schedules::{DueSpan, ScheduleChange, ScheduleSpec};

@@ -9,8 +9,9 @@ use akrida_model::plan::arrivals::{ArrivalRate, Distribution, LatePolicy};
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::run::MergedIntervals;
+use akrida_model::stop_reason::StopReason;
 use akrida_model::validity_limits::ValidityLimits;
-use akrida_state::command::{Refusal, StopReason};
+use akrida_state::command::Refusal;
 
 use crate::golden::compare;
 use crate::golden::variants::sample_of;

@@ -15,18 +15,17 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{Arrivals, Measurements};
 use akrida_model::stats::recorder::{Phases, Recorder, Sample};
 use akrida_model::stats::run::MergedIntervals;
+use akrida_model::stop_reason::StopReason;
 use akrida_model::validity_limits::{Accepted, ValidityLimits};
+use akrida_results::view::RunView;
 use akrida_state::access::{AccessChange, RelayKey, Role, SecretHash};
 use akrida_state::audit::Author;
-use akrida_state::command::{
-    Command, DeltaBatch, DeltaPart, RunSpec, RunWords, StopReason, UniqueFeeder, WorkerPolicy,
-};
+use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec, RunWords, UniqueFeeder, WorkerPolicy};
 use akrida_state::drill::DrillNote;
 use akrida_state::master_side::{HostAction, HostId, HostKind};
 use akrida_state::member::Member;
 use akrida_state::record::Record;
 use akrida_state::request::RequestKey;
-use akrida_state::view::RunView;
 use akrida_state::worker::{LossReason, WorkerProfile};
 use akrida_state::{ClusterState, Entry};
 

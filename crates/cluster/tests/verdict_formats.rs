@@ -12,8 +12,8 @@ use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_model::stats::unanswered::RequestState;
 use akrida_state::command::{Command, RunSpec};
+use akrida_state::gate::Gate;
 use akrida_state::record::Record;
-use akrida_state::verdict::Gate;
 use akrida_wire::hooks::{HookReport, JobId};
 use akrida_wire::{FromWorker, Greeting};
 

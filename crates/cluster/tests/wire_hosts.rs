@@ -2,7 +2,7 @@
 
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::rate::SpawnRate;
-use akrida_state::command::StopReason;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::master_side::{HostAction, HostFailure, HostId, HostKind};
 use akrida_state::run::RunPhase;
 use akrida_wire::master_side::{Finished, Forwarded, FromHost, HostRequest, HostStatus, HostedWorker, Segment, ToHost};

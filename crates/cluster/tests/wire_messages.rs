@@ -3,6 +3,7 @@
 use std::fmt::Debug;
 use std::sync::Arc;
 
+use akrida_model::assignment::Assignment;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::chunks::ChunkedFile;
 use akrida_model::class_change::ClassChange;
@@ -18,12 +19,12 @@ use akrida_model::stats::delta::{Delta, Interval};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::recorder::{Phases, Recorder, Sample};
-use akrida_state::command::StopReason;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_wire::body::{pack, pack_named, unpack};
 use akrida_wire::hooks::{HookMessage, HookReport, JobId};
 use akrida_wire::master_side::Segment;
-use akrida_wire::{Assignment, FromWorker, Greeting, Leadership, PlanTime, Running, ToWorker};
+use akrida_wire::{FromWorker, Greeting, Leadership, PlanTime, Running, ToWorker};
 use proptest::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -377,7 +378,7 @@ fn the_processes_of_a_worker_keep_their_bytes_and_need_version_6() {
     let (worker, incarnation) = (akrida_model::ids::WorkerId("a".into()), akrida_model::ids::Incarnation(1));
     let register = akrida_state::command::Command::RegisterWorker { worker, incarnation, profile };
     assert_eq!([5, 6].map(|version| register.find_unsupported(version)), [Some("processes"), None]);
-    let processes = Some(akrida_wire::ProcessNumbers { first: 1, total: 3 });
+    let processes = Some(akrida_model::assignment::ProcessNumbers { first: 1, total: 3 });
     let begin = ToWorker::Begin(Box::new(Assignment { processes, ..a_draw().assignment() }));
     crate::golden::compare("processes", &[sample_of("register", &register), sample_of("begin", &begin)]);
 }

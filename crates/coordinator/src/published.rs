@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{LogIndex, RunId};
+use akrida_results::view::RunView;
 use akrida_state::ClusterState;
 use akrida_state::access::Access;
 use akrida_state::master_side::{HostId, HostKind};
 use akrida_state::member::Member;
 use akrida_state::run::RunPhase;
-use akrida_state::view::RunView;
 use tokio::sync::watch;
 use tokio::sync::watch::error::RecvError;
 

@@ -6,8 +6,8 @@ use std::sync::{Arc, Weak};
 use std::thread;
 
 use akrida_model::ids::LogIndex;
+use akrida_results::view::RunView;
 use akrida_state::run::Run;
-use akrida_state::view::RunView;
 use tokio::sync::watch;
 
 use super::published::{PlacedView, PlacedViewReceiver, ViewReceiver};

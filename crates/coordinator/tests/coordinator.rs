@@ -13,9 +13,9 @@ use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, RunId, Seq, W
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::delta::{Delta, Interval};
+use akrida_results::view::Status;
 use akrida_state::command::{RunSpec, UniqueFeeder};
 use akrida_state::request::{Reply, RequestKey};
-use akrida_state::view::Status;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_transport::{Attach, Downlink, Uplink};
 use akrida_wire::{FromWorker, Greeting, ToWorker};

@@ -3,9 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use akrida_cluster::worker::RunEvent;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick, pick};
-use akrida_state::command::StopReason;
 use fastrand::Rng;
 
 use crate::WorkerLink;
@@ -119,7 +117,7 @@ impl RunFeeder {
         if self.feeder.pick != Pick::Unique(OnExhausted::StopRun) {
             self.warn_once("were drawn; users that need another row stop");
         } else if self.warn_once("were drawn; the run ends") {
-            self.worker.iter().for_each(|worker| worker.send(RunEvent::Exhausted(StopReason::DataExhausted)));
+            self.worker.iter().for_each(|worker| worker.stop_run());
         }
     }
 

@@ -16,13 +16,13 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use akrida_cluster::worker::RunEvent;
+use akrida_model::assignment::Assignment;
+use akrida_model::rows::exchange::RowReply;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::rows::request::RowRequest;
 use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_scenario::data::Feeder;
 use akrida_scenario::model::Scenario;
-use akrida_state::rows::exchange::RowReply;
-use akrida_wire::Assignment;
 pub use feeder::RunFeeder;
 pub use holder::{NoRow, RowHolder};
 use round_robin::DrawPlan;
@@ -31,8 +31,11 @@ use stock::Source;
 
 /// The way from feeders to their worker.
 pub trait WorkerLink: fmt::Debug + Send + Sync {
-    /// Queues a request for rows, or the event that the run's data is exhausted. It must not block.
-    fn send(&self, event: RunEvent);
+    /// Queues a request for rows. It must not block.
+    fn send(&self, request: RowRequest);
+
+    /// Stops the run, since its data is exhausted. It must not block.
+    fn stop_run(&self);
 }
 
 /// The feeders of a run, in the order of `Scenario::feeders`; shared by all arbiters of the process.

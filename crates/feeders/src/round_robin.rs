@@ -6,11 +6,11 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use akrida_model::assignment::Assignment;
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::slots::{SLOTS_U64, SlotSet};
 use akrida_scenario::data::{Feeder, Per, Pick, pick};
 use akrida_scenario::model::{Scenario, TaskOrder, UserClass};
-use akrida_wire::Assignment;
 use fastrand::Rng;
 
 use crate::limits::{COUNTED_REPEAT_AFTER, REPEAT_AFTER};

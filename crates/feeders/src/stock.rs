@@ -2,12 +2,12 @@
 //!
 //! It has no clock and no lock, so the simulator runs it too.
 
-use akrida_cluster::worker::RunEvent;
+use akrida_model::assignment::Assignment;
 use akrida_model::limits::{ROW_LEASE_MAX, ROW_LEASE_RANGES_MAX};
+use akrida_model::rows::exchange::{Closing, ExchangeId, RowAction, RowExchange, RowReply};
 use akrida_model::rows::ranges::{RowRange, RowSet};
+use akrida_model::rows::request::RowRequest;
 pub use akrida_scenario::data::Per;
-use akrida_state::rows::exchange::{Closing, ExchangeId, RowAction, RowExchange, RowReply};
-use akrida_wire::Assignment;
 
 use crate::limits::{RECYCLE_ASK_EVERY, ROW_LEASE_MIN, ROW_LEASE_SPAN};
 
@@ -199,7 +199,7 @@ impl RowStock {
     }
 
     /// The request to the leader, if one is due.
-    pub fn request(&mut self, now_us: u64) -> Option<RunEvent> {
+    pub fn request(&mut self, now_us: u64) -> Option<RowRequest> {
         let elapsed_us = now_us.saturating_sub(self.answered_us);
         if !self.is_request_due(elapsed_us) {
             return None;
@@ -218,10 +218,10 @@ impl RowStock {
         self.requests += 1;
         self.status = Status::Pending { want, returned: returned.clone() };
         if self.spec.source == Source::Leases {
-            return Some(RunEvent::RowsWanted { feeder: self.spec.feeder, used, want });
+            return Some(RowRequest::Lease { feeder: self.spec.feeder, used, want });
         }
         let reusable = self.reusable();
-        Some(RunEvent::ExchangeRows(Box::new(RowExchange {
+        Some(RowRequest::Exchange(Box::new(RowExchange {
             used,
             returned,
             kept,
@@ -233,7 +233,7 @@ impl RowStock {
     }
 
     /// No user is left: returns what was not drawn, once.
-    pub fn close(&mut self) -> Option<RunEvent> {
+    pub fn close(&mut self) -> Option<RowRequest> {
         let closing = match std::mem::replace(&mut self.status, Status::Closed) {
             Status::Closed => return None,
             Status::Pending { returned, .. } => Closing { answered: self.requests - 1, unconfirmed: returned },
@@ -242,10 +242,10 @@ impl RowStock {
         (self.used, self.recycled) = Default::default();
         let returned = std::mem::take(&mut self.undrawn).ranges().collect();
         if self.spec.source == Source::Leases {
-            return Some(RunEvent::RowsClosed { feeder: self.spec.feeder, unused: returned });
+            return Some(RowRequest::Close { feeder: self.spec.feeder, unused: returned });
         }
         self.requests += 1;
-        Some(RunEvent::ExchangeRows(Box::new(RowExchange { returned, closing: Some(closing), ..self.exchange() })))
+        Some(RowRequest::Exchange(Box::new(RowExchange { returned, closing: Some(closing), ..self.exchange() })))
     }
 
     fn id(&self) -> ExchangeId {

@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
+use akrida_model::rows::request::RowRequest;
 use akrida_scenario::data::{OnExhausted, Per, Pick, csv};
 use fastrand::Rng;
 use futures_util::FutureExt;
@@ -14,11 +15,15 @@ use crate::stock::Draw;
 
 /// A worker whose leader answers when the test does.
 #[derive(Debug, Default)]
-struct Requests(Mutex<Vec<RunEvent>>);
+struct Requests(Mutex<Vec<RowRequest>>);
 
 impl WorkerLink for Requests {
-    fn send(&self, event: RunEvent) {
-        self.0.lock().unwrap().push(event);
+    fn send(&self, request: RowRequest) {
+        self.0.lock().unwrap().push(request);
+    }
+
+    fn stop_run(&self) {
+        panic!("no feeder here stops its run");
     }
 }
 
@@ -94,7 +99,7 @@ fn as_many_rows_of_users_are_requested_as_users_wait() {
     answer(&[]);
     let drawn: Vec<_> = users.into_iter().filter_map(|user| user.now_or_never()?).collect();
     assert_eq!(drawn, [Draw::Row(4), Draw::Exhausted, Draw::Exhausted, Draw::Exhausted]);
-    assert_eq!(*requests.0.lock().unwrap(), [1, 3].map(|want| RunEvent::RowsWanted { feeder: 0, used: vec![], want }));
+    assert_eq!(*requests.0.lock().unwrap(), [1, 3].map(|want| RowRequest::Lease { feeder: 0, used: vec![], want }));
 }
 
 #[tokio::test]

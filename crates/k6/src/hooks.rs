@@ -2,9 +2,9 @@
 
 use akrida_actors::engine::user_pool::Taken;
 use akrida_kind::runtime::RuntimeError;
+use akrida_model::assignment::ProcessNumbers;
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
 use akrida_model::masking::mask_measurements;
-use akrida_wire::ProcessNumbers;
 
 use crate::limits::HOOK_NAMES_MAX;
 use crate::runner::Runner;

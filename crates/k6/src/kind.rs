@@ -10,9 +10,9 @@ use akrida_kind::options::{K6Options, RunOptions};
 use akrida_kind::requirements::K6;
 use akrida_kind::{Checked, Features, FileKind, Loaded, Purpose, Test, TestKind, UserSource, Users, WorkerRun};
 use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_results::view::RunView;
 use akrida_scenario::model::Scenario;
 use akrida_state::requirements::Support;
-use akrida_state::view::RunView;
 use anyhow::{Context, bail, ensure};
 use serde_json::Value;
 

@@ -7,10 +7,10 @@ use akrida_actors::engine::{EngineServices, RunLinks};
 use akrida_actors::worker::RunWarning;
 use akrida_kind::options::{NetworkOptions, RunOptions};
 use akrida_kind::runtime::RuntimeError;
+use akrida_model::assignment::{Assignment, ProcessNumbers};
 use akrida_model::hooks::{Hook, HookOutcome, HookValues};
 use akrida_scenario::model::Scenario;
 use akrida_users::shared::exhausted::ExhaustedNotice;
-use akrida_wire::{Assignment, ProcessNumbers};
 use anyhow::ensure;
 use futures_util::future::LocalBoxFuture;
 

@@ -9,7 +9,7 @@ use akrida_kind::options::RunOptions;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_model::stats::script::CHECK_PREFIX;
 use akrida_os::stdio::print_to_stderr;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use md5::{Digest, Md5};
 use serde_json::{Map, Value, json};
 

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_model::bundle::Bundle;
+use akrida_results::view::RunView;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::select::{Selected, select};
 use akrida_state::requirements::Support;
-use akrida_state::view::RunView;
 use akrida_users::native::registry::NativeUsers;
 use anyhow::Context;
 use serde_json::Value;

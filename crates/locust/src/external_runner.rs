@@ -12,6 +12,7 @@ use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
 use akrida_actors::worker::RunWarning;
 use akrida_cluster::worker::Sealed;
+use akrida_model::assignment::{Assignment, ProcessNumbers};
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::Plan;
 use akrida_model::plan::slots::SlotSet;
@@ -22,7 +23,6 @@ use akrida_users::clock::PlanClock;
 use akrida_users::limits::STOP_GRACE;
 use akrida_users::shared::context::{StopMode, UserSpec};
 use akrida_users::shared::exhausted::ExhaustedNotice;
-use akrida_wire::{Assignment, ProcessNumbers};
 use futures_util::future::LocalBoxFuture;
 use serde_json::{Value, json};
 

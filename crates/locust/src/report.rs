@@ -173,7 +173,7 @@ pub fn in_order(classes: &[Arc<str>], counts: &BTreeMap<String, u64>) -> Vec<u64
 
 #[cfg(test)]
 mod tests {
-    use akrida_state::verdict::{OF_LISTENER, is_of_listener};
+    use akrida_results::verdict::{OF_LISTENER, is_of_listener};
     use proptest::prelude::*;
 
     use super::*;

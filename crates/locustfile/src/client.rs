@@ -10,9 +10,9 @@ use akrida_http::allowed_hosts::AllowedHost;
 use akrida_kind::http_setup::host_not_allowed;
 use akrida_kind::options::{LocustClient, RunOptions};
 use akrida_locust::client::ClientOptions;
+use akrida_model::assignment::Assignment;
 use akrida_scenario::hosts;
 use akrida_scenario::model::Scenario;
-use akrida_wire::Assignment;
 use anyhow::ensure;
 use url::Url;
 

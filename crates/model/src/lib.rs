@@ -8,6 +8,7 @@
 //! - [`document`]: files of YAML, JSON or TOML as trees of located nodes; [`environment`]: variables in them
 //! - [`duration`]: durations as text
 //! - [`plan`]: how many users there are at an instant of plan time, and who owns them
+//! - [`assignment`], [`stop_reason`]: a worker's part of a run, and why the run stops
 //! - [`stats`]: what was measured, from one sample to merged statistics
 //! - [`samples`]: single requests, kept as examples
 //! - [`validity_limits`]: how much may disturb a run
@@ -20,6 +21,7 @@
 //! - [`rows`]: leases of the rows of data files
 //! - [`http_token`], [`secret_names`], [`url_credentials`], [`line_break`], [`one_line`], [`excerpt`]: rules for texts
 
+pub mod assignment;
 pub mod bundle;
 pub mod chunks;
 pub mod class_change;
@@ -46,6 +48,7 @@ mod secret_forms;
 pub mod secret_names;
 pub mod settings;
 pub mod stats;
+pub mod stop_reason;
 pub mod text_file;
 pub mod url_credentials;
 pub mod validity_limits;

@@ -1,7 +1,7 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
 //! What Akrida sends to other systems unasked: a run's metrics by [`otlp`], and its events by [`webhook`]. Both are
-//! made from a [`RunView`](akrida_state::view::RunView), away from the threads that generate load.
+//! made from a [`RunView`](akrida_results::view::RunView), away from the threads that generate load.
 
 pub mod otlp;
 pub mod webhook;

@@ -1,6 +1,6 @@
 //! The answer of `/exceptions`, with Locust's keys.
 
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use serde_json::{Value, json};
 
 /// The exceptions of a run, each with the workers on which it happened.

@@ -1,6 +1,6 @@
 //! The setup, refreshes and teardown of a run in reports. Why one failed is among the reasons of the validity.
 
-use akrida_state::view::hooks::{HookView, HooksView, Refreshes};
+use akrida_results::view::hooks::{HookView, HooksView, Refreshes};
 
 /// A label and a text for each hook that the run has.
 pub(crate) fn lines(hooks: &HooksView) -> Vec<(&'static str, String)> {

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{EndpointView, HistoryPoint, RunView};
+use akrida_results::view::{EndpointView, HistoryPoint, RunView};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 

@@ -2,7 +2,7 @@
 
 use akrida_analysis::comparison::Comparison;
 use akrida_analysis::figure_change::FigureChange;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 
 use crate::numbers::finite;
 use crate::{compare, utc};

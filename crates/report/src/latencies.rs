@@ -2,7 +2,7 @@
 
 use akrida_model::stats::heat::{self, HeatMap};
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{EndpointView, RunView};
+use akrida_results::view::{EndpointView, RunView};
 use serde_json::{Value, json};
 
 /// Points of a spectrum for each further nine of the percentile: 90, 99, 99.9 …

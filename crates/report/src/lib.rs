@@ -2,7 +2,7 @@
 //!
 //! Everything that a run leaves behind: console tables, CSV, JSON, the summary and the HTML report.
 //!
-//! Each output is a pure function of a [`RunView`](akrida_state::view::RunView), so the same run gives the same text.
+//! Each output is a pure function of a [`RunView`](akrida_results::view::RunView), so the same run gives the same text.
 //! Only [`csv::CsvWriter`] and [`mod@file`] touch the disk, and only [`live`] and [`fit::Layout`] the terminal.
 //!
 //! - [`console`]: the tables on standard error

@@ -1,7 +1,7 @@
 //! The summary of a run for the live feed: with the current rates, and without the time series, which the feed sends
 //! bit by bit.
 
-use akrida_state::view::{EndpointView, RunView};
+use akrida_results::view::{EndpointView, RunView};
 use serde_json::{Value, json};
 
 use crate::numbers::finite;

@@ -1,8 +1,8 @@
 //! The load of a run in words: its model, its warm-up, and why it stopped.
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::command::StopReason;
-use akrida_state::view::RunView;
+use akrida_model::stop_reason::StopReason;
+use akrida_results::view::RunView;
 
 use crate::numbers::{finite, grouped};
 use crate::{duration_text, milliseconds};

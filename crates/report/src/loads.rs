@@ -1,7 +1,7 @@
 //! The loads of a run that has several, or counts iterations, in words.
 
-use akrida_state::view::loads::{IterationsView, LoadView};
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::loads::{IterationsView, LoadView};
+use akrida_results::view::{RunView, Status};
 
 use crate::numbers::{finite, grouped};
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use akrida_analysis::comparison::Comparison;
 use akrida_analysis::estimates::Figure;
-use akrida_state::view::{EndpointView, RunView};
+use akrida_results::view::{EndpointView, RunView};
 
 use crate::compare;
 

@@ -1,7 +1,7 @@
 //! Custom and built-in metrics, as the console and the CSV files show them.
 
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 
 use crate::fit::{Fit, Layout};
 use crate::table::Column;

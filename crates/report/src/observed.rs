@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use akrida_state::view::RunView;
-use akrida_state::view::observed::QueryView;
+use akrida_results::view::RunView;
+use akrida_results::view::observed::QueryView;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,7 +1,7 @@
 //! The owner and the version of a run in reports.
 
+use akrida_results::view::origin::RunOrigin;
 use akrida_state::provenance::short_version;
-use akrida_state::view::origin::RunOrigin;
 
 /// What is known, with labels.
 pub(crate) fn facts(origin: &RunOrigin) -> impl Iterator<Item = (&'static str, String)> {

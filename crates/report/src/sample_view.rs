@@ -10,9 +10,9 @@ use akrida_model::limits;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
 use akrida_model::stats::client_paths::ClientPath;
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::command::StopReason;
-use akrida_state::view::validity::{Validity, Verdict};
-use akrida_state::view::{
+use akrida_model::stop_reason::StopReason;
+use akrida_results::validity::{Validity, Verdict};
+use akrida_results::view::{
     ArrivalsView, EndpointView, ErrorView, ExceptionView, HistoryPoint, RunInfo, RunView, Status,
 };
 

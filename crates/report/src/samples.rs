@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use akrida_model::limits::OTHER;
 use akrida_model::samples::{FIRST_FAILURES_MAX, RequestSample, SLOWEST_MAX, SampleList};
 use akrida_model::stats::endpoint::EndpointKey;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use serde_json::{Value, json};
 
 use crate::summary::samples::Samples;
@@ -71,7 +71,7 @@ mod tests {
 
     use akrida_model::samples::{Message, ReceivedResponse, SentRequest, TraceContext};
     use akrida_model::stats::measurements::ErrorKey;
-    use akrida_state::view::ErrorView;
+    use akrida_results::view::ErrorView;
 
     use super::*;
     use crate::{html, live_run, sample_view, summary};

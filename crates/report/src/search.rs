@@ -1,7 +1,7 @@
 //! A capacity search as reports show it: its result, and a row for each step.
 
 use akrida_criteria::search::step::{Step, StepVerdict};
-use akrida_state::view::search::{SearchView, cause};
+use akrida_results::view::search::{SearchView, cause};
 
 use crate::fit::{Fit, Layout};
 use crate::milliseconds;
@@ -78,14 +78,13 @@ mod tests {
     use akrida_criteria::search::spec::SearchSpec;
     use akrida_criteria::search::step::{Disturbance, TargetLimit};
     use akrida_model::plan::arrivals::ArrivalRate;
-    use akrida_state::view::RunView;
-    use akrida_state::view::search::Outcome;
+    use akrida_results::view::RunView;
+    use akrida_results::view::search::Outcome;
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::console;
     use crate::html::{self, Theme};
-    use crate::{sample_view, summary};
+    use crate::{console, sample_view, summary};
 
     fn view() -> RunView {
         let rate = |per_s| ArrivalRate::per_second(per_s).expect("valid");

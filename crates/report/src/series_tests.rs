@@ -1,12 +1,11 @@
 //! The series of endpoints and workers in CSV files and in the HTML report.
 
 use akrida_model::ids::WorkerId;
-use akrida_model::stats::breakdown::Breakdown;
-use akrida_model::stats::breakdown::Counts;
+use akrida_model::stats::breakdown::{Breakdown, Counts};
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::run::MergedIntervals;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 
 use crate::html::{Theme, report};
 use crate::{csv, sample_view};

@@ -5,7 +5,7 @@
 //! added by whoever knows the workers.
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{EndpointView, ErrorView, RunView};
+use akrida_results::view::{EndpointView, ErrorView, RunView};
 use serde_json::{Map, Value, json};
 
 use crate::numbers::finite;

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use akrida_model::stats::unanswered::RequestState;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use schemars::JsonSchema;
 use serde::Serialize;
 

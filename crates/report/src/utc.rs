@@ -1,6 +1,6 @@
 //! Formats points in time as text, always in UTC.
 
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use jiff::Timestamp;
 
 use crate::numbers::finite;

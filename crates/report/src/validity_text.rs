@@ -1,6 +1,6 @@
 //! What a verdict on the measurement means, for those who read it for the first time.
 
-use akrida_state::view::validity::Verdict;
+use akrida_results::validity::Verdict;
 
 /// What the figures of a run with this verdict are worth.
 #[must_use]

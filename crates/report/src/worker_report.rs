@@ -1,6 +1,6 @@
 //! All that a run has measured as one report of a Locust worker, for the code of Locust's master.
 
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use serde_json::{Map, Value, json};
 
 use crate::stats_requests::error;

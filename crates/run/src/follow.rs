@@ -11,7 +11,7 @@ use akrida_model::ids::WorkerId;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_os::shutdown::Signals;
 use akrida_report::live::{KeyAction, LiveView, edit_of};
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::{RunView, Status};
 use anyhow::Context;
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};

@@ -4,9 +4,9 @@ use akrida_kind::host::{Ending, Host, HostedRun};
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
-use akrida_state::verdict::NOT_JUDGED;
-use akrida_state::view::RunView;
-use akrida_state::view::master_side::MasterSideView;
+use akrida_results::view::RunView;
+use akrida_results::view::master_side::MasterSideView;
+use akrida_state::gate::NOT_JUDGED;
 
 use crate::run_group::RunGroup;
 

@@ -18,10 +18,10 @@ use akrida_os::preflight;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::{LiveView, LogLines};
+use akrida_results::view::RunView;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::select::Selected;
 use akrida_state::master_side::HostKind;
-use akrida_state::view::RunView;
 use anyhow::ensure;
 use tokio::sync::mpsc;
 

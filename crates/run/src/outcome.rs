@@ -2,8 +2,9 @@
 
 use akrida_cluster::exit::Exit;
 use akrida_os::stdio::print_to_stderr;
-use akrida_state::verdict::{Gate, Verdict, evaluate};
-use akrida_state::view::RunView;
+use akrida_results::verdict::{Verdict, evaluate};
+use akrida_results::view::RunView;
+use akrida_state::gate::Gate;
 
 /// The stored verdict, unless this process has inputs that the view lacks: the exit code of its locustfile, which comes
 /// after the last view, or the gate, which clusters before version 6 do not store.

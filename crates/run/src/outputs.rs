@@ -7,15 +7,14 @@ use akrida_kind::Test;
 use akrida_kind::options::RunOptions;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_push::otlp::Exporter;
-use akrida_report::console;
 use akrida_report::csv::CsvWriter;
 use akrida_report::file::{check_writable, replace};
 use akrida_report::fit::Layout;
 use akrida_report::html::{self, Theme};
-use akrida_report::{json, junit, markdown, summary};
+use akrida_report::{console, json, junit, markdown, summary};
+use akrida_results::view::{RunInfo, RunView};
 use akrida_scenario::model::Scenario;
 use akrida_scenario::ratio::Ratios;
-use akrida_state::view::{RunInfo, RunView};
 
 use crate::run_group::RunGroup;
 

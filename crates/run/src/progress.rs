@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 
 use crate::outputs;
 

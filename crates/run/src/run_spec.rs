@@ -19,13 +19,14 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::settings::{ENCRYPTED_FILES, OBSERVE, SEGMENTED};
 use akrida_model::stats::metrics::{MetricKind, MetricKinds, is_metric_name};
 use akrida_model::url_credentials::without_login;
+use akrida_results::verdict::gaps;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
 use akrida_scenario::limits::THRESHOLDS_MAX;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::threshold_names::unknown_names;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
+use akrida_state::gate::Gate;
 use akrida_state::master_side::HostKind;
-use akrida_state::verdict::{Gate, gaps};
 use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::own_file::OwnFile;

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_model::plan::rate::SpawnRate;
-use akrida_state::command::StopReason;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::master_side::{HostAction, HostId, HostKind};
 use akrida_state::run::RunPhase;
 use akrida_wire::master_side::{FromHost, HostRequest, HostStatus, ToHost};

@@ -9,7 +9,7 @@ use akrida_model::ids::RunId;
 use akrida_state::cluster_version::NEWEST;
 use akrida_state::command::{Command, QueuePolicy};
 use akrida_state::library::{LibraryChange, SavedScenario};
-use akrida_state::ownership::Owner;
+use akrida_state::owner::Owner;
 use akrida_state::provenance::Content;
 use akrida_state::schedules::{Schedule, ScheduleChange, ScheduleSpec};
 

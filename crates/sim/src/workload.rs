@@ -10,10 +10,10 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::settings::{RunSettings, SEED};
 use akrida_state::cluster_version;
 use akrida_state::command::{Command, LossPolicy, RunSpec, Strategy};
+use akrida_state::gate::Gate;
 use akrida_state::master_side::HostKind;
 use akrida_state::request::RequestKey;
 use akrida_state::run::RunPhase;
-use akrida_state::verdict::Gate;
 
 use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::access::AccessChange;
 use crate::command::{Command, Refusal};
 use crate::library::LibraryChange;
-use crate::ownership::Owner;
+use crate::owner::Owner;
 use crate::{ClusterState, Entry, limits};
 
 /// Who asks for something.

@@ -2,37 +2,12 @@
 
 use std::sync::Arc;
 
-use akrida_analysis::comparison::Rules;
 use akrida_model::ids::RunId;
-use serde::{Deserialize, Serialize};
 
 use crate::command::{Refusal, RunSpec};
 use crate::packed_size::packed_size;
 use crate::run::Run;
-use crate::view::RunView;
 use crate::{ClusterState, limits};
-
-/// How a run is compared with a baseline.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BaselineSpec {
-    /// What the comparison means for its verdict.
-    pub mode: BaselineMode,
-    /// Its tolerance and names.
-    pub rules: Rules,
-    /// The baseline's `Estimates` as JSON, since the state has no floats. The leader fills in those of a pinned run.
-    pub estimates: Option<Arc<str>>,
-}
-
-/// What a comparison means for a verdict.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum BaselineMode {
-    /// None is made.
-    Off,
-    /// A regression is a gap. Pipelines from 0.2.0 pin baselines, and rely on that not failing their runs.
-    Advisory,
-    /// A regression fails the run.
-    Required,
-}
 
 impl Run {
     /// Whether it is pinned as the baseline of its scenario.
@@ -43,18 +18,6 @@ impl Run {
 }
 
 impl RunSpec {
-    /// Copies the estimates of the pinned baseline, so that the verdict outlives that run. It takes as long as a view.
-    pub fn attach_baseline(&mut self, pinned: &Run) {
-        let spec = self.baseline.get_or_insert_with(|| BaselineSpec {
-            mode: BaselineMode::Advisory,
-            rules: Rules::new(None),
-            estimates: None,
-        });
-        if spec.mode != BaselineMode::Off {
-            spec.estimates.get_or_insert_with(|| RunView::from_run(pinned).estimates().to_json().into());
-        }
-    }
-
     /// Whether two runs share a baseline and a trend. The name of a file is not enough: every team has a `locustfile.py`.
     #[must_use]
     pub fn is_comparable_to(&self, other: &Self) -> bool {

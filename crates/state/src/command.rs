@@ -5,7 +5,9 @@ use std::sync::Arc;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::rows::exchange::RowExchange;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::stop_reason::StopReason;
 use serde::{Deserialize, Serialize};
 
 use crate::access::AccessChange;
@@ -19,7 +21,6 @@ use crate::master_side::{HostAction, HostId};
 use crate::member::Member;
 use crate::queue::DequeueReason;
 pub use crate::refusal::Refusal;
-use crate::rows::exchange::RowExchange;
 pub use crate::run_spec::{LossPolicy, QueuePolicy, RunSpec, Strategy, UniqueFeeder, WorkerPolicy};
 use crate::schedules::ScheduleChange;
 use crate::webhooks::WebhookChange;
@@ -348,29 +349,4 @@ pub struct RunWords {
     pub label: Option<Arc<str>>,
     /// Whatever is worth knowing about it.
     pub notes: Option<Arc<str>>,
-}
-
-/// Why a run was stopped.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum StopReason {
-    /// Its run time is over.
-    RunTime,
-    /// Somebody asked for it.
-    Requested,
-    /// A threshold that stops the run was violated.
-    Threshold,
-    /// Every row of a data feeder that stops the run was drawn.
-    DataExhausted,
-    /// A worker was lost, and the run was to fail then; or none was left.
-    WorkerLost,
-    /// No participant could prepare it, or its master side had no host.
-    NoWorkerReady,
-    /// The code of its locustfile has ended the users of all workers.
-    Quit,
-    /// Its iterations are over: none is left, or no user that would run one.
-    Iterations,
-    /// Its capacity search has ended.
-    SearchEnded,
-    /// The client that started it asked for it. A run records that in its gate, and has [`Self::Requested`] as its reason.
-    Interrupted,
 }

@@ -6,15 +6,15 @@
 use std::collections::VecDeque;
 
 use akrida_model::limits::INTERVAL;
-use akrida_model::plan::Plan;
-use akrida_model::plan::classes;
 use akrida_model::plan::loads::{ClassLoad, IterationCount};
 use akrida_model::plan::slots::SLOTS_U64;
+use akrida_model::plan::{Plan, classes};
 use akrida_model::stats::load_report::{LoadSpan, LoadTime, UsersOutOfRows, scale};
 use akrida_model::stats::run::{MergedInterval, MergedIntervals};
+use akrida_model::stop_reason::StopReason;
 use serde::{Deserialize, Serialize};
 
-use crate::command::{RunSpec, StopReason};
+use crate::command::RunSpec;
 use crate::limits;
 use crate::run::Run;
 
@@ -31,9 +31,9 @@ const ROUNDING_US: u64 = 1_000;
 
 /// The planned and the delivered load of a run. Amounts are in thousandths of a user-second, or of an arrival.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Delivery {
+pub struct Delivery {
     /// From when on every interval had a load report. Release 0.1.0 sends none.
-    pub(crate) measured_since_us: u64,
+    pub measured_since_us: u64,
     /// The last reset of the statistics.
     reset_us: u64,
     /// Where `pending` begins.
@@ -41,26 +41,26 @@ pub(crate) struct Delivery {
     /// Consecutive spans that some worker may still report on.
     pending: VecDeque<LoadSpan>,
     /// The length of the spans that were compared since the last reset.
-    pub(crate) compared_us: u64,
+    pub compared_us: u64,
     /// What the plan had in them.
-    pub(crate) planned_milli: u64,
+    pub planned_milli: u64,
     /// At most `limits::INCIDENTS_KEPT_MAX`; further ones extend the last.
-    pub(crate) gaps: Vec<Gap>,
+    pub gaps: Vec<Gap>,
     /// Since the start of the run: they are still missing after a reset.
-    pub(crate) users_out_of_rows: UsersOutOfRows,
+    pub users_out_of_rows: UsersOutOfRows,
 }
 
 /// Consecutive spans with less load than was planned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Gap {
-    pub(crate) from_us: u64,
-    pub(crate) to_us: u64,
-    pub(crate) planned_milli: u64,
-    pub(crate) missing_milli: u64,
+pub struct Gap {
+    pub from_us: u64,
+    pub to_us: u64,
+    pub planned_milli: u64,
+    pub missing_milli: u64,
     /// The part of `missing_milli` that workers reported themselves, so that their loss cannot be the cause.
-    pub(crate) suspended_milli: u64,
+    pub suspended_milli: u64,
     /// How long more than half of the load was missing.
-    pub(crate) outage_us: u64,
+    pub outage_us: u64,
 }
 
 /// What the plan has in a span.

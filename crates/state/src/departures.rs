@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::limits::INTERVAL;
+use akrida_model::stop_reason::StopReason;
 
-use crate::command::{LossPolicy, Refusal, StopReason};
+use crate::command::{LossPolicy, Refusal};
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
 use crate::run::{Run, RunPhase};
 use crate::worker::LossReason;

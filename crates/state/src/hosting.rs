@@ -2,14 +2,14 @@
 
 use akrida_model::ids::RunId;
 use akrida_model::limits::USERS_MAX;
-use akrida_model::plan::Plan;
-use akrida_model::plan::classes;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::plan::{Plan, classes};
+use akrida_model::stop_reason::StopReason;
 
-use crate::command::{Refusal, StopReason};
+use crate::command::Refusal;
+use crate::gate::NOT_JUDGED;
 use crate::master_side::{Fallback, Finished, HostAction, HostFailure, HostId, HostKind, HostLoss, MasterSide};
 use crate::run::{Run, RunPhase};
-use crate::verdict::NOT_JUDGED;
 use crate::{ClusterState, Effect, limits};
 
 impl ClusterState {

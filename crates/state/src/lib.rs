@@ -1,6 +1,6 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
-//! The replicated state, its `apply`, and the [`view`] of a run that tables, files and pages show.
+//! The replicated state and its `apply`.
 //!
 //! Every master applies the same commands in the same order and gets the same bytes. Applying gives a reply for whoever
 //! proposed the command, and effects; only the leader carries effects out. There are no floats, no hash maps, no clock
@@ -11,28 +11,36 @@ mod admission;
 mod archive;
 pub mod audit;
 mod balance;
+pub mod baseline_spec;
 pub mod baselines;
 mod breakdown;
 pub mod cluster_version;
 pub mod command;
-mod delivery;
+pub mod delivery;
 mod delta_batch;
 mod deltas;
 mod demand;
 mod departures;
+pub mod derived;
 pub mod drill;
+mod effect;
 pub mod elections;
 pub mod format;
+pub mod gate;
+mod hook_commands;
 pub mod hooks;
 mod hosting;
 pub mod intended;
 pub mod library;
 pub mod limits;
-mod loads;
+pub mod loads;
+#[cfg(any(test, feature = "log-for-tests"))]
+pub mod log_for_tests;
 pub mod master_side;
 mod measured_span;
 pub mod member;
 pub mod occupancy;
+pub mod owner;
 pub mod ownership;
 pub mod packed_size;
 pub mod participant;
@@ -58,23 +66,20 @@ pub mod slots;
 pub mod snapshot;
 mod spares;
 pub mod unstarted;
-pub mod verdict;
-pub mod view;
+mod unsupported;
 pub mod warning;
 pub mod webhooks;
 pub mod worker;
+pub mod worker_view;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use access::Access;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
-use akrida_model::ids::{LogIndex, RunId, Seq, WorkerId};
+use akrida_model::ids::{LogIndex, WorkerId};
 use akrida_model::layout;
-use akrida_model::rows::ranges::RowRange;
-use serde::{Deserialize, Serialize};
-
-use access::Access;
 use audit::Audit;
 use command::{Command, Refusal};
 use elections::Election;
@@ -83,10 +88,13 @@ use library::Library;
 use member::Member;
 use queue::DequeueReason;
 use request::{KnownRequests, Reply, RequestKey};
-use rows::exchange::RowReply;
 use run::Run;
-use runs::{RowRequest, Sharing};
+use runs::Sharing;
+use serde::{Deserialize, Serialize};
 use worker::Worker;
+
+pub use crate::effect::Effect;
+use crate::rows::RowRequest;
 
 /// Everything that is replicated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -172,57 +180,6 @@ pub struct Applied {
     pub reply: Result<Reply, Refusal>,
     /// What the leader has to do about it.
     pub effects: Vec<Effect>,
-}
-
-/// What the leader does because a command was applied. Participants of the run are named by their position.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Effect {
-    /// Tell a worker what of its deltas is safe.
-    Welcome {
-        /// Which worker.
-        worker: WorkerId,
-        /// What it may drop.
-        last_seq: Seq,
-    },
-    /// Have these participants get ready.
-    BeginRun(RunId, Vec<usize>),
-    /// Have these participants generate load.
-    LaunchRun(RunId, Vec<usize>),
-    /// Give the changed plan or statistics segment to the workers.
-    UpdateRun(RunId),
-    /// Tell these participants which slots are theirs.
-    Slots(RunId, Vec<usize>),
-    /// Tell workers that deltas up to these are safe.
-    Acknowledge {
-        /// Of which run.
-        run: RunId,
-        /// Which.
-        safe: Vec<(WorkerId, Seq)>,
-    },
-    /// Give leased rows to a worker.
-    Rows {
-        /// Of which run.
-        run: RunId,
-        /// To whom.
-        worker: WorkerId,
-        /// Of which feeder.
-        feeder: u32,
-        /// The request that they answer.
-        request: u64,
-        /// Which rows.
-        rows: Vec<RowRange>,
-    },
-    /// Answer a [`Command::ExchangeRows`].
-    RowReply(RunId, RowReply),
-    /// Have a worker forget a run.
-    Leave {
-        /// Which run.
-        run: RunId,
-        /// Which worker.
-        worker: WorkerId,
-    },
-    /// The run is over and its result is final.
-    RunEnded(RunId),
 }
 
 impl ClusterState {

@@ -12,7 +12,7 @@ use akrida_model::ids::RunId;
 use serde::{Deserialize, Serialize};
 
 use crate::command::Refusal;
-use crate::ownership::Owner;
+use crate::owner::Owner;
 use crate::packed_size::packed_size;
 use crate::provenance::{Content, Version};
 use crate::{ClusterState, cluster_version, limits};

@@ -7,41 +7,42 @@ use akrida_model::plan::loads::{ClassLoad, IterationCount};
 use akrida_model::rows::iterations::{IterationPool, IterationProgress};
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::run::MergedIntervals;
+use akrida_model::stop_reason::StopReason;
 use serde::{Deserialize, Serialize};
 
 use crate::Effect;
-use crate::command::{Refusal, StopReason};
+use crate::command::Refusal;
 use crate::delivery::Delivery;
 use crate::participant::Participant;
+use crate::rows::RowRequest;
 use crate::run::{Run, RunPhase};
-use crate::runs::RowRequest;
 
 /// The home of a user that no participant runs.
 const NO_HOME: u16 = u16::MAX;
 
 /// What a run knows of one of its loads beside the plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct LoadState {
-    pub(crate) delivery: Delivery,
+pub struct LoadState {
+    pub delivery: Delivery,
     /// By position.
-    pub(crate) accounts: BTreeMap<usize, Account>,
+    pub accounts: BTreeMap<usize, Account>,
     /// Whether its iterations are over.
     is_finished: bool,
 }
 
 /// The iterations of one participant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Account {
+pub struct Account {
     granted: u64,
     /// The last request, and how many it got.
     answer: (u64, u64),
     homes: u64,
-    pub(crate) progress: IterationProgress,
+    pub progress: IterationProgress,
 }
 
 impl Account {
     /// Those of which the participant has reported nothing: it may have run them.
-    pub(crate) fn held(&self) -> u64 {
+    pub fn held(&self) -> u64 {
         let tally = self.progress.tally;
         let kept = if self.progress.is_final { 0 } else { self.granted.saturating_sub(tally.returned) };
         kept.saturating_sub(self.used())

@@ -7,9 +7,8 @@ use std::sync::Arc;
 use akrida_model::ids::Incarnation;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::stop_reason::StopReason;
 use serde::{Deserialize, Serialize};
-
-use crate::command::StopReason;
 
 /// The kind of process that hosts master-side code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

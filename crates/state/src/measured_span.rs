@@ -2,8 +2,8 @@
 
 use akrida_model::stats::endpoint::EndpointKind;
 use akrida_model::stats::series::Point;
+use akrida_model::stop_reason::StopReason;
 
-use crate::command::StopReason;
 use crate::run::{Run, RunPhase};
 
 impl Run {

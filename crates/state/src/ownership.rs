@@ -3,25 +3,13 @@
 //! Ownership is checked when an entry is applied, against the run that its command names. So no run that starts or ends
 //! between a request and its entry can be mistaken for the caller's own.
 
-use std::fmt;
-use std::sync::Arc;
-
 use akrida_model::ids::RunId;
-use serde::{Deserialize, Serialize};
 
 use crate::ClusterState;
 use crate::audit::Author;
 use crate::command::{Command, Refusal};
 use crate::library::LibraryChange;
-
-/// Who started a run, or created a named scenario.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Owner {
-    /// The account or token. Without authentication it is the name that the client claimed.
-    pub name: Arc<str>,
-    /// The client's address, if it was not authenticated.
-    pub address: Option<Arc<str>>,
-}
+use crate::owner::Owner;
 
 impl Owner {
     /// Whether a request is this owner's. Without authentication, only addresses tell callers apart.
@@ -30,15 +18,6 @@ impl Owner {
         match &self.address {
             Some(address) => !author.is_restricted && *address == author.from,
             None => self.name == author.who,
-        }
-    }
-}
-
-impl fmt::Display for Owner {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.address {
-            Some(address) => write!(f, "{}@{address}", self.name),
-            None => f.write_str(&self.name),
         }
     }
 }

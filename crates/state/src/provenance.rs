@@ -9,7 +9,7 @@ use akrida_model::environment::EnvironmentVariable;
 use serde::{Deserialize, Serialize};
 
 use crate::command::RunSpec;
-use crate::ownership::Owner;
+use crate::owner::Owner;
 
 /// The version of a scenario: the SHA-256 of its [`Content`].
 pub type Version = ChunkHash;

@@ -1,11 +1,10 @@
 //! Rows of the `unique` feeders of a run, as workers lease them.
 
-pub mod exchange;
 pub(crate) mod sharing;
 
 use std::collections::BTreeMap;
 
-use akrida_model::ids::WorkerId;
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::rows::leases::{NotLeased, RowLeases};
 use akrida_model::rows::ranges::RowRange;
 use serde::{Deserialize, Serialize};
@@ -70,6 +69,18 @@ impl FeederRows {
     pub fn leases(&self) -> &RowLeases {
         &self.leases
     }
+}
+
+/// A worker's request for rows.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RowRequest<'a> {
+    pub(super) run: RunId,
+    pub(super) worker: &'a WorkerId,
+    pub(super) incarnation: Incarnation,
+    pub(super) feeder: u32,
+    pub(super) request: u64,
+    pub(super) used: &'a [RowRange],
+    pub(super) want: u64,
 }
 
 #[cfg(test)]

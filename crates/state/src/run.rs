@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_criteria::search::Search;
+use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::evaluate::{Observations, ThresholdWatch};
 use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
@@ -11,10 +12,12 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::breakdown::Breakdown;
 use akrida_model::stats::run::RunStats;
+use akrida_model::stop_reason::StopReason;
 use serde::{Deserialize, Serialize};
 
-use crate::command::{RunSpec, StopReason};
+use crate::command::RunSpec;
 use crate::delivery::Delivery;
+use crate::derived::DerivedSlot;
 use crate::drill::DrillNote;
 use crate::hooks::HookState;
 use crate::limits;
@@ -25,7 +28,6 @@ use crate::participants::Participants;
 use crate::rows::FeederRows;
 use crate::rows::sharing::RowSharing;
 use crate::slots::Slots;
-use crate::view::analysis::AnalysisCache;
 use crate::warning::Warning;
 
 /// A run: its plan, its workers, its statistics and where it stands.
@@ -67,7 +69,7 @@ pub struct Run {
     #[serde(default, skip_serializing_if = "Extension::is_empty")]
     pub(super) extension: Extension,
     #[serde(skip)]
-    pub(super) analysis: AnalysisCache,
+    pub(super) derived: DerivedSlot,
 }
 
 /// What later versions of the state add to a run. It is one field because only the last one can be left out, and a run
@@ -169,7 +171,7 @@ impl Run {
             notes: no_notes(),
             edited_at_us: 0,
             early_segment: 0,
-            analysis: AnalysisCache::default(),
+            derived: DerivedSlot::default(),
             extension: Extension { master_side, hooks, loads, ..Extension::default() },
         };
         run.extension.search = run.spec.search.as_ref().map(Search::new);
@@ -291,6 +293,19 @@ impl Run {
         results
     }
 
+    /// Thresholds with `for` that are violated over the whole run and now, but not yet for that long.
+    #[must_use]
+    pub fn undecided_thresholds(&self) -> Vec<&Threshold> {
+        let figures = Observations { stats: &self.stats, until_us: self.measured_until_us(), missed_arrivals: 0 };
+        self.watch.find_undecided(&self.spec.thresholds, &figures).collect()
+    }
+
+    /// Rows that live workers held unused while users of others had none; known once the run has ended.
+    #[must_use]
+    pub fn stranded_rows(&self) -> u64 {
+        self.extension.row_sharing.as_ref().map_or(0, |sharing| sharing.stranded_rows)
+    }
+
     /// Arrivals of an open model that were due since the start of the statistics. With even gaps the plan says how many
     /// that are; those of a Poisson process are counted as they come.
     #[must_use]
@@ -320,6 +335,24 @@ impl Run {
         let arrivals = self.stats.total.arrivals;
         let waiting = if self.phase() == RunPhase::Ended { 0 } else { arrivals.late };
         self.arrivals_due().saturating_sub(arrivals.started).saturating_sub(arrivals.dropped).saturating_sub(waiting)
+    }
+
+    /// Planned and delivered load; `None` before cluster version 3.
+    #[must_use]
+    pub fn delivery(&self) -> Option<&Delivery> {
+        self.extension.delivery.as_ref()
+    }
+
+    /// The state of each load of its plan.
+    #[must_use]
+    pub fn loads(&self) -> &[LoadState] {
+        &self.extension.loads
+    }
+
+    /// Caches what is costly to derive from it. Only for a run that no longer changes.
+    #[must_use]
+    pub fn derived(&self) -> &DerivedSlot {
+        &self.derived
     }
 
     /// Whether it started while another run was active.

@@ -5,8 +5,9 @@ use akrida_criteria::threshold::evaluate::ThresholdWatch;
 use akrida_model::ids::WorkerId;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::run::MergedIntervals;
+use akrida_model::stop_reason::StopReason;
 
-use crate::command::{Refusal, StopReason};
+use crate::command::Refusal;
 use crate::drill::DrillNote;
 use crate::packed_size::packed_size;
 use crate::participant::{Participant, ParticipantState};

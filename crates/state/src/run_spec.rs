@@ -15,11 +15,11 @@ use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::validity_limits::ValidityLimits;
 use serde::{Deserialize, Serialize};
 
-use crate::baselines::BaselineSpec;
+use crate::baseline_spec::BaselineSpec;
+use crate::gate::Gate;
 use crate::master_side::HostKind;
 use crate::provenance::Provenance;
 use crate::requirements::Requirements;
-use crate::verdict::Gate;
 
 /// The specification of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]

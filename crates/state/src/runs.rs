@@ -16,6 +16,7 @@ use crate::command::{Refusal, RunSpec, RunWords};
 use crate::packed_size::packed_size;
 use crate::participant::{Participant, ParticipantState};
 use crate::queue::Queue;
+use crate::rows::RowRequest;
 use crate::rows::sharing::RowSharing;
 use crate::run::{Run, RunPhase};
 use crate::{ClusterState, Effect, limits};
@@ -183,16 +184,4 @@ impl ClusterState {
     pub(super) fn active_run(&mut self, id: RunId) -> Result<&mut Run, Refusal> {
         self.open_runs_mut(move |run| run.id == id && run.phase() != RunPhase::Ended).next().ok_or(Refusal::NoSuchRun)
     }
-}
-
-/// A worker's request for rows.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct RowRequest<'a> {
-    pub(super) run: RunId,
-    pub(super) worker: &'a WorkerId,
-    pub(super) incarnation: Incarnation,
-    pub(super) feeder: u32,
-    pub(super) request: u64,
-    pub(super) used: &'a [RowRange],
-    pub(super) want: u64,
 }

@@ -10,7 +10,7 @@ use akrida_model::ids::RunId;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Refusal, RunSpec};
-use crate::ownership::Owner;
+use crate::owner::Owner;
 use crate::unstarted::UnstartedRun;
 use crate::{ClusterState, Effect, limits};
 

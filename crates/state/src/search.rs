@@ -6,10 +6,11 @@ use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::plan::Plan;
 use akrida_model::stats::run::MergedIntervals;
+use akrida_model::stop_reason::StopReason;
 
 use crate::Effect;
 use crate::cluster_version::RELEASE_0_3;
-use crate::command::{Refusal, StopReason};
+use crate::command::Refusal;
 use crate::run::{Run, RunPhase};
 
 impl Run {

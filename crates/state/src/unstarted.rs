@@ -6,7 +6,7 @@ use akrida_model::ids::RunId;
 use serde::{Deserialize, Serialize};
 
 use crate::command::RunSpec;
-use crate::ownership::Owner;
+use crate::owner::Owner;
 use crate::webhooks::WebhookEvent;
 use crate::{ClusterState, limits};
 

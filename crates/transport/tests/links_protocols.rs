@@ -1,7 +1,7 @@
 //! A peer of protocol 5 is sent only what it knows, and one of protocol 6 everything.
 
 use akrida_model::ids::RunId;
-use akrida_state::rows::exchange::{RowAction, RowExchange, RowReply};
+use akrida_model::rows::exchange::{RowAction, RowExchange, RowReply};
 use akrida_transport::{Downlink, SendToMaster};
 use akrida_wire::body::unpack;
 use akrida_wire::handshake::{Hello, ProtocolRange};

@@ -13,12 +13,12 @@ use akrida_coordinator::{CurrentRuns, PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
+use akrida_results::view::RunView;
 use akrida_state::access::{Access, AccessChange};
 use akrida_state::audit::{Audited, Author};
 use akrida_state::command::Refusal;
 use akrida_state::drill::DrillNote;
 use akrida_state::request::{Reply, RequestKey};
-use akrida_state::view::RunView;
 use akrida_transport::partition_switch::PartitionSwitch;
 use bytes::Bytes;
 

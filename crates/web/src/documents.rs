@@ -10,7 +10,7 @@ use actix_web::web::{self, Data, Path, Query, ServiceConfig, resource as at};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::run_id;
 use akrida_config::limits;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use serde::Deserialize;
 use serde_json::json;
 

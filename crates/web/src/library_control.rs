@@ -9,7 +9,7 @@ use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use akrida_state::audit::Author;
 use akrida_state::library::{LibraryChange, NamedScenario};
-use akrida_state::ownership::Owner;
+use akrida_state::owner::Owner;
 use akrida_state::request::RequestKey;
 use akrida_state::schedules::ScheduleChange;
 use bytes::Bytes;

@@ -16,9 +16,9 @@ use akrida_model::bundle::{Bundle, NO_SHAPE};
 use akrida_model::ids::RunId;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::url_credentials::without_login;
+use akrida_results::view::Status;
 use akrida_state::command::Refusal;
 use akrida_state::request::Reply;
-use akrida_state::view::Status;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 

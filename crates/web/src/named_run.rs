@@ -6,7 +6,7 @@ use actix_web::web::Query;
 use akrida_api::run_id;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::ids::RunId;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use serde::Deserialize;
 
 use crate::app_state::AppState;

@@ -15,10 +15,10 @@ use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_model::limits::{ENDPOINT_NAME_CHARS_MAX, USERS_MAX};
 use akrida_model::plan::rate::SpawnRate;
+use akrida_results::view::{RunView, Status};
 use akrida_state::command::{Refusal, RunSpec, RunWords};
 use akrida_state::provenance::Source;
 use akrida_state::request::Reply;
-use akrida_state::view::{RunView, Status};
 use serde::Deserialize;
 use tokio::sync::OwnedSemaphorePermit;
 

@@ -9,8 +9,8 @@ use actix_web::http::StatusCode;
 use actix_web::web::{self, Data, Path, Query, ServiceConfig, resource as at};
 use akrida_api::series::{TimeSeries, WorkerRanking};
 use akrida_api::{paths, run_id};
-use akrida_state::view::RunView;
-use akrida_state::view::breakdown::WorkerOrder;
+use akrida_results::view::RunView;
+use akrida_results::view::breakdown::WorkerOrder;
 use serde::Deserialize;
 
 use crate::app_state::AppState;

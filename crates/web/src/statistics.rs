@@ -6,7 +6,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use actix_web::web::{self, Data};
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::{RunView, Status};
 use bytes::Bytes;
 use tokio::time::Instant;
 

@@ -10,7 +10,7 @@ use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::Bundle;
 use akrida_model::class_change::ClassChange;
-use akrida_state::view::Status;
+use akrida_results::view::Status;
 use serde_json::{Value, json};
 
 use crate::app_state::AppState;

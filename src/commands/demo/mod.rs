@@ -20,8 +20,8 @@ use akrida_kind::options::RunOptions;
 use akrida_os::shutdown::unless_told_to_end;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::LogLines;
+use akrida_results::view::RunView;
 use akrida_run::kinds;
-use akrida_state::view::RunView;
 use akrida_target_server::{TargetOptions, start};
 use anyhow::bail;
 
@@ -124,8 +124,8 @@ fn surroundings() -> Environment {
 
 #[cfg(test)]
 mod tests {
-    use akrida_state::command::StopReason;
-    use akrida_state::verdict::evaluate;
+    use akrida_model::stop_reason::StopReason;
+    use akrida_results::verdict::evaluate;
 
     use super::*;
 

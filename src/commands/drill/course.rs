@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use akrida_api::{ClusterStatus, Drill, Fault, FaultKind, MasterRole, MasterUrl, MemberStatus, WorkerStatus, run_id};
 use akrida_client::{ClusterClient, Detail, RetryPolicy};
 use akrida_model::ids::RunId;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use anyhow::{Context, bail};
 use tokio::time::{Instant, sleep};
 

@@ -8,7 +8,7 @@ use akrida_api::StartRun;
 use akrida_client::{ClusterClient, Detail, RetryPolicy};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::{print_all, print_to_stderr};
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::{RunView, Status};
 use akrida_target_server::{Target, TargetOptions, start};
 use anyhow::{Context, bail};
 use tokio::time::{Instant, sleep};

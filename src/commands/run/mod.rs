@@ -20,13 +20,13 @@ use akrida_model::bundle::Bundle;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::live::LogLines;
+use akrida_results::view::RunView;
 use akrida_run::follow::follow as follow_to_the_end;
 use akrida_run::local_run::{conclude, display, has_live_view};
 use akrida_run::outputs::Outputs;
 use akrida_run::{awaited_workers, hangup, hosting, kinds, run_spec};
 use akrida_scenario::model::Scenario;
 use akrida_state::master_side::HostKind;
-use akrida_state::view::RunView;
 use anyhow::anyhow;
 use tokio::time::{Instant, sleep};
 

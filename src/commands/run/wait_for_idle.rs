@@ -7,7 +7,7 @@ use akrida_api::StartRun;
 use akrida_client::{ClientError, ClusterClient, limits};
 use akrida_kind::bundle_file::LargeFile;
 use akrida_model::ids::RunId;
-use akrida_state::view::Status;
+use akrida_results::view::Status;
 use tokio::time::{Instant, sleep};
 
 use super::upload;

@@ -9,8 +9,9 @@ use akrida::cli::run_options::{ClientCertificate, Console, Log, Outputs, Project
 use akrida::cli::{ExpectedWorkers, Invocation, RunOptions, StartMode};
 use akrida_api::RunParams;
 use akrida_kind::options::{LocustOptions, NetworkOptions};
-use akrida_state::verdict::evaluate;
-use akrida_state::view::{RunView, validity};
+use akrida_results::validity;
+use akrida_results::verdict::evaluate;
+use akrida_results::view::RunView;
 
 use super::surroundings::Surroundings;
 

@@ -12,7 +12,7 @@ use akrida::client::{ClientError, ClusterClient, Detail, RetryPolicy, follow};
 use akrida_api::RunParams;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::{RunView, Status};
 use futures_util::future::join;
 
 use super::fake_master::{Master, bundle};

@@ -17,14 +17,15 @@ use akrida_coordinator::{CurrentRuns, PlacedView, PlacedViewReceiver, ViewReceiv
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{RunId, WorkerId};
+use akrida_model::stop_reason::StopReason;
+use akrida_results::view::RunView;
+use akrida_results::view::line::RunLine;
 use akrida_scenario::Format;
 use akrida_state::access::{Access, AccessChange, RelayKey};
 use akrida_state::audit::{Audited, Author};
-use akrida_state::command::{Command, Refusal, RunSpec, StopReason, WorkerPolicy};
+use akrida_state::command::{Command, Refusal, RunSpec, WorkerPolicy};
 use akrida_state::master_side::{HostId, HostKind};
 use akrida_state::request::{Reply, RequestKey};
-use akrida_state::view::RunView;
-use akrida_state::view::line::RunLine;
 use akrida_state::worker::WorkerProfile;
 use akrida_state::{ClusterState, Entry};
 use akrida_web::CustomRoutes;

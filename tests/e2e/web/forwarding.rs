@@ -180,7 +180,7 @@ fn the_view_of_whoever_looks_on_asks_no_leader() {
     master.fake.follows(None);
     let view = get(&master.url, "/api/v1/runs/current/view?wait_ms=10");
     assert_eq!((view.status, view.header("content-type")), (200, Some("application/msgpack")));
-    let view: akrida_state::view::RunView = rmp_serde::from_slice(&view.body).unwrap();
+    let view: akrida_results::view::RunView = rmp_serde::from_slice(&view.body).unwrap();
     assert_eq!(view.run.id.to_string(), run);
     assert_eq!(get(&master.url, "/api/v1/cluster/snapshot").body, b"snapshot");
 }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::ids::{RunId, WorkerId};
-use akrida_state::command::{Command, StopReason};
+use akrida_model::stop_reason::StopReason;
+use akrida_state::command::Command;
 use akrida_state::limits::{LAST_DELTAS_WAIT, WORKERS_MAX};
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::{Run, RunPhase};

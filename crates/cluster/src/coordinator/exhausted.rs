@@ -1,7 +1,8 @@
 //! Ends a run that has nothing left to do. Workers say again and again that they have not, so a new leader learns it as well.
 
 use akrida_model::ids::WorkerId;
-use akrida_state::command::{Command, LossPolicy, StopReason};
+use akrida_model::stop_reason::StopReason;
+use akrida_state::command::{Command, LossPolicy};
 use akrida_state::run::{Run, RunPhase};
 
 use super::due::is_over;

@@ -1,5 +1,6 @@
 //! Tells a worker where it stands. All of it is derived from the state, so that it can be repeated at any time.
 
+use akrida_model::assignment::{Assignment, ProcessNumbers};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::layout::Versioned;
 use akrida_model::samples::CaptureSettings;
@@ -7,7 +8,7 @@ use akrida_state::command::{Command, Refusal};
 use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
-use akrida_wire::{Assignment, ProcessNumbers, Running, ToWorker};
+use akrida_wire::{Running, ToWorker};
 
 use super::{At, Coordinator, Output, Session, to};
 

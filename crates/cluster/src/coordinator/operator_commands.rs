@@ -1,7 +1,8 @@
 //! Turns the orders of operators into commands.
 
 use akrida_model::layout::Versioned;
-use akrida_state::command::{Command, Refusal, RunSpec, StopReason};
+use akrida_model::stop_reason::StopReason;
+use akrida_state::command::{Command, Refusal, RunSpec};
 use akrida_state::queue::DequeueReason;
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::{ClusterState, cluster_version};

@@ -1,7 +1,7 @@
 //! Sends the replies about rows. Recalls and retries are derived from the state, and repeated while they are due.
 
+use akrida_model::rows::exchange::{RowAction, RowReply};
 use akrida_state::command::Command;
-use akrida_state::rows::exchange::{RowAction, RowReply};
 use akrida_state::run::Run;
 use akrida_wire::ToWorker;
 

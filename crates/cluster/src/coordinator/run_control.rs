@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::RunId;
-use akrida_state::rows::exchange::ExchangeId;
+use akrida_model::rows::exchange::ExchangeId;
 use akrida_state::run::{Run, RunPhase};
 
 use super::deltas::Deltas;

@@ -23,12 +23,13 @@ use akrida_model::plan::slots::{SLOTS_U64, SlotSet};
 use akrida_model::stats::delta::{Delta, Interval};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stop_reason::StopReason;
+use akrida_results::validity::Verdict;
+use akrida_results::view::RunView;
 use akrida_state::Entry;
-use akrida_state::command::{Refusal, StopReason};
+use akrida_state::command::Refusal;
 use akrida_state::limits::LAUNCH_AHEAD;
 use akrida_state::participant::ParticipantState;
-use akrida_state::view::RunView;
-use akrida_state::view::validity::Verdict;
 use akrida_state::worker::{Vitals, WorkerProfile};
 use akrida_wire::{Greeting, Running};
 

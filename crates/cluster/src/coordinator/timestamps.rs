@@ -3,7 +3,8 @@
 //! A command that is dated too early rewrites the past: a stop erases an outage from the plan, an edit skips its ramp, and
 //! a reset dilutes the rates. So commands wait until workers have confirmed plan time. Only a stop can do without.
 
-use akrida_state::command::{Command, StopReason};
+use akrida_model::stop_reason::StopReason;
+use akrida_state::command::Command;
 use akrida_state::run::{Run, RunPhase};
 
 use super::due::is_over;

@@ -6,8 +6,8 @@ use akrida_model::ids::WorkerId;
 use akrida_state::ClusterState;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
-use akrida_state::view::workers::{WorkerState, WorkerView};
 use akrida_state::worker::{Worker, WorkerProfile};
+use akrida_state::worker_view::{WorkerState, WorkerView};
 
 use super::{At, Coordinator, Now};
 

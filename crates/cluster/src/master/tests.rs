@@ -170,7 +170,7 @@ fn whoever_asks_is_answered_once_whatever_becomes_of_it() {
 fn what_some_master_may_not_know_is_not_written() {
     let mut group = Group::led();
     let before = group.entries;
-    let stop = Command::StopRun { run: RunId(1), at_us: 0, reason: akrida_state::command::StopReason::Interrupted };
+    let stop = Command::StopRun { run: RunId(1), at_us: 0, reason: akrida_model::stop_reason::StopReason::Interrupted };
     group.master.command(stop.clone(), None, "too early", group.now);
     let actions = group.settle();
     let refused = CommandError::Refused(Refusal::Unsupported { capability: "interrupts".to_owned() });

@@ -2,18 +2,20 @@
 
 use std::sync::Arc;
 
+use akrida_model::assignment::Assignment;
 use akrida_model::hooks::HookOutcome;
 use akrida_model::ids::RunId;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::slots::SlotSet;
+use akrida_model::rows::exchange::RowReply;
 use akrida_model::rows::iterations::IterationTally;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::rows::request::RowRequest;
 use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::measurements::{Measurements, STATISTICS_LOST};
-use akrida_state::command::StopReason;
-use akrida_state::rows::exchange::{RowExchange, RowReply};
+use akrida_model::stop_reason::StopReason;
 use akrida_wire::hooks::JobId;
-use akrida_wire::{Assignment, FromWorker, Running, ToWorker};
+use akrida_wire::{FromWorker, Running, ToWorker};
 
 use super::LoadOrder;
 use super::hooks::HookAction;
@@ -67,24 +69,8 @@ pub enum RunEvent {
     },
     /// Nothing is left for users to do: the run is to end, for this reason.
     Exhausted(StopReason),
-    /// Users want rows of a `unique` feeder.
-    RowsWanted {
-        /// Which feeder.
-        feeder: u32,
-        /// Leased rows that were used and that no user has any more.
-        used: Vec<RowRange>,
-        /// How many more are wanted.
-        want: u64,
-    },
-    /// A feeder leases or returns rows.
-    ExchangeRows(Box<RowExchange>),
-    /// Users are done with a `unique` feeder.
-    RowsClosed {
-        /// Which feeder.
-        feeder: u32,
-        /// Leased rows that were not used.
-        unused: Vec<RowRange>,
-    },
+    /// Users want rows, or return them.
+    Rows(RowRequest),
 }
 
 /// What the collectors gave when they were drained.

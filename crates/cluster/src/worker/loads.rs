@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use akrida_model::assignment::Assignment;
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::iterations::{IterationProgress, IterationTally};
-use akrida_wire::Assignment;
 
 use super::Output;
 use super::open_load::handover_us;

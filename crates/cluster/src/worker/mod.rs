@@ -10,12 +10,10 @@
 //! - [`outbox`]: sealed deltas that are not yet known to be safe
 //! - `hooks`: the setup, refresh or teardown that it was ordered to run
 //! - `rows`: requests for rows that only one user may have
-//! - [`open_load`]: the arrivals of an open model on one arbiter, which the engine hands to its users; [`backlog`]: those
-//!   that wait for one
+//! - [`open_load`]: the arrivals of an open model on one arbiter, which the engine hands to its users
 //!
 //! All times are microseconds of the worker's own monotonic clock unless they are called plan time.
 
-pub mod backlog;
 mod event;
 mod hooks;
 pub mod leader;
@@ -32,10 +30,12 @@ mod users;
 
 use std::sync::Arc;
 
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_model::rows::request::RowRequest;
 use akrida_model::settings::Capabilities;
 use akrida_state::worker::WorkerProfile;
-use akrida_wire::{Assignment, FromWorker, Greeting, PlanTime, Running, ToWorker};
+use akrida_wire::{FromWorker, Greeting, PlanTime, Running, ToWorker};
 pub use event::{Input, Output, RunEvent, Sealed, UserStart};
 pub use hooks::HookAction;
 use hooks::HookJobs;
@@ -241,13 +241,15 @@ impl WorkerCore {
             RunEvent::Exhausted(reason) => active.exhausted(reason, now_us).into_iter().collect(),
             // Nobody has drawn yet: these are the last words of users from when the worker was in this run before, whose
             // rows went with them.
-            RunEvent::RowsWanted { .. } | RunEvent::RowsClosed { .. } if !active.is_launched() => Vec::new(),
-            RunEvent::RowsWanted { feeder, used, want } => {
+            RunEvent::Rows(RowRequest::Lease { .. } | RowRequest::Close { .. }) if !active.is_launched() => Vec::new(),
+            RunEvent::Rows(RowRequest::Lease { feeder, used, want }) => {
                 self.row_requests += 1;
                 vec![say(active.rows.ask(run, feeder, self.row_requests, used, want))]
             }
-            RunEvent::ExchangeRows(request) => active.rows.exchange(run, request).map(say).into_iter().collect(),
-            RunEvent::RowsClosed { feeder, unused } => vec![say(active.rows.close(run, feeder, unused))],
+            RunEvent::Rows(RowRequest::Exchange(request)) => {
+                active.rows.exchange(run, request).map(say).into_iter().collect()
+            }
+            RunEvent::Rows(RowRequest::Close { feeder, unused }) => vec![say(active.rows.close(run, feeder, unused))],
         }
     }
 

@@ -2,13 +2,13 @@
 
 use std::collections::VecDeque;
 
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, LatePolicy};
 use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::mixed::mixed;
 use akrida_model::plan::slots::SlotSet;
 use akrida_state::limits;
-use akrida_wire::Assignment;
 use fastrand::Rng;
 
 const HANDOVER_US: u64 = limits::HANDOVER_AHEAD.as_micros() as u64;

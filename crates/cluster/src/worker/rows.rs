@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::RunId;
+use akrida_model::rows::exchange::{RowAction, RowExchange, RowReply};
 use akrida_model::rows::ranges::RowRange;
-use akrida_state::rows::exchange::{RowAction, RowExchange, RowReply};
 use akrida_wire::FromWorker;
 
 /// The requests of a run that are not answered, by feeder. One at a time each, numbered, so that a repeat is harmless.

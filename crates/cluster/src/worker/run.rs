@@ -7,12 +7,13 @@ mod level;
 
 use std::sync::Arc;
 
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::slots::SlotSet;
-use akrida_state::command::StopReason;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::limits::HANDOVER_AHEAD;
-use akrida_wire::{Assignment, FromWorker, Running, ToWorker};
+use akrida_wire::{FromWorker, Running, ToWorker};
 
 use super::lease::Lease;
 use super::loads::Loads;

@@ -5,6 +5,7 @@
 use akrida_model::ids::{Incarnation, LogIndex, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::rows::request::RowRequest;
 use akrida_state::command::{Command, RunSpec, UniqueFeeder};
 use akrida_state::worker::{LossReason, WorkerProfile};
 use akrida_state::{ClusterState, Effect, Entry};
@@ -56,8 +57,8 @@ impl Cluster {
     }
 
     /// Commits a request twice, as a retry may.
-    fn commit(&mut self, event: RunEvent) -> RowReply {
-        let RunEvent::ExchangeRows(request) = event else { panic!("{event:?}") };
+    fn commit(&mut self, event: RowRequest) -> RowReply {
+        let RowRequest::Exchange(request) = event else { panic!("{event:?}") };
         let command =
             Command::ExchangeRows { run: RUN, worker: name(request.id.position), incarnation: INCARNATION, request };
         let effects = self.apply(command.clone());

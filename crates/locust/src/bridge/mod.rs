@@ -20,8 +20,8 @@ use actix::{Actor, Addr, AsyncContext, Context, Handler, Recipient, SpawnHandle}
 use akrida_actors::worker::RunWarning;
 use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
+use akrida_model::stop_reason::StopReason;
 use akrida_samples::capture::RunCapture;
-use akrida_state::command::StopReason;
 use akrida_users::clock::PlanClock;
 use akrida_users::shared::exhausted::ExhaustedNotice;
 use futures_util::FutureExt;

@@ -18,8 +18,8 @@ use std::sync::Arc;
 
 use akrida_actors::engine::EngineServices;
 use akrida_actors::engine::user_pool::UserPool;
+use akrida_model::assignment::Assignment;
 use akrida_scenario::model::Scenario;
-use akrida_wire::Assignment;
 use pool::ExtendedPool;
 use processes::Processes;
 pub(crate) use protocol::LinkOptions;

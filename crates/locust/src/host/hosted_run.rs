@@ -7,7 +7,7 @@ use std::time::Duration;
 use akrida_cluster::master_side::host::{HostEvent, HostSession};
 use akrida_kind::host::Load;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_state::command::StopReason;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::master_side::HostAction;
 use akrida_state::run::RunPhase;
 use akrida_wire::master_side::{HostStatus, HostedWorker, ToHost};

@@ -77,7 +77,7 @@ impl Distribution {
 /// What happens to an arrival for which no user is free.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LatePolicy {
-    /// It waits for a user, up to `limits::LATE_ARRIVAL_WAIT`; the wait is part of its latency.
+    /// It waits for a user, up to a minute; the wait is part of its latency.
     #[default]
     Queue,
     /// It is dropped and counted.

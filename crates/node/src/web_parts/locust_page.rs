@@ -1,7 +1,7 @@
 //! The data that Locust's own page is loaded with: `window.templateArgs`, with Locust's keys.
 
 use akrida_report::{milliseconds, utc};
-use akrida_state::view::{HistoryPoint, RunView, Status};
+use akrida_results::view::{HistoryPoint, RunView, Status};
 use akrida_web::LocustPage;
 use serde_json::{Map, Value, json};
 

@@ -9,7 +9,7 @@ use akrida_http::destination::{Destination, Response, retry_delay};
 use akrida_model::one_line::one_line;
 use akrida_model::receiver::parse_url;
 use akrida_os::wall_clock::now_unix_ms;
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::{RunView, Status};
 use anyhow::Context;
 use awc::http::StatusCode;
 use bytes::Bytes;
@@ -19,9 +19,8 @@ use prost::Message as _;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::delta;
 use super::timeline::Timeline;
-use super::{Otlp, OtlpConfig, metrics, proto};
+use super::{Otlp, OtlpConfig, delta, metrics, proto};
 
 /// The delays between attempts. The last repeats until the timeout.
 const BACKOFF: [Duration; 3] = [Duration::from_millis(500), Duration::from_secs(1), Duration::from_secs(2)];

@@ -6,7 +6,8 @@ use akrida_criteria::threshold::quantity::{Quantity, Unit};
 use akrida_criteria::threshold::result::Verdict;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics, StreamMetric};
-use akrida_state::view::{EndpointView, RunView, Status, validity};
+use akrida_results::validity;
+use akrida_results::view::{EndpointView, RunView, Status};
 
 use super::proto::{self, CUMULATIVE, Metric};
 use super::timeline::Window;

@@ -2,7 +2,7 @@
 //! not precede earlier points, whatever the clocks of the masters and of this process do.
 
 use akrida_model::ids::RunId;
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::{RunView, Status};
 
 /// The time that cumulative values cover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

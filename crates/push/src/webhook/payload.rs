@@ -6,9 +6,9 @@ use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
 use akrida_report::numbers::grouped;
 use akrida_report::{summary, utc};
-use akrida_state::ownership::Owner;
+use akrida_results::view::{RunView, Status};
+use akrida_state::owner::Owner;
 use akrida_state::unstarted::UnstartedRun;
-use akrida_state::view::{RunView, Status};
 use akrida_state::webhooks::WebhookEvent;
 use serde_json::{Value, json};
 

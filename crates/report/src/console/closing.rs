@@ -6,7 +6,7 @@ use akrida_analysis::comparison::Comparison;
 use akrida_model::excerpt::summary;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
-use akrida_state::view::{ArrivalsView, RunView};
+use akrida_results::view::{ArrivalsView, RunView};
 
 use super::{Rates, printable, tables};
 use crate::fit::Layout;

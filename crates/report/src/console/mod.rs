@@ -12,7 +12,7 @@ mod tables;
 #[cfg(test)]
 mod tests;
 
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 
 use crate::fit::Layout;
 use crate::load_text::{LATENCY_FROM_DUE, SERVICE_TIME};

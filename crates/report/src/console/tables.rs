@@ -1,7 +1,7 @@
 //! Statistics, percentiles and errors as aligned text.
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{EndpointView, ErrorView};
+use akrida_results::view::{EndpointView, ErrorView};
 
 use super::{Rates, printable};
 use crate::fit::{Fit, Layout};

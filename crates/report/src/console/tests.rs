@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use akrida_model::stats::client_paths::ClientPath;
-use akrida_state::view::validity::Verdict;
+use akrida_results::validity::Verdict;
 
 use super::*;
 use crate::sample_view;
@@ -172,7 +172,7 @@ fn control_characters_do_not_reach_the_terminal() {
 fn the_periodic_table_of_a_brief_view_is_that_of_the_whole_one() {
     for mut view in [sample_view::small(), sample_view::busy(), sample_view::open(), sample_view::empty()] {
         assert_eq!(summary(&view.clone().into_brief(), Layout::Pipe), summary(&view, Layout::Pipe), "it has ended");
-        view.status = akrida_state::view::Status::Running;
+        view.status = akrida_results::view::Status::Running;
         let brief = view.clone().into_brief();
         assert_eq!(periodic(&brief, Layout::Pipe), periodic(&view, Layout::Pipe));
         assert!(brief.endpoints.iter().all(|line| line.latency.buckets().count() <= 1 && line.ok_latency.is_empty()));

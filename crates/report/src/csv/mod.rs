@@ -13,12 +13,12 @@ use std::fs::File;
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::{RunView, Status};
+pub use rows::{exceptions, failures, history, history_header, history_rows, metrics, stats};
+pub use series::{endpoint_series, full_history, worker_series};
 
 use crate::file::{self, WriteError};
 use crate::utc;
-pub use rows::{exceptions, failures, history, history_header, history_rows, metrics, stats};
-pub use series::{endpoint_series, full_history, worker_series};
 
 /// Every file that `--csv PREFIX` may write.
 #[must_use]

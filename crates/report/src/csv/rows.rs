@@ -5,7 +5,7 @@
 //! be whole, so it has two decimals below 10 ms.
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{EndpointView, RunView};
+use akrida_results::view::{EndpointView, RunView};
 
 use crate::numbers::{finite, shortest};
 use crate::percentiles::{REPORTED, or_zero_us};

@@ -2,8 +2,8 @@
 
 use akrida_model::stats::breakdown::{Counts, Point};
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
-use akrida_state::view::RunView;
-use akrida_state::view::breakdown::SeriesPoint;
+use akrida_results::view::RunView;
+use akrida_results::view::breakdown::SeriesPoint;
 
 use super::rows::{aggregate_history, cell, header, history_header, text, unknown};
 use crate::milliseconds;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use akrida_state::view::ErrorView;
+use akrida_results::view::ErrorView;
 
 use super::*;
 use crate::sample_view::{self, STARTED_UNIX_MS};

@@ -3,7 +3,7 @@
 use akrida_analysis::comparison::Comparison;
 use akrida_analysis::figure_change::{FigureChange, Outcome};
 use akrida_analysis::findings::{Evidence, Finding};
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use serde_json::{Value, json};
 
 use crate::compare;

@@ -1,7 +1,7 @@
 //! The charts of a report: rates, percentiles and users over time, and the spectrum of all latencies.
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{EndpointView, HistoryPoint, RunView};
+use akrida_results::view::{EndpointView, HistoryPoint, RunView};
 
 use super::axis::{self, Tick};
 use super::even_widths::with_even_widths;

@@ -4,7 +4,7 @@
 //! of them, so a target that is always as fast would seem to get faster towards the end of the run, and one that gets
 //! slower would not.
 
-use akrida_state::view::HistoryPoint;
+use akrida_results::view::HistoryPoint;
 
 use crate::numbers::finite;
 

@@ -19,7 +19,7 @@ mod tests;
 use std::sync::LazyLock;
 
 use akrida_analysis::comparison::Comparison;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use minijinja::value::Serde;
 use minijinja::{Environment, context};
 use serde_json::Value;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use akrida_analysis::estimates::Figure;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use html_escape::encode_text;
 
 use super::axis::{self, Tick};

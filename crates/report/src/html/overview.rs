@@ -2,7 +2,8 @@
 
 use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::plan::arrivals::Distribution;
-use akrida_state::view::{ArrivalsView, RunView, Status, validity};
+use akrida_results::validity;
+use akrida_results::view::{ArrivalsView, RunView, Status};
 use serde::Serialize;
 
 use super::format::{self, mean_ms, optional_ms, percent, rate};

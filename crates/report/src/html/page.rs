@@ -2,7 +2,7 @@
 
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths, Fallback};
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{EndpointView, ErrorView, ExceptionView, RunView};
+use akrida_results::view::{EndpointView, ErrorView, ExceptionView, RunView};
 use serde::Serialize;
 
 use super::format::{mean_ms, optional_ms, percent, rate};

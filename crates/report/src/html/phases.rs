@@ -1,7 +1,7 @@
 //! The table of phases: how long connecting, the TLS handshake and the first byte took.
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::{EndpointView, RunView};
+use akrida_results::view::{EndpointView, RunView};
 use serde::Serialize;
 
 use super::format::optional_ms;

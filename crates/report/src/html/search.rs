@@ -1,7 +1,7 @@
 //! The section of a capacity search: its result, its steps, and the curve of latency over throughput.
 
 use akrida_criteria::search::step::{Step, StepVerdict};
-use akrida_state::view::search::SearchView;
+use akrida_results::view::search::SearchView;
 use minijinja::value::Serde;
 use minijinja::{Value, context};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use akrida_model::stats::breakdown::{Counts, Point};
-use akrida_state::view::breakdown::{SeriesPoint, WorkerOrder};
-use akrida_state::view::{EndpointView, HistoryPoint, RunView};
+use akrida_results::view::breakdown::{SeriesPoint, WorkerOrder};
+use akrida_results::view::{EndpointView, HistoryPoint, RunView};
 use minijinja::{Value, context};
 
 use super::charts::{self, Series};

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::limits::CURRENT_WINDOW;
-use akrida_state::view::{EndpointView, RunView, Status, validity};
+use akrida_results::validity;
+use akrida_results::view::{EndpointView, RunView, Status};
 
 use super::figures::{clock, count, max_ms, percent, quantile_ms, rate, sparkline};
 use super::limits::{ERROR_LINES_MAX, OLD_FIGURES, SPARKLINE_S};

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use akrida_model::ids::RunId;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
 use akrida_model::stats::histogram::Histogram;
-use akrida_state::view::validity::Validity;
-use akrida_state::view::{ArrivalsView, ErrorView, HistoryPoint, RunInfo};
+use akrida_results::validity::Validity;
+use akrida_results::view::{ArrivalsView, ErrorView, HistoryPoint, RunInfo};
 use proptest::prelude::*;
 use unicode_width::UnicodeWidthStr;
 
@@ -57,13 +57,13 @@ pub(in crate::live) fn view() -> RunView {
         arrivals: None,
         thresholds: Vec::new(),
         history: (0..90).map(|second| point(second, second as f64)).collect(),
-        incidents: akrida_state::view::Incidents::default(),
+        incidents: akrida_results::view::Incidents::default(),
         validity: Validity { verdict: validity::Verdict::Valid, reasons: Vec::new() },
         heat: akrida_model::stats::heat::HeatMap::default(),
-        breakdown: akrida_state::view::breakdown::BreakdownView::default(),
+        breakdown: akrida_results::view::breakdown::BreakdownView::default(),
         rounded_latencies: 0,
         master_side: None,
-        hooks: akrida_state::view::hooks::HooksView::default(),
+        hooks: akrida_results::view::hooks::HooksView::default(),
         client_paths: akrida_model::stats::client_paths::ClientPaths::default(),
         search: None,
         metrics: akrida_model::stats::metrics::Metrics::default(),

@@ -1,7 +1,7 @@
 //! Translates keys into what the user asks for.
 
 use akrida_model::limits::{SPAWN_RATE_MAX_PER_S, USERS_MAX};
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::{RunView, Status};
 
 /// What the user asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
-use akrida_state::view::{EndpointView, ErrorView, ExceptionView, HistoryPoint, RunView};
+use akrida_results::view::{EndpointView, ErrorView, ExceptionView, HistoryPoint, RunView};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Number;

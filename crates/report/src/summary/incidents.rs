@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use akrida_results::view::master_side::LostHostView;
+use akrida_results::view::{self, shortfall};
 use akrida_state::drill::DrillNote;
-use akrida_state::view::master_side::LostHostView;
-use akrida_state::view::{self, shortfall};
 use schemars::JsonSchema;
 use serde::Serialize;
 

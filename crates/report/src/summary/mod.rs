@@ -19,7 +19,7 @@ use akrida_analysis::comparison::Comparison;
 use akrida_analysis::estimates::Estimates;
 use akrida_analysis::findings::Finding;
 pub use akrida_analysis::summary_file::SCHEMA_VERSION;
-use akrida_state::view::{HistoryPoint, RunView};
+use akrida_results::view::{HistoryPoint, RunView};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};

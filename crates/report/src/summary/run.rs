@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths};
-use akrida_state::view::hooks::{HookView, HooksView};
-use akrida_state::view::loads::{IterationsView, LoadView};
-use akrida_state::view::{ArrivalsView, RunView};
+use akrida_results::view::hooks::{HookView, HooksView};
+use akrida_results::view::loads::{IterationsView, LoadView};
+use akrida_results::view::{ArrivalsView, RunView};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::samples;
-use akrida_state::view::RunView;
+use akrida_results::view::RunView;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,9 +1,9 @@
 //! Tests of the summary.
 
 use akrida_model::ids::WorkerId;
-use akrida_state::view::LostWorkerView;
-use akrida_state::view::master_side::LostHostView;
-use akrida_state::view::shortfall::{LoadUnit, Shortfall};
+use akrida_results::view::LostWorkerView;
+use akrida_results::view::master_side::LostHostView;
+use akrida_results::view::shortfall::{LoadUnit, Shortfall};
 use akrida_state::worker::LossReason;
 
 use super::*;
@@ -44,7 +44,7 @@ fn incidents_are_told_with_their_seconds() {
     let lost = LostHostView { host: "a".into(), at_s: 4.5, successor: None, taken_over_at_s: None };
     let replaced = LostHostView { successor: Some("b".into()), taken_over_at_s: Some(5.5), ..lost.clone() };
     view.incidents.lost_hosts = vec![replaced, lost];
-    let intervals = vec![akrida_state::view::shortfall::ShortfallInterval { from_s: 3.0, to_s: 5.0, missing: 7.5 }];
+    let intervals = vec![akrida_results::view::shortfall::ShortfallInterval { from_s: 3.0, to_s: 5.0, missing: 7.5 }];
     let (unit, verdict) = (LoadUnit::UserSeconds, view.validity.verdict);
     view.incidents.shortfall = Some(Shortfall { unit, planned: 50.0, missing: 7.5, intervals, verdict });
     view.incidents.users_out_of_rows.0.insert("ids".into(), 4);

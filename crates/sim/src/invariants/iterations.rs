@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use akrida_model::ids::RunId;
 use akrida_model::plan::loads::{ClassLoad, IterationCount};
+use akrida_results::view::RunView;
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::{Run, RunPhase};
-use akrida_state::view::RunView;
 
 use super::{Counts, Invariant};
 

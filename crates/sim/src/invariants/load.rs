@@ -8,10 +8,10 @@ use std::ops::RangeInclusive;
 
 use akrida_model::ids::RunId;
 use akrida_model::plan::slots::SLOTS_U64;
-use akrida_state::command::StopReason;
+use akrida_model::stop_reason::StopReason;
+use akrida_results::validity::Verdict;
+use akrida_results::view::RunView;
 use akrida_state::run::{Run, RunPhase};
-use akrida_state::view::RunView;
-use akrida_state::view::validity::Verdict;
 
 use super::ledger::Ledger;
 use super::{Counts, Invariant};

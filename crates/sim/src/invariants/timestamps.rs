@@ -5,8 +5,9 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::RunId;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::ClusterState;
-use akrida_state::command::{Command, StopReason};
+use akrida_state::command::Command;
 use akrida_state::master_side::HostAction;
 use akrida_state::record::Record;
 use akrida_state::run::RunPhase;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::RunId;
+use akrida_results::verdict::Verdict;
+use akrida_results::view::RunView;
+use akrida_results::view::line::RunLine;
 use akrida_state::run::Run;
-use akrida_state::verdict::Verdict;
-use akrida_state::view::RunView;
-use akrida_state::view::line::RunLine;
 
 use super::{Counts, Invariant};
 use crate::bugs::Bug;

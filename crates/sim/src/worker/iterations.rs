@@ -4,9 +4,10 @@
 use std::collections::BTreeMap;
 
 use akrida_cluster::worker::{LoadOrder, RunEvent};
+use akrida_model::assignment::Assignment;
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::rows::iterations::{IterationPool, IterationStock, IterationTally, Turn};
-use akrida_wire::Assignment;
+use akrida_model::rows::request::RowRequest;
 
 use crate::bugs::Bug;
 use crate::event::WorkerEvent;
@@ -99,7 +100,7 @@ impl World {
         let turn = stock.take(user);
         stock.waiting += u64::from(turn == Turn::Wait);
         let feeder = IterationPool { load: number, position }.feeder();
-        let wanted = stock.demand().map(|want| RunEvent::RowsWanted { feeder, used: Vec::new(), want });
+        let wanted = stock.demand().map(|want| RunEvent::Rows(RowRequest::Lease { feeder, used: Vec::new(), want }));
         load.iterations.turns.insert(token, turn);
         let planned = load.iterations.loads[number].clone();
         wanted.into_iter().for_each(|wanted| self.plan_at_worker(at, 1, WorkerEvent::OfRun(run, wanted)));

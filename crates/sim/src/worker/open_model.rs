@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad, handover_us, served_from_us};
+use akrida_model::assignment::Assignment;
 use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, LatePolicy};
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::measurements::Arrivals;
-use akrida_wire::Assignment;
 
 /// Enough for arrivals to be shared within a worker.
 const ARBITERS: u64 = 2;

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use akrida_cluster::worker::RunEvent;
 use akrida_feeders::stock::{self, Per, RowStock, Source, StockKind, StockSpec};
+use akrida_model::assignment::Assignment;
 use akrida_model::rows::ranges::{RowRange, RowSet};
-use akrida_wire::Assignment;
+use akrida_model::rows::request::RowRequest;
 
 use super::engine::Load;
 use crate::bugs::Bug;
@@ -38,11 +39,11 @@ impl Rows {
         self.waiting.clear();
         let mut closed = self.stock.close();
         match &mut closed {
-            Some(RunEvent::RowsClosed { unused, .. }) => unused.extend(self.unsettled.ranges()),
-            Some(RunEvent::ExchangeRows(request)) => request.returned.extend(self.unsettled.ranges()),
+            Some(RowRequest::Close { unused, .. }) => unused.extend(self.unsettled.ranges()),
+            Some(RowRequest::Exchange(request)) => request.returned.extend(self.unsettled.ranges()),
             _ => {}
         }
-        closed
+        closed.map(RunEvent::Rows)
     }
 
     /// Its user is done with a row at once.
@@ -100,9 +101,9 @@ impl World {
         }
         rows.stock.waiting = rows.waiting.len() as u64;
         let Some(mut event) = rows.stock.request(now_us) else { return };
-        if let (RunEvent::ExchangeRows(request), Some(Bug::HideRows)) = (&mut event, self.bug) {
+        if let (RowRequest::Exchange(request), Some(Bug::HideRows)) = (&mut event, self.bug) {
             request.kept = 0;
         }
-        self.plan_at_worker(at, 1, WorkerEvent::OfRun(run, event));
+        self.plan_at_worker(at, 1, WorkerEvent::OfRun(run, RunEvent::Rows(event)));
     }
 }

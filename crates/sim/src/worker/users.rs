@@ -1,11 +1,11 @@
 //! Carries out the core's orders about users.
 
 use akrida_cluster::worker::{Output, RunEvent, Sealed};
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::RunId;
 use akrida_model::rows::iterations::IterationPool;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
-use akrida_wire::Assignment;
 
 use super::engine::{Load, Open};
 use super::iterations::Iterations;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use akrida_model::ids::{Incarnation, WorkerId};
+use akrida_model::rows::exchange::{Closing, ExchangeId, RowAction, RowExchange, RowReply};
 use akrida_model::rows::leases::{NotLeased, RowLeases};
 use akrida_model::rows::ranges::RowRange;
 use serde::{Deserialize, Serialize};
 
-use super::exchange::{Closing, ExchangeId, RowAction, RowExchange, RowReply};
 use crate::Effect;
 use crate::command::Refusal;
 use crate::participant::Participant;

@@ -152,7 +152,7 @@ fn an_action_is_noted_once_with_what_came_of_it() {
     let start = || Command::StartRun { run: RUN, spec: Box::new(spec(LossPolicy::Replace)) };
     log.apply_as(start(), request("k")).reply.expect("starts");
     log.apply_as(start(), request("k")).reply.expect("as the first time");
-    let stop = Command::StopRun { run: RunId(1), at_us: 0, reason: crate::command::StopReason::Requested };
+    let stop = Command::StopRun { run: RunId(1), at_us: 0, reason: akrida_model::stop_reason::StopReason::Requested };
     log.apply_as(stop, request("other")).reply.expect_err("no such run");
     assert_eq!(log.access("eve", AccessChange::Refuse), Err(Refusal::NotLetIn));
     let audit = log.audit();

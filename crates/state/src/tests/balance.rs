@@ -186,7 +186,7 @@ fn joiners_are_sent_away_when_the_run_stops() {
     let mut log = Log::running(&["a"], spec(LossPolicy::Replace));
     log.register("b", 1);
     rebalance(&mut log);
-    let stop = Command::StopRun { run: RUN, at_us: 5, reason: command::StopReason::Requested };
+    let stop = Command::StopRun { run: RUN, at_us: 5, reason: StopReason::Requested };
     let effects = log.apply(stop).expect("stops");
     assert!(effects.contains(&Effect::Leave { run: RUN, worker: worker("b") }));
     log.apply(batch(vec![last_part("a", 1)])).expect("continues");

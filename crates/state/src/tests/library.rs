@@ -3,11 +3,11 @@
 use akrida_model::bundle::{BundleKind, BundleSelection, FileContent};
 use akrida_model::chunks::ChunkedFile;
 use akrida_model::document::Format;
+use akrida_model::stop_reason::StopReason;
 
 use super::*;
-use crate::command::StopReason;
 use crate::library::{LibraryChange, SavedScenario};
-use crate::ownership::Owner;
+use crate::owner::Owner;
 use crate::provenance::{Content, Provenance, Recipe, Source, Version};
 
 pub(super) fn owner(name: &str) -> Owner {

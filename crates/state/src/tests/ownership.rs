@@ -1,11 +1,13 @@
 //! Who may change a run, and what the audit records of it.
 
+use akrida_model::stop_reason::StopReason;
+
 use super::library::{finish, owned, owner, save, start};
 use super::*;
 use crate::audit::Author;
-use crate::command::{QueuePolicy, StopReason};
+use crate::command::QueuePolicy;
 use crate::library::LibraryChange;
-use crate::ownership::Owner;
+use crate::owner::Owner;
 use crate::provenance::Source;
 use crate::queue::DequeueReason;
 

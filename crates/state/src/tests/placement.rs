@@ -4,7 +4,6 @@ use super::sharing::{sized, waiting};
 use super::*;
 use crate::cluster_version::RELEASE_0_3;
 use crate::requirements::{Requirements, Server, Support};
-use crate::view::RunView;
 use crate::worker::{AvailabilityChange, Unavailability};
 
 fn server(host: &str, port: Option<u16>) -> Vec<Server> {
@@ -104,7 +103,7 @@ fn a_spare_replaces_the_only_worker_before_and_after_the_launch() {
     exclude_first(&mut log);
     log.apply(Command::LaunchRun { run: RunId(1) }).unwrap();
     assert_eq!(log.kept(), [0, 65_536]);
-    assert_eq!(RunView::from_run(log.run()).incidents.excluded_workers.len(), 1, "the replaced one is named");
+    assert_eq!(log.run().excluded().count(), 1, "the replaced one is named");
     assert!(log.lose("b", LossReason::Died).contains(&Effect::BeginRun(RunId(1), vec![2])));
     log.register_as("c", 2, plain());
     assert_eq!((log.workers_of(1), log.run().losses().len()), (vec!["c"], 1), "a restarted worker is its own spare");
@@ -117,7 +116,7 @@ fn a_broken_test_is_not_tried_on_every_worker() {
     while log.state.has_active_run() {
         exclude_first(&mut log);
     }
-    assert_eq!(RunView::from_run(log.run()).incidents.excluded_workers.len(), 1 + limits::SPARES_PER_WORKER_MAX);
+    assert_eq!(log.run().excluded().count(), 1 + limits::SPARES_PER_WORKER_MAX);
 }
 
 #[test]

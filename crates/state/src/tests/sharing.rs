@@ -1,8 +1,9 @@
 use akrida_model::hooks::{Hook, HookPlan};
+use akrida_model::stop_reason::StopReason;
 
 use super::*;
 use crate::cluster_version::RELEASE_0_2;
-use crate::command::{QueuePolicy, StopReason};
+use crate::command::QueuePolicy;
 use crate::hooks::{HookChange, HookJob};
 use crate::master_side::{HostAction, HostId, HostKind};
 use crate::queue::DequeueReason;

@@ -12,7 +12,7 @@ fn a_run_is_prepared_launched_stopped_and_ended() {
     assert_eq!(launched, [Effect::LaunchRun(RUN, vec![0, 1])]);
     assert_eq!(log.run().phase(), RunPhase::Active);
     assert!(log.apply(Command::LaunchRun { run: RUN }).is_err(), "once");
-    let stop = Command::StopRun { run: RUN, at_us: 5, reason: command::StopReason::Requested };
+    let stop = Command::StopRun { run: RUN, at_us: 5, reason: StopReason::Requested };
     assert_eq!(log.apply(stop).expect("stops"), [Effect::UpdateRun(RUN)]);
     assert_eq!(log.run().phase(), RunPhase::Stopping);
     log.apply(batch(vec![last_part("a", 1), last_part("b", 1)])).expect("continues");
@@ -54,7 +54,7 @@ fn only_present_workers_with_all_tags_take_part() {
 fn a_run_that_is_stopped_before_it_was_launched_is_over() {
     let mut log = Log::with_workers(&["a"]);
     log.start(spec(LossPolicy::Replace)).expect("starts");
-    let stop = Command::StopRun { run: RUN, at_us: 0, reason: command::StopReason::Requested };
+    let stop = Command::StopRun { run: RUN, at_us: 0, reason: StopReason::Requested };
     let effects = log.apply(stop).expect("stops");
     assert_eq!(effects, [Effect::Leave { run: RUN, worker: worker("a") }, Effect::RunEnded(RUN)]);
     assert_eq!(log.run().phase(), RunPhase::Ended);
@@ -70,7 +70,7 @@ fn a_run_that_nobody_can_prepare_ends_and_says_why() {
     assert_eq!(log.kept(), [0, SLOTS_U64], "the rest is dealt again");
     log.apply(exclude("b")).expect("takes part");
     assert_eq!(log.run().phase(), RunPhase::Ended);
-    assert_eq!(log.run().stop_reason(), Some(command::StopReason::NoWorkerReady));
+    assert_eq!(log.run().stop_reason(), Some(StopReason::NoWorkerReady));
     assert_eq!(log.run().excluded().count(), 2);
 }
 

@@ -1,7 +1,7 @@
 use akrida_criteria::threshold::parse::{Options, parse};
+use akrida_model::stop_reason::StopReason;
 
 use super::*;
-use crate::command::StopReason;
 use crate::webhooks::WebhookEvent::{self, RunEnded, ThresholdMissed};
 use crate::webhooks::{AttemptOutcome, DeliveryCounts, Subscription, WebhookChange};
 

@@ -5,9 +5,9 @@
 
 use std::sync::Arc;
 
+use akrida_results::view::RunView;
 use akrida_state::ClusterState;
 use akrida_state::run::Run;
-use akrida_state::view::RunView;
 
 /// A run in the metrics.
 #[derive(Clone, Debug)]

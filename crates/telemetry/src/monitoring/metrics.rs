@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::stats::histogram::Histogram;
+use akrida_results::view::{RunView, Status};
 use akrida_state::ClusterState;
-use akrida_state::view::{RunView, Status};
 use akrida_state::webhooks::WebhookStatus;
 
 use super::exported_runs::ExportedRun;

@@ -9,9 +9,10 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::{Poll, Waker};
 
-use akrida_cluster::worker::backlog::{Backlog, class_in_need, furthest_behind};
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::arrivals::Arrival;
+
+use super::backlog::{Backlog, class_in_need, furthest_behind};
 
 /// Idle users and waiting arrivals, per class.
 #[derive(Debug)]
@@ -257,7 +258,6 @@ impl Drop for IdleGuard<'_> {
 
 #[cfg(test)]
 mod tests {
-    use akrida_cluster::limits;
     use futures_util::FutureExt;
 
     use super::*;
@@ -312,7 +312,7 @@ mod tests {
     fn what_waits_too_long_or_to_the_end_is_dropped_and_counted() {
         let dispatcher = ArrivalDispatcher::new(1);
         (0..10).for_each(|index| assert!(dispatcher.enqueue(0, arrival(index))));
-        let wait_us = limits::LATE_ARRIVAL_WAIT.as_micros() as u64;
+        let wait_us = crate::shared::backlog::LATE_ARRIVAL_WAIT.as_micros() as u64;
         assert_eq!(dispatcher.expire(wait_us + 3_500_000), 4);
         dispatcher.close();
         assert!(!dispatcher.enqueue(0, arrival(11)));

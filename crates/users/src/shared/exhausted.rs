@@ -2,7 +2,7 @@
 
 use actix::{Message, Recipient};
 use akrida_model::ids::RunId;
-use akrida_state::command::StopReason;
+use akrida_model::stop_reason::StopReason;
 
 /// Nothing is left for the users of a run to do, and it is to end. Sent once in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Message)]

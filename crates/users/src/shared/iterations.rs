@@ -4,10 +4,10 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use actix::Recipient;
-use akrida_cluster::worker::RunEvent;
 use akrida_model::ids::{RunId, UserIndex};
 use akrida_model::plan::loads::IterationCount;
 use akrida_model::rows::iterations::{IterationPool, IterationStock, Turn};
+use akrida_model::rows::request::RowRequest;
 use tokio::sync::Notify;
 
 use super::row_link::AskRows;
@@ -35,8 +35,8 @@ impl SharedIterations {
         let changed = change(&mut stock);
         if let Some(want) = stock.demand() {
             // One request at a time waits for its answer, so a full mailbox is no reason to lose it.
-            let event = RunEvent::RowsWanted { feeder: self.pool.feeder(), used: Vec::new(), want };
-            self.worker.do_send(AskRows { run: self.run, event });
+            let request = RowRequest::Lease { feeder: self.pool.feeder(), used: Vec::new(), want };
+            self.worker.do_send(AskRows { run: self.run, request });
         }
         changed
     }

@@ -1,5 +1,6 @@
 //! What the users of an arbiter or a process have in common.
 
+pub mod backlog;
 pub mod context;
 pub mod dispatcher;
 pub mod exhausted;

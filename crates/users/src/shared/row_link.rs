@@ -1,9 +1,10 @@
 //! The way from feeders and iterations to the worker, which passes their requests on to the leader.
 
 use actix::{Message, Recipient};
-use akrida_cluster::worker::RunEvent;
 use akrida_feeders::WorkerLink;
 use akrida_model::ids::RunId;
+use akrida_model::rows::request::RowRequest;
+use akrida_model::stop_reason::StopReason;
 
 use super::exhausted::ExhaustedNotice;
 
@@ -14,7 +15,7 @@ pub struct AskRows {
     /// Which run.
     pub run: RunId,
     /// The request.
-    pub event: RunEvent,
+    pub request: RowRequest,
 }
 
 /// The worker, as the feeders of one run see it.
@@ -27,11 +28,12 @@ pub struct RowLink {
 }
 
 impl WorkerLink for RowLink {
-    fn send(&self, event: RunEvent) {
-        match event {
-            RunEvent::Exhausted(reason) => self.exhausted.tell(reason),
-            // One request of each feeder at a time waits for its answer, so a full mailbox is no reason to lose it.
-            event => self.rows.do_send(AskRows { run: self.exhausted.run, event }),
-        }
+    fn send(&self, request: RowRequest) {
+        // One request of each feeder at a time waits for its answer, so a full mailbox is no reason to lose it.
+        self.rows.do_send(AskRows { run: self.exhausted.run, request });
+    }
+
+    fn stop_run(&self) {
+        self.exhausted.tell(StopReason::DataExhausted);
     }
 }

@@ -3,11 +3,11 @@
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
+use akrida_model::assignment::Assignment;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::mixed::finalised;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::settings::SEED;
-use akrida_wire::Assignment;
 
 /// The seeds of one worker in one run.
 #[derive(Debug)]

@@ -3,7 +3,7 @@
 
 use akrida_coordinator::{PlacedView, PlacedViewReceiver};
 use akrida_model::ids::RunId;
-use akrida_state::view::Status;
+use akrida_results::view::Status;
 use tokio::sync::watch::{Sender, channel};
 use tokio::time::sleep;
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use akrida_coordinator::CurrentRuns;
 use akrida_model::ids::{LogIndex, RunId};
-use akrida_state::view::series_changes::{SeriesChanges, SeriesUpdate};
-use akrida_state::view::{RunView, Status};
+use akrida_results::view::series_changes::{SeriesChanges, SeriesUpdate};
+use akrida_results::view::{RunView, Status};
 use serde_json::{Value, json};
 
 use crate::app_state::Renderers;

@@ -7,7 +7,7 @@ use actix_web::{HttpMessage as _, HttpRequest};
 use akrida_config::credentials::user_name;
 use akrida_state::access::{ANYBODY, RelayKey, Role};
 use akrida_state::audit::Author;
-use akrida_state::ownership::Owner;
+use akrida_state::owner::Owner;
 
 use super::client_address::{Client, WORD_OF_MASTER};
 use super::credential::Credential;

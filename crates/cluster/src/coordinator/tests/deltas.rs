@@ -1,9 +1,9 @@
 use akrida_model::limits::LATENCY_DIGITS;
 use akrida_model::stats::client_paths::ClientPath;
 use akrida_model::stats::histogram::{Exact, Histogram};
+use akrida_results::view::line::RunLine;
+use akrida_results::view::{Audit, RunView};
 use akrida_state::limits::{LAST_DELTAS_WAIT, LAUNCH_AHEAD};
-use akrida_state::view::line::RunLine;
-use akrida_state::view::{Audit, RunView};
 use proptest::prelude::*;
 
 use super::*;

@@ -1,8 +1,9 @@
 //! A leader with hosts of master-side code.
 
+use akrida_results::verdict::evaluate;
 use akrida_state::cluster_version;
+use akrida_state::gate::Gate;
 use akrida_state::master_side::{HostAction, HostKind, MasterSide};
-use akrida_state::verdict::{Gate, evaluate};
 use akrida_wire::master_side::{HostRequest, HostStatus, Segment};
 
 use super::*;

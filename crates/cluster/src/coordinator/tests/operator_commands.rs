@@ -1,6 +1,6 @@
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_state::command::LossPolicy;
-use akrida_state::view::workers::WorkerState;
+use akrida_state::worker_view::WorkerState;
 
 use super::*;
 use crate::limits::{EDIT_AHEAD, OTHERS_END_WAIT};

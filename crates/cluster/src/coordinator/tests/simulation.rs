@@ -5,14 +5,14 @@ mod fake_worker;
 
 use std::collections::BTreeSet;
 
+use akrida_results::view::line::RunLine;
 use akrida_state::command::LossPolicy;
-use akrida_state::view::line::RunLine;
+use fake_worker::FakeWorker;
 use proptest::prelude::{Just, ProptestConfig, any, prop, prop_oneof, proptest};
 use proptest::strategy::Strategy as Fates;
 
 use super::*;
 use crate::limits::DRAIN_MAX;
-use fake_worker::FakeWorker;
 
 const STEP_US: u64 = 250_000;
 /// Slots that are looked at: the lowest ones stand for all, as slots are dealt in turn.

@@ -1,6 +1,6 @@
 //! The end of a run for a worker, and the end of a worker.
 
-use akrida_state::command::StopReason;
+use akrida_model::stop_reason::StopReason;
 use akrida_wire::Greeting;
 
 use super::*;

@@ -1,6 +1,7 @@
 //! Random inputs in random order: no panic, and no user outside the worker's slots or without a lease.
 
-use akrida_state::command::StopReason;
+use akrida_model::rows::request::RowRequest;
+use akrida_model::stop_reason::StopReason;
 use proptest::prelude::*;
 
 use super::*;
@@ -54,8 +55,12 @@ fn some_event() -> impl Strategy<Value = RunEvent> {
         Just(RunEvent::UsersStopped),
         (0_u64..6).prop_map(|epoch| RunEvent::SlotsLeft { epoch }),
         Just(RunEvent::Exhausted(StopReason::DataExhausted)),
-        (0_u32..2, 0_u64..9).prop_map(|(feeder, want)| RunEvent::RowsWanted { feeder, used: Vec::new(), want }),
-        (0_u32..2).prop_map(|feeder| RunEvent::RowsClosed { feeder, unused: Vec::new() }),
+        (0_u32..2, 0_u64..9).prop_map(|(feeder, want)| RunEvent::Rows(RowRequest::Lease {
+            feeder,
+            used: Vec::new(),
+            want
+        })),
+        (0_u32..2).prop_map(|feeder| RunEvent::Rows(RowRequest::Close { feeder, unused: Vec::new() })),
     ]
 }
 

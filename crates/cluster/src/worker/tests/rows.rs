@@ -1,6 +1,7 @@
 //! Rows that only one user may have are asked for until the leader answers.
 
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::rows::request::RowRequest;
 
 use super::*;
 use crate::limits::SAY_AGAIN;
@@ -10,7 +11,7 @@ fn range(low: u64, high: u64) -> RowRange {
 }
 
 fn wanted(want: u64) -> RunEvent {
-    RunEvent::RowsWanted { feeder: 2, used: vec![range(0, 3)], want }
+    RunEvent::Rows(RowRequest::Lease { feeder: 2, used: vec![range(0, 3)], want })
 }
 
 fn request(request: u64, want: u64) -> FromWorker {
@@ -53,7 +54,7 @@ fn what_was_not_used_is_given_back_to_whoever_leads() {
     let mut rig = Rig::running(Plan::new(1, rate(1.0), None), None);
     rig.event(wanted(10));
     let close = FromWorker::CloseRows { run: RUN, feeder: 2, unused: vec![range(5, 9)] };
-    let closed = rig.event(RunEvent::RowsClosed { feeder: 2, unused: vec![range(5, 9)] });
+    let closed = rig.event(RunEvent::Rows(RowRequest::Close { feeder: 2, unused: vec![range(5, 9)] }));
     assert_eq!(closed, [Output::Send(close.clone())]);
     rig.give(Input::LeaderFound);
     let outputs = rig.hear(welcome(0, None));
@@ -64,8 +65,8 @@ fn what_was_not_used_is_given_back_to_whoever_leads() {
 fn what_was_not_used_is_said_as_it_was_although_users_are_stopped_twice() {
     let mut rig = Rig::running(Plan::new(1, rate(1.0), None), None);
     let close = FromWorker::CloseRows { run: RUN, feeder: 2, unused: vec![range(5, 9)] };
-    rig.event(RunEvent::RowsClosed { feeder: 2, unused: vec![range(5, 9)] });
-    let again = rig.event(RunEvent::RowsClosed { feeder: 2, unused: Vec::new() });
+    rig.event(RunEvent::Rows(RowRequest::Close { feeder: 2, unused: vec![range(5, 9)] }));
+    let again = rig.event(RunEvent::Rows(RowRequest::Close { feeder: 2, unused: Vec::new() }));
     assert_eq!(again, [Output::Send(close)]);
 }
 
@@ -77,7 +78,7 @@ fn users_of_a_run_that_was_given_up_have_no_say_in_the_rows_when_the_worker_join
     rig.hear(ToWorker::Leave { run: RUN });
     rig.hear(begin(Plan::new(1, rate(1.0), None)));
     assert_eq!(rig.event(wanted(10)), []);
-    assert_eq!(rig.event(RunEvent::RowsClosed { feeder: 2, unused: vec![range(5, 9)] }), []);
+    assert_eq!(rig.event(RunEvent::Rows(RowRequest::Close { feeder: 2, unused: vec![range(5, 9)] })), []);
     rig.event(RunEvent::Prepared(Ok(())));
     rig.hear(launch(0));
     // A request from before may be applied only now, and whatever has a lower number gets no answer then.

@@ -9,16 +9,17 @@ use akrida_api::schedules::ScheduleListed;
 use akrida_cluster::schedules::find_next;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
+use akrida_results::baseline::attach_baseline;
+use akrida_results::view::trend::TrendPoint;
 use akrida_run::recipe::Repeat;
 use akrida_state::ClusterState;
 use akrida_state::audit::Author;
 use akrida_state::cluster_version::{RELEASE_0_2, RELEASE_0_3};
 use akrida_state::command::{Command, Refusal, RunSpec};
 use akrida_state::library::{LibraryChange, NamedScenario};
-use akrida_state::ownership::Owner;
+use akrida_state::owner::Owner;
 use akrida_state::request::RequestKey;
 use akrida_state::schedules::ScheduleChange;
-use akrida_state::view::trend::TrendPoint;
 use akrida_web::{Answering, ControlError, LibraryControl};
 use bytes::Bytes;
 use tokio::time::sleep;
@@ -149,7 +150,7 @@ impl Control {
             .await?;
         let Some(pinned) = pinned else { return Ok(spec) };
         apart(move || {
-            spec.attach_baseline(&pinned);
+            attach_baseline(&mut spec, &pinned);
             spec
         })
         .await

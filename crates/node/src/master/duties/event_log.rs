@@ -10,10 +10,10 @@ use std::time::{Duration, Instant};
 use akrida_model::ids::RunId;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_report::load_text::stop_reason;
+use akrida_results::view::line::RunLine;
 use akrida_state::ClusterState;
 use akrida_state::audit::Audited;
 use akrida_state::run::Run;
-use akrida_state::view::line::RunLine;
 use akrida_telemetry::logging::AUDIT;
 
 use crate::master::control::Control;

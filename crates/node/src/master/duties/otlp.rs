@@ -8,7 +8,7 @@ use actix_rt::task::spawn_blocking;
 use akrida_model::ids::RunId;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_push::otlp::{Exporter, Otlp};
-use akrida_state::view::Status;
+use akrida_results::view::Status;
 use akrida_web::MasterControl;
 use tokio::time::sleep;
 

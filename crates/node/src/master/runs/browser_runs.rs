@@ -11,12 +11,12 @@ use akrida_kind::options::RunOptions;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
+use akrida_results::view::RunView;
 use akrida_run::follow::{Display, follow};
 use akrida_run::kinds;
 use akrida_run::local_run::conclude;
 use akrida_run::outputs::Outputs;
 use akrida_scenario::model::Scenario;
-use akrida_state::view::RunView;
 use akrida_web::MasterControl;
 use anyhow::Context;
 

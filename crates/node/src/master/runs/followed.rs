@@ -7,10 +7,10 @@ use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::ViewReceiver;
 use akrida_coordinator::master_side::HostLink;
 use akrida_model::ids::RunId;
+use akrida_model::stop_reason::StopReason;
+use akrida_results::view::{RunView, Status};
 use akrida_run::run_group::RunGroup;
-use akrida_state::command::StopReason;
 use akrida_state::request::Reply;
-use akrida_state::view::{RunView, Status};
 use akrida_web::{ControlError, MasterControl};
 use tokio::sync::watch;
 

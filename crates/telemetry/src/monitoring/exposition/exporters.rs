@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use akrida_state::view::{EndpointView, RunView, Status};
+use akrida_results::view::{EndpointView, RunView, Status};
 
 use super::metric_set::MetricSet;
 use crate::monitoring::metrics::{LeaderMetrics, WorkerObservation};

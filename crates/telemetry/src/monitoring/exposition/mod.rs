@@ -83,7 +83,7 @@ mod tests {
 
     use akrida_model::ids::WorkerId;
     use akrida_model::stats::histogram::Histogram;
-    use akrida_state::view::{EndpointView, ErrorView, LostWorkerView, RunView, Status};
+    use akrida_results::view::{EndpointView, ErrorView, LostWorkerView, RunView, Status};
     use akrida_state::worker::LossReason;
 
     use super::super::metrics::{LeaderMetrics, MasterMetrics, PeerObservation, WorkerMetrics, WorkerObservation};

@@ -1,7 +1,7 @@
 //! The metrics of one run.
 
-use akrida_state::view::validity::Verdict;
-use akrida_state::view::{EndpointView, RunView, Status};
+use akrida_results::validity::Verdict;
+use akrida_results::view::{EndpointView, RunView, Status};
 use akrida_state::worker::LossReason;
 
 use super::metric_set::MetricSet;

@@ -1,0 +1,128 @@
+//! The reasons for which a run fails, strict or not.
+
+use std::sync::Arc;
+
+use akrida_criteria::threshold::parse::{Options, parse};
+use akrida_criteria::threshold::result::ThresholdResult;
+use akrida_model::excerpt::summary;
+use akrida_model::ids::WorkerId;
+use akrida_model::stop_reason::StopReason;
+use akrida_state::gate::Gate;
+
+use super::{is_of_listener, k6, list};
+use crate::view::RunView;
+use crate::view::search::{Outcome, SearchView};
+
+/// Those of a run that has ended. Code that judges it has seen its failures and exceptions, and decides about them.
+pub(crate) fn at_the_end(view: &RunView, gate: &Gate, is_judged_by_code: bool) -> Vec<String> {
+    let of_teardown = view.hooks.teardown_failure().map(str::to_owned);
+    if let Some(search) = &view.search {
+        return search_flaw(view, search, gate.may_be_stopped).into_iter().chain(of_teardown).collect();
+    }
+    if view.script.is_some() {
+        return k6::find_flaws(view).chain(thresholds(view)).chain(of_teardown).collect();
+    }
+    let stopped = time_until_stop(view).filter(|_| !gate.may_be_stopped);
+    let of_run = [stopped.map(|time| format!("another client stopped it after {time}")), thresholds(view)];
+    let of_users = if is_judged_by_code { [None, None] } else { [failures(view), exceptions(view)] };
+    of_run.into_iter().chain(of_users).chain([of_teardown]).flatten().collect()
+}
+
+/// Why an active run is failing. A threshold without data and an unfinished search count only at the end.
+pub(crate) fn so_far(view: &RunView) -> Vec<String> {
+    if let Some(reason) = fatal_failure(view) {
+        return vec![reason];
+    }
+    if view.search.is_some() {
+        return Vec::new();
+    }
+    let has_failed = view.thresholds.iter().any(|result| !result.verdict.is_kept() && result.observed.is_some());
+    if view.script.is_some() {
+        return k6::find_flaws(view).chain(thresholds(view).filter(|_| has_failed)).collect();
+    }
+    [thresholds(view).filter(|_| has_failed), failures(view), exceptions(view), listeners(view)]
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
+/// Why a run could not start or go on, whatever its figures, and what became of its teardown then.
+pub(crate) fn fatal_failure(view: &RunView) -> Option<String> {
+    let of_setup = view.hooks.setup_failure().map(|failure| format!("the run was not started, since {failure}"));
+    let cause = of_setup.or_else(|| k6::find_fatal(view)).or_else(|| without_processes(view))?;
+    Some(view.hooks.teardown_failure().map_or_else(|| cause.clone(), |failure| format!("{cause}; {failure}")))
+}
+
+/// Why a run ended that had no worker left, or no host for its master-side code.
+fn without_processes(view: &RunView) -> Option<String> {
+    if let Some(failure) = view.master_side.as_ref().and_then(|side| side.failure.clone()) {
+        return Some(failure);
+    }
+    match view.run.stop_reason? {
+        StopReason::NoWorkerReady => Some(not_prepared(&view.incidents.excluded_workers)),
+        StopReason::WorkerLost => Some("the run has failed, since it lost a worker".to_owned()),
+        _ => None,
+    }
+}
+
+/// Why a run was not started from which these workers were left out. One that is lost meanwhile says no reason.
+fn not_prepared(left_out: &[(WorkerId, Arc<str>)]) -> String {
+    if left_out.is_empty() {
+        return "the run was not started, since its workers were lost while they prepared it".to_owned();
+    }
+    let reasons: Vec<_> = left_out.iter().map(|(worker, reason)| format!("{worker}: {}", summary(reason))).collect();
+    format!("the run was not started, since no worker could prepare it: {}", reasons.join("; "))
+}
+
+/// A search overloads the target on purpose, so only its result counts. It may be cut short by whoever started it.
+fn search_flaw(view: &RunView, search: &SearchView, may_be_stopped: bool) -> Option<String> {
+    let is_acceptable = match search.outcome {
+        Outcome::Found | Outcome::AboveRange | Outcome::GeneratorLimited => true,
+        Outcome::Running(_) | Outcome::Stopped => match view.run.stop_reason {
+            Some(StopReason::Requested) => may_be_stopped,
+            reason => reason == Some(StopReason::RunTime),
+        },
+        Outcome::BelowRange | Outcome::NotRecovered | Outcome::Disturbed => false,
+    };
+    (!is_acceptable || search.bracket().held.is_none()).then(|| format!("capacity search: {}", search.conclusion()))
+}
+
+/// "5 s of 30 s", if the run was stopped before its time.
+pub(crate) fn time_until_stop(view: &RunView) -> Option<String> {
+    let run = &view.run;
+    run.stop_reason.filter(|reason| *reason == StopReason::Requested)?;
+    let lasted_s = run.ended_unix_ms?.saturating_sub(run.started_unix_ms) as f64 / 1e3;
+    match run.run_time_s {
+        Some(planned_s) => Some(format!("{lasted_s:.0} s of {planned_s:.0} s")),
+        None => view.gate.as_ref()?.has_shape.then(|| format!("{lasted_s:.0} s, before the end of its load shape")),
+    }
+}
+
+fn thresholds(view: &RunView) -> Option<String> {
+    let missed = view.thresholds.iter().filter(|result| !result.verdict.is_kept());
+    let texts = list(missed.clone().map(|result| result.text.to_string()))?;
+    Some(format!("thresholds missed: {} of {} ({texts})", missed.count(), view.thresholds.len()))
+}
+
+/// Failed requests, unless a threshold says how many there may be: a target that is down answers quickly.
+fn failures(view: &RunView) -> Option<String> {
+    let is_of_failures = |result: &ThresholdResult| {
+        parse(&result.text, Options::default()).is_ok_and(|threshold| threshold.metric.is_of_failures())
+    };
+    if view.total.failures == 0 || view.thresholds.iter().any(is_of_failures) {
+        return None;
+    }
+    let hint = if view.thresholds.is_empty() { "" } else { " (a threshold such as 'fail_ratio < 1%' allows some)" };
+    Some(format!("requests failed: {} of {}{hint}", view.total.failures, view.total.requests))
+}
+
+pub(crate) fn exceptions(view: &RunView) -> Option<String> {
+    let of_users = view.exceptions.iter().filter(|exception| !is_of_listener(&exception.traceback));
+    let count = of_users.map(|exception| exception.count).fold(0, u64::saturating_add);
+    (count > 0).then(|| format!("exceptions of users: {count}"))
+}
+
+pub(crate) fn listeners(view: &RunView) -> Option<String> {
+    let has_raised = view.exceptions.iter().any(|exception| is_of_listener(&exception.traceback));
+    has_raised.then(|| "a listener of its locustfile raised an exception".to_owned())
+}

@@ -1,0 +1,84 @@
+//! Whether a run has passed, and why not. Every input is stored with the run, and every output shows `RunView::verdict`.
+
+mod comparison;
+mod evaluate;
+mod flaws;
+pub mod gaps;
+mod k6;
+pub(crate) mod stalls;
+#[cfg(test)]
+mod tests;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::evaluate::evaluate;
+
+/// How the traceback of an exception ends that a listener of a locustfile has raised: `listeners.py` has the same.
+pub const OF_LISTENER: &str = "raised by a listener of the locustfile";
+
+/// The exit code of an INVALID run, or an inconclusive comparison, that is to fail.
+pub const INVALID: u8 = 3;
+
+/// Names that one reason lists.
+const LISTED_MAX: usize = 5;
+
+/// What a verdict needs of a run beyond the figures of its view.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Defects {
+    /// The target, or endpoints, that had stopped answering at the end.
+    pub stalls: Vec<String>,
+    /// What the run has left unchecked.
+    pub gaps: Vec<String>,
+}
+
+/// How a run came out, or how an active one stands so far.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Verdict {
+    /// `None` until the run has ended and its locustfile has had its say.
+    pub exit_code: Option<u8>,
+    /// Why it has failed, or is failing.
+    pub reasons: Vec<String>,
+    /// What does not fail it, though a stricter gate would.
+    pub warnings: Vec<String>,
+    /// All but the warnings, in one line.
+    pub message: String,
+}
+
+impl Verdict {
+    /// Whether the run has ended and passed.
+    #[must_use]
+    pub fn has_passed(&self) -> bool {
+        self.exit_code == Some(0)
+    }
+
+    /// PASSED, FAILED, or PENDING until it is final.
+    #[must_use]
+    pub fn as_str(&self) -> &'static str {
+        match self.exit_code {
+            Some(0) => "PASSED",
+            Some(_) => "FAILED",
+            None => "PENDING",
+        }
+    }
+
+    pub(crate) fn pending(reasons: Vec<String>) -> Self {
+        Self { reasons, message: "the run has not ended yet".to_owned(), ..Self::default() }
+    }
+}
+
+/// The first few items in one line; `None` without any.
+fn list(items: impl IntoIterator<Item = String>) -> Option<String> {
+    let mut items = items.into_iter();
+    let first: Vec<_> = items.by_ref().take(LISTED_MAX).collect();
+    let more = match items.count() {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
+    (!first.is_empty()).then(|| first.join(", ") + &more)
+}
+
+/// Whether an exception of a run comes from a listener of a locustfile, and from no user. Only processes that we start tell.
+#[must_use]
+pub fn is_of_listener(traceback: &str) -> bool {
+    traceback.ends_with(OF_LISTENER)
+}

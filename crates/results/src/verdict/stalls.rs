@@ -1,0 +1,138 @@
+//! Finds endpoints that had stopped answering when their users were stopped.
+//!
+//! Every run ends with requests in flight. One is overdue only if it is far older than any answer of its name.
+
+use std::collections::BTreeMap;
+
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::metrics::StreamMetric;
+use akrida_model::stats::unanswered::{RequestState, UnansweredRequests};
+use akrida_state::limits::{SILENCE_DEGRADED, SILENCE_REQUESTS_MIN};
+use akrida_state::run::Run;
+
+use super::{Defects, list};
+use crate::view::silence::Silence;
+
+/// No younger request is overdue.
+const OVERDUE_MIN_US: u64 = 2_000_000;
+
+/// With fewer answers the usual latency of a name is unknown.
+const ANSWERS_MIN: u64 = 10;
+
+/// So many overdue requests are no coincidence.
+const SEVERAL: u64 = 3;
+
+/// An endpoint that leaves one request in so many overdue has stalled, even if it answers others.
+const STALLED_ONE_IN: u64 = 10;
+
+/// The overdue requests of a name.
+struct Overdue {
+    count: u64,
+    answered: u64,
+    oldest_us: u64,
+    /// When the youngest was sent at the latest, in plan time.
+    last_sent_us: u64,
+}
+
+/// Endpoints that have stalled fail the run. Other overdue requests are a gap: no figure has their outcome.
+pub(crate) fn find(run: &Run) -> Defects {
+    let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
+    let overdue = find_all_overdue(run, measured_us);
+    let last_answers_us = find_last_answers_us(run, &overdue);
+    let (stalled, others): (Vec<_>, Vec<_>) =
+        overdue.iter().partition(|(key, overdue)| overdue.is_stall(last_answers_us.get(**key).copied(), measured_us));
+    let [stalled, others] =
+        [stalled, others].map(|names| list(names.iter().map(|(key, overdue)| overdue.describe(key))));
+    let silence = Silence::from_run(run).map(|silence| silence.to_string());
+    Defects {
+        stalls: silence.into_iter().chain(stalled.map(|names| format!("no answer from {names}"))).collect(),
+        gaps: others
+            .map(|names| format!("answers were overdue from {names}"))
+            .into_iter()
+            .chain(find_silent_streams(run))
+            .collect(),
+    }
+}
+
+/// A dead stream adds one silence to many short gaps, which no percentile sees, and none at all before its first event.
+fn find_silent_streams(run: &Run) -> Option<String> {
+    let total = &run.stats().total;
+    let silent = total.unfinished_timings.0.iter().filter_map(|(key, row)| {
+        let (_, request) = StreamMetric::split(&key.name)?;
+        let limits_us = run.spec().thresholds.iter().filter_map(|threshold| {
+            StreamMetric::split(threshold.target.as_deref()?).filter(|(_, name)| *name == request)?;
+            threshold.latency_limit_us()
+        });
+        let longest_us = total.metrics.0.get(&key.name)?.times().max_us()?;
+        let allowed_us = limits_us.max()?.max(longest_us.saturating_mul(2)).max(OVERDUE_MIN_US);
+        let silence_us = row.select(|_| true).max_us().filter(|silence_us| *silence_us > allowed_us)?;
+        Some(format!("{} ({:.1} s)", key.name, silence_us as f64 / 1e6))
+    });
+    Some(format!("streams went silent: {}", list(silent)?))
+}
+
+/// A stall lasts as long as the silence of a whole target, or most of a shorter run.
+fn stall_min_us(measured_us: u64) -> u64 {
+    (measured_us / 2).clamp(OVERDUE_MIN_US, SILENCE_DEGRADED.as_micros() as u64)
+}
+
+fn find_overdue(run: &Run, key: &EndpointKey, row: &UnansweredRequests, measured_us: u64) -> Option<Overdue> {
+    let measured = run.stats().total.endpoints.get(key);
+    let answered = measured.map_or(0, |measured| measured.requests());
+    let slowest_us = measured.and_then(|measured| measured.service_latency().max_us()).unwrap_or(0);
+    let is_known = answered >= ANSWERS_MIN;
+    let ages = row.select(|state| state == RequestState::Pending || (is_known && state == RequestState::WithinTimeout));
+    let slowest_us = if is_known { slowest_us } else { slowest_us.max(row.slowest_left_out_us) };
+    let thresholds =
+        run.spec().thresholds.iter().filter(|threshold| threshold.target.is_some() && threshold.applies_to(key));
+    let allowed_us = thresholds.filter_map(|threshold| threshold.latency_limit_us()).max().unwrap_or(0);
+    let floor_us = if is_known { OVERDUE_MIN_US } else { stall_min_us(measured_us) };
+    let limit_us = floor_us.max(slowest_us.saturating_mul(2)).max(allowed_us);
+    let mut buckets = ages.buckets().filter(|(age_us, ..)| *age_us > limit_us).peekable();
+    let last_sent_us = row.until_us.saturating_sub(buckets.peek()?.0);
+    let count = buckets.map(|(.., count)| count).fold(0, u64::saturating_add);
+    Some(Overdue { count, answered, oldest_us: ages.max_us()?, last_sent_us })
+}
+
+/// The start of the last point of each name's series in which a request ended.
+fn find_last_answers_us<'r>(run: &'r Run, names: &BTreeMap<&EndpointKey, Overdue>) -> BTreeMap<&'r EndpointKey, u64> {
+    let Some(breakdown) = run.breakdown().filter(|_| !names.is_empty()) else { return BTreeMap::new() };
+    let series = breakdown.endpoint_series(|key| names.contains_key(key)).into_iter();
+    series
+        .filter_map(|(key, points)| Some((key, points.iter().rfind(|point| point.counts.requests > 0)?.span.from_us)))
+        .collect()
+}
+
+impl Overdue {
+    fn is_stall(&self, last_answer_us: Option<u64>, measured_us: u64) -> bool {
+        if self.oldest_us < stall_min_us(measured_us) {
+            return false;
+        }
+        if last_answer_us.is_some_and(|at_us| at_us > self.last_sent_us) {
+            return self.count >= SEVERAL && self.count.saturating_mul(STALLED_ONE_IN) >= self.sent();
+        }
+        let missing_answers = self.answered as f64 * self.oldest_us as f64 / measured_us.max(1) as f64;
+        self.count >= SEVERAL || missing_answers >= SILENCE_REQUESTS_MIN || self.oldest_us >= measured_us / 2
+    }
+
+    fn sent(&self) -> u64 {
+        self.answered.saturating_add(self.count)
+    }
+
+    fn describe(&self, key: &EndpointKey) -> String {
+        let Self { count, answered, oldest_us, .. } = self;
+        let hint = if *answered == 0 { ": if it is only slow, raise --stop-timeout" } else { "" };
+        format!("{key} ({count} unanswered for up to {:.1} s, {answered} ended{hint})", *oldest_us as f64 / 1e6)
+    }
+}
+
+/// The overdue requests by name.
+pub(crate) fn count_overdue(run: &Run) -> BTreeMap<&EndpointKey, u64> {
+    let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
+    find_all_overdue(run, measured_us).into_iter().map(|(key, overdue)| (key, overdue.count)).collect()
+}
+
+fn find_all_overdue(run: &Run, measured_us: u64) -> BTreeMap<&EndpointKey, Overdue> {
+    let rows = run.stats().total.unanswered.0.iter();
+    rows.filter_map(|(key, row)| Some((key, find_overdue(run, key, row, measured_us)?))).collect()
+}

@@ -1,0 +1,146 @@
+//! The estimates, findings and comparison of a run that is over.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use akrida_analysis::comparison::Comparison;
+use akrida_analysis::estimates::{Estimates, RunFacts};
+use akrida_analysis::findings::{self, Finding};
+use akrida_analysis::load::PlannedLoad;
+use akrida_analysis::measured::{MeasuredLine, MeasuredRun};
+use akrida_criteria::threshold::{Metric, Operator, Threshold};
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_state::baseline_spec::BaselineMode;
+use akrida_state::run::Run;
+use serde::{Deserialize, Serialize};
+
+use super::{EndpointView, RunView, Status};
+use crate::verdict::stalls::count_overdue;
+
+/// What is derived from the final figures of a run.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Analysis {
+    /// Its figures with their intervals.
+    pub estimates: Estimates,
+    /// Its findings.
+    pub findings: Vec<Finding>,
+    /// Its comparison, if it has a baseline.
+    pub comparison: Option<(BaselineMode, Comparison)>,
+}
+
+impl Analysis {
+    pub(crate) fn from_run<'v>(run: &Run, figures: impl Fn() -> Cow<'v, RunView>) -> Option<Arc<Self>> {
+        let analyse = || Self::new(run, &figures());
+        if run.is_judged() {
+            // Every list of runs needs the verdict of each.
+            Some(run.derived().get_or_derive(analyse))
+        } else {
+            run.is_over().then(|| Arc::new(analyse()))
+        }
+    }
+
+    fn new(run: &Run, view: &RunView) -> Self {
+        let (spec, stats) = (run.spec(), run.stats());
+        let mut measured = MeasuredRun {
+            plan: Some(&spec.plan),
+            higher_is_better: find_lower_limited(&spec.thresholds),
+            ..view.to_measured()
+        };
+        measured.facts.load = measured.facts.load.with_means(&spec.plan, stats.since_us..run.measured_until_us());
+        let overdue = count_overdue(run);
+        measured.facts.overdue = overdue.values().sum();
+        for line in &mut measured.lines {
+            line.overdue =
+                line.key.as_ref().map_or(measured.facts.overdue, |key| overdue.get(key).copied().unwrap_or(0));
+        }
+        let estimates = measured.estimate();
+        let comparison = spec.baseline.as_ref().filter(|baseline| baseline.mode != BaselineMode::Off).map(|baseline| {
+            // They were checked when the run was submitted.
+            let base =
+                baseline.estimates.as_deref().and_then(|text| Estimates::from_json(text).ok()).unwrap_or_default();
+            (baseline.mode, Comparison::between(&base, &estimates, &baseline.rules).into_brief())
+        });
+        let compared = comparison.as_ref().map_or(&[][..], |(_, comparison)| &comparison.findings);
+        Self { findings: findings::find(&measured, stats, spec.classes.len(), compared), estimates, comparison }
+    }
+}
+
+/// The names whose values have lower limits, and no others.
+fn find_lower_limited(thresholds: &[Threshold]) -> Vec<&str> {
+    let of_values = thresholds.iter().filter(|one| !matches!(one.metric, Metric::Count | Metric::Sum));
+    let (lower, others): (Vec<_>, Vec<_>) =
+        of_values.partition(|one| matches!(one.operator, Operator::Greater | Operator::GreaterOrEqual));
+    lower
+        .into_iter()
+        .filter(|one| others.iter().all(|other| other.target != one.target))
+        .filter_map(|one| one.target.as_deref())
+        .collect()
+}
+
+impl RunView {
+    /// What comparisons need of it; of an active run, so far.
+    #[must_use]
+    pub fn estimates(&self) -> Cow<'_, Estimates> {
+        self.analysis
+            .as_ref()
+            .map_or_else(|| Cow::Owned(self.to_measured().estimate()), |analysis| Cow::Borrowed(&analysis.estimates))
+    }
+
+    /// Its findings; none before it is over.
+    #[must_use]
+    pub fn findings(&self) -> &[Finding] {
+        self.analysis.as_ref().map_or(&[], |analysis| &analysis.findings)
+    }
+
+    /// Its comparison with its baseline.
+    #[must_use]
+    pub fn comparison(&self) -> Option<&Comparison> {
+        Some(&self.analysis.as_ref()?.comparison.as_ref()?.1)
+    }
+
+    fn to_measured(&self) -> MeasuredRun<'_> {
+        let requests =
+            self.endpoints.iter().map(|line| line.to_measured(Some(EndpointKey::request(&line.method, &line.name))));
+        let groups = self.groups.iter().map(|line| line.to_measured(Some(EndpointKey::group(&line.name))));
+        MeasuredRun {
+            facts: RunFacts {
+                id: self.run.id.to_string(),
+                scenario: self.run.scenario.to_string(),
+                load: PlannedLoad::from_peak(
+                    self.run.users_max,
+                    self.arrivals.map(|arrivals| arrivals.peak.as_per_second()),
+                ),
+                elapsed_s: self.elapsed_s,
+                requests: self.total.requests,
+                failures: self.total.failures,
+                validity: self.validity.verdict.as_str().to_owned(),
+                is_finished: self.status == Status::Stopped,
+                stalls: self.defects.iter().flat_map(|defects| defects.stalls.clone()).collect(),
+                ..RunFacts::default()
+            },
+            plan: None,
+            lines: [self.total.to_measured(None)].into_iter().chain(requests).chain(groups).collect(),
+            metrics: &self.metrics,
+            builtins: &self.builtins,
+            observed: self.observed.iter().map(|query| &*query.name).collect(),
+            higher_is_better: Vec::new(),
+            breakdown: self.breakdown.get(),
+        }
+    }
+}
+
+impl EndpointView {
+    fn to_measured(&self, key: Option<EndpointKey>) -> MeasuredLine<'_> {
+        let phases =
+            [&self.connect, &self.tls, &self.first_byte, self.service_latency.as_ref().unwrap_or(&self.latency)];
+        MeasuredLine {
+            key,
+            requests: self.requests,
+            failures: self.failures,
+            overdue: 0,
+            per_s: self.total_rps,
+            latency: &self.latency,
+            phases,
+        }
+    }
+}

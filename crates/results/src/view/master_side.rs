@@ -1,0 +1,114 @@
+//! The master side and the warnings of a run, as users see them.
+
+use std::sync::Arc;
+
+use akrida_state::limits;
+use akrida_state::master_side::{Finished, HostFailure, HostId, HostKind, HostLoss, MasterSide};
+use akrida_state::run::Run;
+use akrida_state::warning::Warning;
+use serde::{Deserialize, Serialize};
+
+use crate::validity::Verdict;
+
+/// The master side of a hosted run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MasterSideView {
+    /// Its host; `None` before the first claim and after the host's loss.
+    pub owner: Option<HostId>,
+    /// The last epoch; 0 before the first claim.
+    pub epoch: u64,
+    /// Set once its code is done with the run, which is after the run has ended.
+    pub finished: Option<Finished>,
+    /// Why the run was never launched, if for lack of a host.
+    pub failure: Option<String>,
+}
+
+/// A host that was lost in mid-run. Instants are in seconds of plan time.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct LostHostView {
+    /// Its name.
+    pub host: Arc<str>,
+    /// When it was declared lost.
+    pub at_s: f64,
+    /// The master that took over, if one did.
+    pub successor: Option<Arc<str>>,
+    /// When that was.
+    pub taken_over_at_s: Option<f64>,
+}
+
+impl MasterSideView {
+    pub(crate) fn from_side(side: &MasterSide) -> Self {
+        let failure = side.failure.as_ref().map(failure_text);
+        Self { owner: side.owner.clone(), epoch: side.epoch, finished: side.finished, failure }
+    }
+}
+
+pub(crate) fn lost_hosts(run: &Run) -> Vec<LostHostView> {
+    let view = |loss: &HostLoss| {
+        let at_us = loss.at_us?;
+        Some(LostHostView {
+            host: Arc::clone(&loss.host.name),
+            at_s: seconds(at_us),
+            successor: loss.successor.as_ref().map(|(host, _)| Arc::clone(&host.name)),
+            taken_over_at_s: loss.successor.as_ref().map(|(_, us)| seconds(at_us.max(*us))),
+        })
+    };
+    run.master_side().iter().flat_map(|side| &side.losses).filter_map(view).collect()
+}
+
+/// What the master side and the warnings add to the validity of a run.
+pub(crate) fn reasons(run: &Run) -> Vec<(Verdict, String)> {
+    let mut reasons = Vec::new();
+    if let Some(side) = run.master_side() {
+        reasons.extend(side.failure.as_ref().map(|failure| (Verdict::Invalid, failure_text(failure))));
+        reasons.extend(side.losses.iter().map(loss_reason));
+    }
+    reasons.extend(run.spec().storage_warning.as_ref().map(|text| (Verdict::Valid, text.to_string())));
+    reasons.extend(run.warnings().iter().map(|warning| (Verdict::Valid, warning_text(warning))));
+    if run.warnings().len() >= limits::WARNINGS_MAX {
+        let text = format!("only the first {} warnings are kept", limits::WARNINGS_MAX);
+        reasons.push((Verdict::Valid, text));
+    }
+    reasons
+}
+
+fn warning_text(Warning { worker, text }: &Warning) -> String {
+    worker.as_ref().map_or_else(|| text.to_string(), |worker| format!("worker {worker}: {text}"))
+}
+
+fn failure_text(failure: &HostFailure) -> String {
+    match failure {
+        HostFailure::NoHost => format!(
+            "the run was not started, since no process ran its master-side code within {} s",
+            limits::HOST_CLAIM_TIMEOUT.as_secs()
+        ),
+        HostFailure::LostInSetup(host) => format!(
+            "the run was not started, since the host of its master-side code, {}, was lost during test_start",
+            describe(host)
+        ),
+    }
+}
+
+fn loss_reason(loss: &HostLoss) -> (Verdict, String) {
+    let lost = format!("the host of the master-side code, {}, was lost", describe(&loss.host));
+    let Some(at_us) = loss.at_us else {
+        return (Verdict::Valid, format!("{lost} after the run had ended; its last listeners may not have run"));
+    };
+    let takeover = loss.successor.as_ref().map_or_else(
+        || "no other host took over".to_owned(),
+        |(host, us)| format!("{} took over at {:.1} s", describe(host), seconds(at_us.max(*us))),
+    );
+    let cost = "its state and the messages in flight were lost, so items that it handed out may repeat";
+    (Verdict::Degraded, format!("{lost} at {:.1} s, and {takeover}; {cost}", seconds(at_us)))
+}
+
+fn describe(host: &HostId) -> String {
+    match host.kind {
+        HostKind::Master => format!("master {}", host.name),
+        HostKind::Client => host.name.to_string(),
+    }
+}
+
+fn seconds(us: u64) -> f64 {
+    us as f64 / 1e6
+}

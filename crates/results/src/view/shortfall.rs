@@ -1,0 +1,137 @@
+//! The planned load that workers did not deliver, and what that means for the validity of a run.
+
+use akrida_model::plan::Plan;
+use akrida_model::stats::load_report::{UsersOutOfRows, scale};
+use akrida_state::delivery::{Delivery, Gap};
+use akrida_state::limits;
+use akrida_state::run::Run;
+use serde::{Deserialize, Serialize};
+
+use crate::validity::{Verdict, format_interval};
+
+/// Planned load that was not delivered, since the start of the statistics.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Shortfall {
+    /// What the amounts count.
+    pub unit: LoadUnit,
+    /// What the plan had.
+    pub planned: f64,
+    /// What is missing of that.
+    pub missing: f64,
+    /// When, oldest first.
+    pub intervals: Vec<ShortfallInterval>,
+    /// What it does to the validity of the run.
+    pub verdict: Verdict,
+}
+
+/// The unit of load.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LoadUnit {
+    /// In a closed model.
+    UserSeconds,
+    /// In an open model.
+    Arrivals,
+}
+
+/// A time with less load than was planned, in whole seconds of plan time.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ShortfallInterval {
+    /// Start.
+    pub from_s: f64,
+    /// End.
+    pub to_s: f64,
+    /// What is missing in it.
+    pub missing: f64,
+}
+
+impl Shortfall {
+    /// `None` while less is missing than the plan has in an average second.
+    pub(crate) fn from_run(run: &Run) -> Option<Self> {
+        Self::of_plan(run, run.plan(), run.delivery().filter(|_| !run.spec().is_segmented())?)
+    }
+
+    /// The same for the plan of the run, or of one of its loads.
+    pub(crate) fn of_plan(run: &Run, plan: &Plan, delivery: &Delivery) -> Option<Self> {
+        let missing_milli = sum(delivery, |gap| gap.missing_milli);
+        let unit = if plan.arrivals().is_some() { LoadUnit::Arrivals } else { LoadUnit::UserSeconds };
+        let interval = |gap: &Gap| ShortfallInterval {
+            from_s: gap.from_us as f64 / 1e6,
+            to_s: gap.to_us as f64 / 1e6,
+            missing: gap.missing_milli as f64 / 1e3,
+        };
+        is_significant(missing_milli, delivery).then(|| Self {
+            unit,
+            planned: delivery.planned_milli as f64 / 1e3,
+            missing: missing_milli as f64 / 1e3,
+            intervals: delivery.gaps.iter().filter(|gap| gap.missing_milli > 0).map(interval).collect(),
+            verdict: weigh(run, delivery, unit),
+        })
+    }
+
+    /// Its line among the reasons of the validity.
+    pub(crate) fn reason(&self) -> Option<(Verdict, String)> {
+        let Self { planned, missing, .. } = self;
+        let ShortfallInterval { from_s, to_s, .. } =
+            self.intervals.iter().max_by(|one, other| one.missing.total_cmp(&other.missing))?;
+        let unit = match self.unit {
+            LoadUnit::UserSeconds => "user-seconds",
+            LoadUnit::Arrivals => "arrivals",
+        };
+        let when = match self.intervals.len() {
+            1 => format_interval(*from_s, *to_s),
+            count => format!("in {count} intervals, most of all {}", format_interval(*from_s, *to_s)),
+        };
+        let percent = 100.0 * missing / planned;
+        let text = format!("the load was below the plan {when}: {missing:.0} of {planned:.0} {unit} are missing");
+        Some((self.verdict, format!("{text} ({percent:.1} %)")))
+    }
+}
+
+/// Whether the run has lost workers, accepts that, and can tell what their loss cost from what else is missing.
+fn excuses_losses(run: &Run) -> bool {
+    run.spec().validity.accepted.worker_losses && !run.losses().is_empty() && run.load_measured_since_us().is_some()
+}
+
+/// Lost arrivals that are no shortfall: one for each user for which no row existed, and those missed in accepted losses.
+pub(crate) fn excused_arrivals(run: &Run, out_of_rows: &UsersOutOfRows) -> u64 {
+    let users = out_of_rows.0.values().copied().fold(0, u64::saturating_add);
+    let missed = if excuses_losses(run) { run.missed_arrivals() } else { 0 };
+    users.min(run.stats().total.arrivals.dropped).saturating_sub(run.stranded_rows()).saturating_add(missed)
+}
+
+/// A note for each feeder whose rows ran out.
+pub(crate) fn out_of_rows_notes(users: &UsersOutOfRows) -> Vec<(Verdict, String)> {
+    let note = |(feeder, users): (_, &u64)| {
+        let noun = if *users == 1 { "user" } else { "users" };
+        (Verdict::Valid, format!("{users} {noun} ended because data feeder `{feeder}` had no rows left"))
+    };
+    users.0.iter().map(note).collect()
+}
+
+fn weigh(run: &Run, delivery: &Delivery, unit: LoadUnit) -> Verdict {
+    let is_excused = excuses_losses(run);
+    let counted = |gap: &Gap| if is_excused { gap.suspended_milli } else { gap.missing_milli };
+    let outage_us = |gap: &Gap| scale(gap.outage_us, counted(gap), gap.missing_milli);
+    let invalid_ppm = match unit {
+        LoadUnit::UserSeconds => limits::SHORTFALL_INVALID_PPM,
+        LoadUnit::Arrivals => run.spec().validity.invalid_lost_ppm,
+    };
+    let missing_milli = sum(delivery, counted);
+    if !is_significant(missing_milli, delivery) {
+        return Verdict::Valid;
+    }
+    // For arrivals the scenario sets the limit, and nothing overrides it.
+    let is_outage =
+        unit == LoadUnit::UserSeconds && sum(delivery, outage_us) >= limits::OUTAGE_INVALID.as_micros() as u64;
+    let is_large = missing_milli > scale(delivery.planned_milli, invalid_ppm, 1_000_000);
+    if is_large || is_outage { Verdict::Invalid } else { Verdict::Degraded }
+}
+
+fn is_significant(missing_milli: u64, delivery: &Delivery) -> bool {
+    let least_us = limits::SHORTFALL_MIN.as_micros() as u64;
+    missing_milli >= scale(delivery.planned_milli, least_us, delivery.compared_us).max(1)
+}
+
+fn sum(delivery: &Delivery, of_gap: impl Fn(&Gap) -> u64) -> u64 {
+    delivery.gaps.iter().map(of_gap).fold(0, u64::saturating_add)
+}

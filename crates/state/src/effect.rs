@@ -1,0 +1,56 @@
+//! What the leader does because a command was applied.
+
+use akrida_model::ids::{RunId, Seq, WorkerId};
+use akrida_model::rows::exchange::RowReply;
+use akrida_model::rows::ranges::RowRange;
+
+/// What the leader does because a command was applied. Participants of the run are named by their position.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// Tell a worker what of its deltas is safe.
+    Welcome {
+        /// Which worker.
+        worker: WorkerId,
+        /// What it may drop.
+        last_seq: Seq,
+    },
+    /// Have these participants get ready.
+    BeginRun(RunId, Vec<usize>),
+    /// Have these participants generate load.
+    LaunchRun(RunId, Vec<usize>),
+    /// Give the changed plan or statistics segment to the workers.
+    UpdateRun(RunId),
+    /// Tell these participants which slots are theirs.
+    Slots(RunId, Vec<usize>),
+    /// Tell workers that deltas up to these are safe.
+    Acknowledge {
+        /// Of which run.
+        run: RunId,
+        /// Which.
+        safe: Vec<(WorkerId, Seq)>,
+    },
+    /// Give leased rows to a worker.
+    Rows {
+        /// Of which run.
+        run: RunId,
+        /// To whom.
+        worker: WorkerId,
+        /// Of which feeder.
+        feeder: u32,
+        /// The request that they answer.
+        request: u64,
+        /// Which rows.
+        rows: Vec<RowRange>,
+    },
+    /// Answer a [`crate::command::Command::ExchangeRows`].
+    RowReply(RunId, RowReply),
+    /// Have a worker forget a run.
+    Leave {
+        /// Which run.
+        run: RunId,
+        /// Which worker.
+        worker: WorkerId,
+    },
+    /// The run is over and its result is final.
+    RunEnded(RunId),
+}
