@@ -1,13 +1,20 @@
 //! What Cargo and clippy cannot check of the workspace's shape.
 
+mod imports;
+
 use std::fs;
 use std::path::{Path, PathBuf};
+
+use self::imports::Modules;
 
 /// The most lines that a file may have, its tests included.
 const FILE_LINES_MAX: usize = 500;
 
 /// The most lines that a crate may have, without its tests.
 const CRATE_LINES_MAX: usize = 12_000;
+
+/// The most files that may import each other, directly or through others.
+const CYCLE_FILES_MAX: usize = 15;
 
 /// The crates without clock, socket or disk. Their `clippy.toml` bans those of the standard library.
 const PURE: [&str; 14] = [
@@ -62,12 +69,18 @@ fn files_stay_short() {
     assert!(long.is_empty(), "more than {FILE_LINES_MAX} lines: {long:#?}");
 }
 
+/// The files of a crate that are not only tests: their paths under `src`, without the extension, and their text.
+fn sources_of(directory: &Path) -> Vec<(String, String)> {
+    let src = directory.join("src");
+    let name = |file: PathBuf| file.strip_prefix(&src).expect("its file").with_extension("").display().to_string();
+    let sources = sources_under(&src).into_iter().map(|(file, text)| (name(file), text));
+    sources.filter(|(name, _)| !name.contains("tests")).collect()
+}
+
 #[test]
 fn crates_stay_small() {
     for directory in crates() {
-        let is_test =
-            |file: &Path| file.strip_prefix(&directory).expect("its file").to_string_lossy().contains("tests");
-        let sources = sources_under(&directory.join("src")).into_iter().filter(|(file, _)| !is_test(file));
+        let sources = sources_of(&directory).into_iter();
         let lines: usize =
             sources.map(|(_, text)| text.lines().take_while(|line| *line != "mod tests {").count()).sum();
         assert!((1..=CRATE_LINES_MAX).contains(&lines), "{} has {lines} lines", directory.display());
@@ -82,9 +95,45 @@ fn pure_crates_depend_on_no_shell() {
         assert_eq!(fs::read_to_string(directory.join("clippy.toml")).ok().as_ref(), Some(&bans), "{name}");
         let manifest = fs::read_to_string(directory.join("Cargo.toml")).expect("a manifest");
         let shell = manifest.lines().find(|line| match line.strip_prefix("akrida-") {
-            Some(own) => !PURE.iter().any(|pure| own.starts_with(&format!("{pure}."))),
+            Some(own) => !own.split(['.', ' ']).next().is_some_and(|own| PURE.contains(&own)),
             None => SHELL_DEPENDENCIES.iter().any(|shell| line.starts_with(shell)),
         });
         assert_eq!(shell, None, "{name}");
     }
+}
+
+#[test]
+fn cycles_of_files_stay_small() {
+    for directory in crates() {
+        let module =
+            |name: &str| if name == "lib" { String::new() } else { name.trim_end_matches("/mod").replace('/', "::") };
+        // A program is a root of its own, which nothing imports.
+        let sources = sources_of(&directory).into_iter().filter(|(name, _)| name != "main");
+        let sources: Vec<_> = sources.map(|(name, text)| (module(&name), text)).collect();
+        let cycle = Modules::parse(sources.iter().map(|(path, text)| (&**path, &**text))).find_largest_cycle();
+        assert!(cycle.len() <= CYCLE_FILES_MAX, "in {}, these import each other: {cycle:?}", directory.display());
+    }
+}
+
+/// The crates of the workspace that one needs to be built, directly or not.
+fn dependencies_of(name: &str) -> Vec<String> {
+    let manifest = fs::read_to_string(root().join("crates").join(name).join("Cargo.toml")).expect("a manifest");
+    let lines = manifest.lines().take_while(|line| *line != "[dev-dependencies]");
+    let direct = lines.filter_map(|line| line.strip_prefix("akrida-")?.split(['.', ' ']).next());
+    direct.flat_map(|name| [vec![name.to_owned()], dependencies_of(name)].concat()).collect()
+}
+
+#[test]
+fn the_generator_does_not_know_the_cluster() {
+    for name in ["users", "feeders"] {
+        let known = dependencies_of(name);
+        assert!(known.iter().any(|one| one == "model"), "{name}: {known:?}");
+        assert_eq!(known.iter().find(|one| ["state", "wire", "cluster"].contains(&one.as_str())), None, "{name}");
+    }
+}
+
+#[test]
+fn results_are_derived_above_the_state() {
+    assert!(dependencies_of("results").iter().any(|one| one == "state"));
+    assert_eq!(dependencies_of("cluster").iter().find(|one| *one == "results"), None, "no decision reads a view");
 }

@@ -14,7 +14,8 @@ use akrida_model::stats::measurements::Arrivals;
 use akrida_users::clock::PlanClock;
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::session::functions;
-use akrida_users::shared::context::{ArbiterContext, StopMode};
+use akrida_users::shared::context::ArbiterContext;
+use akrida_users::shared::user_spec::StopMode;
 
 use crate::engine::{DRAWING, Prepared, launched, options, prepared};
 use crate::support::{Reply, Served, Users, assignment, in_time, response, scenario_with_data, until};

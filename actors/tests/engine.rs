@@ -26,10 +26,10 @@ use akrida_scenario::Format;
 use akrida_scenario::model::Scenario;
 use akrida_users::clock::PlanClock;
 use akrida_users::session::functions;
-use akrida_users::shared::context::{StopMode, UserSpec};
 use akrida_users::shared::exhausted::RunExhausted;
 use akrida_users::shared::permit::SendPermit;
 use akrida_users::shared::row_link::AskRows;
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 
 use crate::support::{Reply, Served, assignment, in_time, response, scenario_with_data, until};
 

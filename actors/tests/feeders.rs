@@ -5,7 +5,7 @@ use std::time::Duration;
 use akrida_http::HttpOptions;
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::session::functions;
-use akrida_users::shared::context::StopMode;
+use akrida_users::shared::user_spec::StopMode;
 
 use crate::support::{Served, Users, counts, in_time, register_explosion, response};
 

@@ -19,8 +19,8 @@ use akrida_users::native::response::Response;
 use akrida_users::native::sample::Sample;
 use akrida_users::native::{User, UserContext, wait};
 use akrida_users::session::functions;
-use akrida_users::shared::context::StopMode;
 use akrida_users::shared::iterations::SharedIterations;
+use akrida_users::shared::user_spec::StopMode;
 use serde::Deserialize;
 
 use crate::engine::Told;

@@ -14,8 +14,9 @@ use akrida_users::native::error::{TaskError, TaskResult};
 use akrida_users::native::http::HttpRequest;
 use akrida_users::native::{User, UserContext};
 use akrida_users::session::functions;
-use akrida_users::shared::context::{ArbiterContext, StopMode};
+use akrida_users::shared::context::ArbiterContext;
 use akrida_users::shared::permit::SendPermit;
+use akrida_users::shared::user_spec::StopMode;
 
 use crate::support::{
     Reply, Served, Users, counts, failures, header, once, requests, response, run, run_steps, scenario_with_data, until,

@@ -8,7 +8,7 @@ use akrida_users::lifecycle::actor::Stop;
 use akrida_users::native::description::UserDescription;
 use akrida_users::native::error::{TaskError, TaskResult};
 use akrida_users::native::{User, UserContext};
-use akrida_users::shared::context::StopMode;
+use akrida_users::shared::user_spec::StopMode;
 
 use crate::support::{Reply, Served, Users, counts, failures, header, once, response, run, run_steps, until};
 

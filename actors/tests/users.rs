@@ -10,7 +10,8 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_users::clock::PlanClock;
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::session::functions;
-use akrida_users::shared::context::{ArbiterContext, StopMode};
+use akrida_users::shared::context::ArbiterContext;
+use akrida_users::shared::user_spec::StopMode;
 
 use crate::support::{
     Reply, Served, Users, counts, failures, in_time, register_explosion, requests, response, run, run_steps,

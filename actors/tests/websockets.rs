@@ -12,7 +12,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_tls::client::{TlsOptions, build};
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::session::functions;
-use akrida_users::shared::context::StopMode;
+use akrida_users::shared::user_spec::StopMode;
 use bytes::BytesMut;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};

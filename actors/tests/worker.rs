@@ -25,7 +25,7 @@ use akrida_scenario::model::Scenario;
 use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
 use akrida_users::clock::PlanClock;
 use akrida_users::session::functions;
-use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use akrida_wire::{FromWorker, Greeting, ToWorker};
 use futures_util::future::LocalBoxFuture;
 

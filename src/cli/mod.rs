@@ -27,6 +27,7 @@ mod otlp;
 mod role_help;
 pub mod roles;
 mod scenario_args;
+mod scenario_save;
 pub mod scenario_source;
 mod schedule_args;
 mod short_help;
@@ -220,7 +221,7 @@ fn parse_any(arguments: Vec<OsString>, environment: &Environment, claims: Claims
     if cluster_run::is_named_by(&arguments) {
         return cluster_run::parse(arguments, environment, &Source::FileForCluster, claims);
     }
-    if let Some(save) = scenario_args::parse_save(&arguments, environment, &Source::FileForCluster, claims) {
+    if let Some(save) = scenario_save::parse_save(&arguments, environment, &Source::FileForCluster, claims) {
         return save;
     }
     if let Some(help) = role_help::asked_for(&arguments) {
@@ -251,7 +252,7 @@ pub fn parse_for_program(
         return cluster_run::parse(arguments, environment, &Source::ProgramForCluster(name), Claims::Unknown);
     }
     let for_cluster = Source::ProgramForCluster(name.clone());
-    if let Some(save) = scenario_args::parse_save(&arguments, environment, &for_cluster, Claims::Unknown) {
+    if let Some(save) = scenario_save::parse_save(&arguments, environment, &for_cluster, Claims::Unknown) {
         return save;
     }
     if subcommand::is_named_by(&arguments) && arguments.get(1).is_some_and(|first| first != "help") {

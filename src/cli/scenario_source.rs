@@ -5,12 +5,10 @@ use std::path::{Path, PathBuf};
 use akrida_kind::option_problem::Problem;
 use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
 
+use super::flags::DEFAULT_SCENARIO;
 use super::layers::Effective;
 use super::roles::Role;
 use super::{Environment, Flags, subcommand};
-
-/// The scenario that is run if none is named.
-pub(super) const DEFAULT_SCENARIO: &str = "akrida.yml";
 
 /// The locustfile that is run if none is named and there is no scenario either.
 pub(super) const DEFAULT_LOCUSTFILE: &str = "locustfile.py";

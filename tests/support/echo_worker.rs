@@ -21,7 +21,7 @@ use akrida_scenario::model::Scenario;
 use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
 use akrida_users::clock::PlanClock;
-use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use akrida_wire::handshake::secret::Secret;
 use futures_util::future::LocalBoxFuture;
 

@@ -7,7 +7,8 @@ use actix::{Actor, Addr, AsyncContext, Context, Handler, SpawnHandle};
 use akrida_cluster::worker::open_load::OpenLoad;
 use akrida_model::ids::UserIndex;
 use akrida_users::lifecycle::actor::{Stop, UserActor, UserEnded, start_user};
-use akrida_users::shared::context::{SharedContext, StopMode, UserSpec};
+use akrida_users::shared::context::SharedContext;
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use akrida_users::steps::program::Program;
 
 use super::alarm::Alarm;

@@ -8,8 +8,8 @@ use actix::{AsyncContext, Context};
 use akrida_cluster::worker::open_load::OpenLoad;
 use akrida_model::plan::arrivals::{Arrival, LatePolicy};
 use akrida_users::shared::backlog::CLASS_LAG_MAX;
-use akrida_users::shared::context::UserSpec;
 use akrida_users::shared::dispatcher::ArrivalDispatcher;
+use akrida_users::shared::user_spec::UserSpec;
 
 use super::host::UserHost;
 use crate::limits;

@@ -12,8 +12,8 @@ use akrida_model::rows::exchange::RowReply;
 use akrida_model::rows::iterations::{IterationPool, IterationStock};
 use akrida_model::rows::ranges::RowRange;
 use akrida_users::clock::PlanClock;
-use akrida_users::shared::context::{StopMode, UserSpec};
 use akrida_users::shared::iterations::SharedIterations;
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use futures_util::FutureExt;
 use futures_util::future::{LocalBoxFuture, join_all};
 

@@ -14,7 +14,7 @@ use akrida_model::rows::exchange::RowReply;
 use akrida_model::rows::ranges::RowRange;
 use akrida_scenario::model::Scenario;
 use akrida_users::clock::PlanClock;
-use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use futures_util::future::LocalBoxFuture;
 
 use super::{EngineServices, RunLinks};

@@ -12,7 +12,7 @@ use akrida_model::rows::exchange::RowReply;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::limits::{LOG_FLUSH_WAIT, LOG_GATHER};
 use akrida_users::clock::PlanClock;
-use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use futures_util::future::LocalBoxFuture;
 
 use crate::engine::user_pool::UserPool;

@@ -14,45 +14,21 @@ mod node;
 mod openapi;
 mod postman;
 mod secret;
+mod source;
 mod tool;
 mod unread;
 mod write;
 mod yaml;
 
-use akrida_draft::{draft, note, task_names, text};
+pub use akrida_draft::note::Note;
+use akrida_draft::note::Notes;
+pub use akrida_draft::text::decoded;
 pub use akrida_import_locust as locust;
-use akrida_model::document::problem::{Position, Problem, Problems};
-use akrida_model::document::{Format, Source, read_up_to};
+use akrida_model::document::problem::{Position, Problems};
 use akrida_model::limits::SCENARIO_BYTES_MAX;
-
-use crate::limits::IMPORT_BYTES_MAX;
-use node::Node;
-pub use note::Note;
-use note::Notes;
-pub use text::decoded;
+use source::parse;
+pub use source::{ImportError, ImportOptions, ReadFile, SourceFile};
 pub use tool::Tool;
-
-/// What of a file is wanted.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ImportOptions {
-    /// Credentials, cookies and passwords too.
-    pub secrets: bool,
-    /// Images, styles, scripts and fonts of a recording too.
-    pub static_files: bool,
-    /// Hosts whose requests are taken too, beside the first page's.
-    pub hosts: Vec<String>,
-    /// Environments and globals of Postman. A later one overrides an earlier one.
-    pub environments: Vec<SourceFile>,
-}
-
-/// A file that is read beside the imported one.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SourceFile {
-    /// Its name in messages.
-    pub name: String,
-    /// Its content.
-    pub text: String,
-}
 
 /// A scenario that was made from a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,29 +39,6 @@ pub struct Imported {
     pub notes: Vec<Note>,
 }
 
-/// Why there is no scenario.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ImportError {
-    /// The file is broken, or of no kind that is known.
-    #[error("{}", lines(.0))]
-    Problems(Vec<Problem>),
-    /// There is nothing in it that could be a request.
-    #[error("{file}: {reason}")]
-    Nothing {
-        /// The file as it was named.
-        file: String,
-        /// What was looked for.
-        reason: String,
-    },
-    /// A scenario of it would be longer than one may be.
-    #[error("{0}: the scenario would have more than {max} bytes: import a part of it", max = SCENARIO_BYTES_MAX)]
-    TooLong(String),
-}
-
-fn lines(problems: &[Problem]) -> String {
-    problems.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
-}
-
 /// Makes a scenario of a text: a HAR, an OpenAPI description, a Postman collection, or the tree of a locustfile as
 /// [`locust::PARSER`] prints it.
 ///
@@ -94,9 +47,6 @@ fn lines(problems: &[Problem]) -> String {
 pub fn import(file: &str, text: &str, tool: Option<Tool>, options: &ImportOptions) -> Result<Imported, ImportError> {
     import_with(file, text, tool, options, &|_| Err("other files are not read here".to_owned()))
 }
-
-/// Gives the text of a file, by its path from the directory of the imported one, or why it cannot be read.
-pub type ReadFile<'a> = dyn Fn(&str) -> Result<String, String> + 'a;
 
 /// As [`import`], with the other files that the `$ref`s of an OpenAPI description name.
 ///
@@ -151,16 +101,6 @@ pub fn import_with(
         return Err(ImportError::TooLong(file.to_owned()));
     }
     Ok(Imported { scenario, notes: notes.in_order() })
-}
-
-/// Parses JSON or YAML.
-fn parse(file: &str, text: &str) -> Result<Node, ImportError> {
-    let mut problems = Problems::new(file);
-    let format = if text.trim_start().starts_with(['{', '[']) { Format::Json } else { Format::Yaml };
-    match read_up_to(&Source { name: file, text, format }, IMPORT_BYTES_MAX, &mut problems) {
-        Some(document) if problems.is_empty() => Ok(document.into()),
-        _ => Err(ImportError::Problems(problems.in_order())),
-    }
 }
 
 #[cfg(test)]

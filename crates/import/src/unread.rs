@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use akrida_draft::note::Notes;
+use akrida_draft::text::on_one_line;
 use akrida_model::document::problem::Position;
 
 use crate::node::{Node, NodeValue};
-use crate::note::Notes;
-use crate::text::on_one_line;
 
 /// Adds a note for each kind of field under `node` that was not read, at its first position, and marks all as read.
 ///

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use akrida_draft::draft::{Action, Auth, Body, Class, Draft, Part, Request, Step, Task, requests_of, requests_of_task};
+use akrida_draft::note::Notes;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::{Value, json};
 
 use crate::Tool;
-use crate::draft::{Action, Auth, Body, Class, Draft, Part, Request, Step, Task, requests_of, requests_of_task};
-use crate::note::Notes;
 use crate::yaml::{self, Map, Yaml};
 
 /// Methods that are keys of steps.

@@ -21,8 +21,8 @@ use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
 use akrida_users::clock::PlanClock;
 use akrida_users::limits::STOP_GRACE;
-use akrida_users::shared::context::{StopMode, UserSpec};
 use akrida_users::shared::exhausted::ExhaustedNotice;
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use futures_util::future::LocalBoxFuture;
 use serde_json::{Value, json};
 

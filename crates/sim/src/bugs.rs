@@ -6,7 +6,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::invariants::Invariant;
+use crate::invariants::report::Invariant;
 
 /// A bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,10 +10,7 @@ use akrida_wire::chunks::ChunkMessage;
 use akrida_wire::hooks::JobId;
 use akrida_wire::master_side::{FromHost, HostStatus};
 
-use crate::faults::Fault;
-use crate::links::ConnectionId;
-use crate::master::raft::Inbox;
-use crate::workload::ActionId;
+use crate::message::{ActionId, ConnectionId, Inbox};
 
 /// A machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -136,4 +133,16 @@ impl MasterEvent {
             Self::RaftTick | Self::CoordinatorTick | Self::AutostartTick | Self::ChunkTick | Self::ChunkTimeout(_)
         )
     }
+}
+
+/// A fault that ends by itself.
+#[derive(Clone, Debug)]
+pub(crate) enum Fault {
+    Cut(Vec<(Node, Node)>),
+    SlowDisk(usize),
+    Lag(usize),
+    Loss,
+    SlowNetwork,
+    /// The operator waits, and then removes this master.
+    Removal(usize),
 }

@@ -4,20 +4,8 @@ use fastrand::Rng;
 
 use crate::clock::{MS, SECOND};
 use crate::disk::GOOD_WRITE_US;
-use crate::event::{Event, Node};
+use crate::event::{Event, Fault, Node};
 use crate::world::World;
-
-/// A fault that ends by itself.
-#[derive(Clone, Debug)]
-pub(crate) enum Fault {
-    Cut(Vec<(Node, Node)>),
-    SlowDisk(usize),
-    Lag(usize),
-    Loss,
-    SlowNetwork,
-    /// The operator waits, and then removes this master.
-    Removal(usize),
-}
 
 /// Kinds of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,10 +11,12 @@ use akrida_state::run::{Run, RunPhase};
 use crate::clock::{MS, SECOND};
 use crate::disk::GOOD_WRITE_US;
 use crate::event::{Event, Node};
-use crate::invariants::Invariant;
+use crate::invariants::report::Invariant;
 use crate::master;
+use crate::message::ActionId;
+use crate::stage::Stage;
 use crate::worker::{Process, Worker};
-use crate::workload::{ActionId, OperatorRequest, spec};
+use crate::workload::{OperatorRequest, spec};
 use crate::world::World;
 
 /// How often the world looks.
@@ -24,47 +26,6 @@ const LOOK_EVERY_US: u64 = 200 * MS;
 const STAGE_US_MAX: u64 = 120 * SECOND;
 /// How long the new run goes on once all users are there.
 const SERVED_US: u64 = 6 * SECOND;
-
-/// How far the world is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Stage {
-    /// Things go wrong.
-    Chaos,
-    /// Everybody comes back, and every client hears what came of its action.
-    Gathering { since_us: u64 },
-    /// The run that goes on gets all its users, or ends by itself. `queued` runs wait, and each that starts needs its own time.
-    Recovering { since_us: u64, queued: usize },
-    /// In a shared cluster, each run is stopped once it has load, until the queue is empty. `left` runs are active or queued.
-    Draining { since_us: u64, left: usize },
-    /// The run that goes on is to stop.
-    Stopping { since_us: u64, was_asked: bool },
-    /// A new run is to start.
-    Starting { since_us: u64, action: ActionId },
-    /// It goes on.
-    Serving { since_us: u64, run: RunId },
-    /// It is to stop.
-    Ending { since_us: u64, run: RunId },
-    /// All masters come to the same state.
-    Agreeing { since_us: u64 },
-    /// All is well.
-    Done,
-}
-
-impl Stage {
-    fn since_us(self) -> Option<u64> {
-        match self {
-            Self::Chaos | Self::Done => None,
-            Self::Gathering { since_us }
-            | Self::Recovering { since_us, .. }
-            | Self::Draining { since_us, .. }
-            | Self::Stopping { since_us, .. }
-            | Self::Starting { since_us, .. }
-            | Self::Serving { since_us, .. }
-            | Self::Ending { since_us, .. }
-            | Self::Agreeing { since_us } => Some(since_us),
-        }
-    }
-}
 
 impl World {
     pub(crate) fn start_healing_later(&mut self) {

@@ -31,12 +31,14 @@ mod invariants;
 mod links;
 mod load_kind;
 mod master;
+mod message;
 mod network;
 mod operator;
 mod placement;
 mod schedule;
 mod scheduled_runs;
 mod sharing;
+mod stage;
 mod trace;
 mod uploads;
 mod worker;
@@ -46,9 +48,10 @@ mod world;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 pub use bugs::Bug;
-pub use invariants::{Counts, Invariant, Violation};
 pub use trace::TraceMode;
 use world::World;
+
+pub use crate::invariants::report::{Counts, Invariant, Violation};
 
 /// What came of a seed.
 #[derive(Clone, Debug, PartialEq, Eq)]

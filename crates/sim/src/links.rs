@@ -7,37 +7,17 @@ use std::collections::{BTreeMap, VecDeque};
 
 use akrida_cluster::limits;
 use akrida_model::ids::Incarnation;
-use akrida_wire::{FromWorker, Leadership, ToWorker};
 
 use crate::clock::SECOND;
 use crate::event::{Event, MasterEvent, Node, WorkerEvent};
+use crate::message::{ConnectionId, Down, Up};
 use crate::world::World;
-
-/// One connection; never the same again.
-pub(crate) type ConnectionId = u64;
 
 /// How long a side waits for a sign of life. Shorter than in the program, so that more happens in a run.
 const IDLE_US: u64 = 5 * SECOND;
 const CHECK_EVERY_US: u64 = SECOND;
 /// How often what is under way on a cut line is tried again.
 const RETRANSMIT_US: u64 = 100_000;
-
-/// What travels to a master.
-#[derive(Debug)]
-pub(crate) enum Up {
-    Attach,
-    Message(FromWorker),
-    Closed,
-}
-
-/// What travels to a worker.
-#[derive(Debug)]
-pub(crate) enum Down {
-    Attached,
-    Leadership(Leadership),
-    Message(ToWorker),
-    Closed,
-}
 
 /// A connection.
 #[derive(Debug)]

@@ -6,7 +6,7 @@ use akrida_state::requirements::{Requirements, Support};
 use akrida_state::worker::WorkerProfile;
 
 use crate::clock::SECOND;
-use crate::invariants::Invariant;
+use crate::invariants::report::Invariant;
 use crate::world::World;
 
 const KINDS: [&str; 2] = ["common", "special"];

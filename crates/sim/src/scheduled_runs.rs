@@ -16,7 +16,7 @@ use akrida_state::schedules::{Schedule, ScheduleChange, ScheduleSpec};
 use crate::bugs::Bug;
 use crate::clock::SECOND;
 use crate::invariants::occurrences::PERIOD_MS;
-use crate::master::host::Asker;
+use crate::message::Asker;
 use crate::workload::spec;
 use crate::world::World;
 

@@ -9,8 +9,8 @@ use bytes::Bytes;
 use crate::bugs::Bug;
 use crate::clock::SECOND;
 use crate::event::{Event, MasterEvent};
-use crate::invariants::Invariant;
-use crate::links::Down;
+use crate::invariants::report::Invariant;
+use crate::message::Down;
 use crate::workload::OperatorRequest;
 use crate::world::World;
 

@@ -11,7 +11,7 @@ use akrida_model::limits::CHUNK_BYTES;
 
 use crate::bugs::Bug;
 use crate::master::chunks::{JobResult, Purpose};
-use crate::workload::ActionId;
+use crate::message::ActionId;
 use crate::world::World;
 
 /// The data file of a run, as its client has it.

@@ -18,13 +18,9 @@ use akrida_state::run::RunPhase;
 use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};
 use crate::event::{Event, MasterEvent};
-use crate::master::host::Asker;
+use crate::message::{ActionId, Asker};
 use crate::uploads::Upload;
 use crate::world::World;
-
-/// What a client wants, once.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct ActionId(pub(crate) usize);
 
 /// What is wanted.
 #[derive(Clone, Debug)]

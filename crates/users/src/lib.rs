@@ -11,6 +11,7 @@
 
 pub mod auth;
 pub mod clock;
+mod flow;
 pub mod lifecycle;
 pub mod limits;
 pub mod native;

@@ -14,10 +14,11 @@ use akrida_results::view::RunView;
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::app_state::{AppState, Document, Made, Shown, Theme};
+use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::relayed::Relayed;
 use crate::serious_lines::is_serious;
+use crate::setup::{Document, Made, Shown, Theme};
 use crate::to_leader::LeaderFailure;
 use crate::user_classes;
 

@@ -9,7 +9,6 @@ use actix_web::HttpResponse;
 use actix_web::http::StatusCode;
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY};
 use actix_web::web::{self, Data, ServiceConfig};
-use akrida_results::view::Status;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use minijinja::value::Serde;
@@ -17,11 +16,13 @@ use minijinja::{Environment, context};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use crate::app_state::{AppState, LocustPage};
+use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
 use crate::custom_routes;
 use crate::failure::Failure;
 use crate::routes::looked_at;
+use crate::setup::LocustPage;
+use crate::statistics::until_its_end;
 
 type Answer = Result<HttpResponse, Failure>;
 
@@ -50,15 +51,6 @@ async fn page(site: Data<AppState>) -> Answer {
     let mut response = HttpResponse::Ok();
     response.insert_header((CONTENT_SECURITY_POLICY, policy(&page))).insert_header((CACHE_CONTROL, "no-cache"));
     Ok(response.content_type("text/html; charset=utf-8").body(page))
-}
-
-/// What is told of a run, which seems to run until it has stopped. Once Locust's page hears that a run is stopping, it asks no
-/// more, and would show that for ever.
-pub(super) fn until_its_end(mut told: Value) -> Value {
-    if told["state"] == Status::Stopping.as_str() {
-        told["state"] = Status::Running.as_str().into();
-    }
-    told
 }
 
 async fn template(site: &AppState) -> Result<String, Failure> {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use actix_web::HttpResponse;
 use actix_web::http::StatusCode;
+use actix_web::http::header::CONTENT_TYPE;
 use actix_web::web::Data;
 use serde_json::json;
 
@@ -53,4 +54,10 @@ fn answer(site: &AppState, is_good: bool) -> HttpResponse {
         response.insert_header(("x-leader", leader.as_str()));
     }
     response.json(json!({"node": &*site.setup.name, "role": role, "term": leadership.term, "leader": leader}))
+}
+
+/// The metrics of this master, as on its port for them.
+pub(super) async fn metrics(site: Data<AppState>) -> HttpResponse {
+    let text = (site.setup.metrics)().await;
+    HttpResponse::Ok().insert_header((CONTENT_TYPE, prometheus::TEXT_FORMAT)).body(text)
 }

@@ -49,6 +49,7 @@ mod security;
 mod series;
 mod serious_lines;
 mod server;
+mod setup;
 mod statistics;
 mod swarm_form;
 mod to_leader;
@@ -56,17 +57,17 @@ mod to_leader;
 mod ui;
 mod user_classes;
 
-pub use app_state::{
-    BuildSpec, Document, LocustPage, Made, MakeDocument, OutlineScenario, ReadMetrics, Renderers, Shown, Theme,
-    WebSetup,
-};
 pub use cluster_handle::{
     Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Role, WebAddress,
 };
-pub use custom_routes::CustomRoutes;
 pub use health::is_ready;
 pub use https::Https;
 pub use library_control::LibraryControl;
 pub use security::password::hash as hash_password;
 pub use security::{new_relay_key, new_secret};
 pub use server::{WebServer, start};
+
+pub use crate::setup::{
+    BuildSpec, CustomRoutes, Document, LocustPage, Made, MakeDocument, OutlineScenario, ReadMetrics, Renderers, Shown,
+    Theme, WebSetup,
+};

@@ -2,18 +2,14 @@
 
 use std::sync::LazyLock;
 
+use actix_web::Error;
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
-use actix_web::http::header::CONTENT_TYPE;
 use actix_web::middleware::Next;
-use actix_web::web::Data;
-use actix_web::{Error, HttpResponse};
 use prometheus::{
     Histogram, IntCounterVec, IntGauge, register_histogram, register_int_counter_vec, register_int_gauge,
 };
 use tokio::time::Instant;
-
-use crate::app_state::AppState;
 
 /// Why a metric cannot fail to be registered.
 const ONCE: &str = "a valid name that is taken once";
@@ -110,10 +106,4 @@ impl Drop for Counted {
     fn drop(&mut self) {
         self.0.dec();
     }
-}
-
-/// The metrics of this master, as on its port for them.
-pub(super) async fn metrics(site: Data<AppState>) -> HttpResponse {
-    let text = (site.setup.metrics)().await;
-    HttpResponse::Ok().insert_header((CONTENT_TYPE, prometheus::TEXT_FORMAT)).body(text)
 }

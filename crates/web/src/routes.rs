@@ -10,12 +10,11 @@ use crate::failure::Failure;
 use crate::schedules;
 use crate::security::{login, tokens};
 #[cfg(feature = "ui")]
-use crate::ui;
 use akrida_api::{openapi, paths};
 
 use crate::{
     audit, chunks, cluster, custom_routes, documents, drills, feed, front_end, health, host_socket, latencies, library,
-    locust, metrics, past_runs, queue, runs, scenario,
+    locust, past_runs, queue, runs, scenario, ui,
 };
 
 /// Registers every path. With a front end of its own the web pages are not served.
@@ -65,7 +64,7 @@ fn of_balancers(config: &mut ServiceConfig) {
     for path in ["/leader", "/health/leader"] {
         config.service(looked_at(path, |route| route.to(health::leader)));
     }
-    config.service(looked_at("/metrics", |route| route.to(metrics::metrics)));
+    config.service(looked_at("/metrics", |route| route.to(health::metrics)));
 }
 
 /// Runs, with their drills and their data files.

@@ -11,10 +11,11 @@ use actix_web::web::Data;
 use actix_web::{App, HttpServer};
 use socket2::SockRef;
 
-use crate::app_state::{AppState, ConcurrencyLimits, WebSetup};
+use crate::app_state::{AppState, ConcurrencyLimits};
 use crate::connections::{self, Connections};
 use crate::feed::{self, Broadcaster};
 use crate::security::{Security, guard};
+use crate::setup::WebSetup;
 use crate::{base_path, gate, https, limits, methods, metrics, routes};
 
 /// An open web port. It closes when it is dropped, without waiting for requests in flight.

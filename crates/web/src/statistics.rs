@@ -8,11 +8,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use actix_web::web::{self, Data};
 use akrida_results::view::{RunView, Status};
 use bytes::Bytes;
+use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
-use crate::{front_end, limits};
+use crate::limits;
 
 /// What was told last, by all threads.
 #[derive(Debug, Default)]
@@ -85,13 +86,22 @@ async fn made(view: Option<Arc<RunView>>, site: &AppState) -> Result<Bytes, Cont
     let (at, shown, has_front_end) = (Instant::now(), view.clone(), site.setup.front_end.is_some());
     let made = web::block(move || {
         let statistics = make(shown.as_deref(), &status);
-        let told = if has_front_end { front_end::until_its_end(statistics) } else { statistics };
+        let told = if has_front_end { until_its_end(statistics) } else { statistics };
         Bytes::from(told.to_string())
     });
     let body = made.await.map_err(|_| ControlError::Unavailable)?;
     let told = view.filter(|view| matches!(view.status, Status::Spawning | Status::Running));
     site.statistics.keep(told.map(|view| RunStatistics { view, at, body: body.clone(), is_being_replaced: false }));
     Ok(body)
+}
+
+/// What is told of a run, which seems to run until it has stopped. Once Locust's page hears that a run is stopping, it asks no
+/// more, and would show that for ever.
+pub(super) fn until_its_end(mut told: Value) -> Value {
+    if told["state"] == Status::Stopping.as_str() {
+        told["state"] = Status::Running.as_str().into();
+    }
+    told
 }
 
 #[cfg(test)]

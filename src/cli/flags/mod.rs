@@ -22,6 +22,9 @@ use super::import_args::ImportArgs;
 use super::scenario_args::ScenariosCommand;
 use super::{SchedulesCommand, TargetArgs};
 
+/// The scenario that is run if none is named.
+pub(super) const DEFAULT_SCENARIO: &str = "akrida.yml";
+
 /// The flags of a run, by topic.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Flags {
@@ -136,7 +139,7 @@ pub(crate) enum Subcommand {
     /// Write a commented first scenario
     Init {
         /// File to write; it must not exist
-        #[arg(value_name = "FILE", default_value = super::scenario_source::DEFAULT_SCENARIO)]
+        #[arg(value_name = "FILE", default_value = DEFAULT_SCENARIO)]
         file: PathBuf,
     },
     /// Create a scenario from a HAR, an OpenAPI description, a Postman collection or a locustfile

@@ -5,13 +5,12 @@ use std::net::TcpListener;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use akrida::api::{ClusterStatus, QueueStatus, RunListed, StateDigest};
+use akrida::api::{ClusterStatus, QueueStatus, RunListed, RunParams, StateDigest};
 use akrida::config::credentials::WebUser;
 use akrida::web::{
     Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Renderers, Role,
     WebAddress, WebServer, WebSetup, start,
 };
-use akrida_api::RunParams;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::{CurrentRuns, PlacedView, PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};

@@ -1,14 +1,14 @@
 //! Bodies of recorded requests: as `json`, `form` or `multipart` where that sends the same, else as they are.
 
+use akrida_draft::draft::{Body, Part};
+use akrida_draft::text::{is_media_type, literal, on_one_line};
 use serde_json::Value;
 
 use super::entry::{decode_base64, essence, number};
 use super::multipart::{self, RawPart};
 use super::request::{Context, decode_field, is_grouped, parse_fields};
-use crate::draft::{Body, Part};
 use crate::json::is_too_deep;
 use crate::node::Node;
-use crate::text::{is_media_type, literal, on_one_line};
 
 const FORM: &str = "application/x-www-form-urlencoded";
 const MULTIPART: &str = "multipart/form-data";

@@ -5,15 +5,15 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use akrida_draft::draft::{Action, Step, unique_identifier};
+use akrida_draft::note::Notes;
+use akrida_draft::text::{literal, on_one_line};
 use akrida_model::document::problem::Position;
 use serde_json::{Value, json};
 
 use super::entry::Recorded;
 use super::tokens::{self, Place, is_csrf_name, is_id_name, words};
 use super::value_path;
-use crate::draft::{Action, Step, unique_identifier};
-use crate::note::Notes;
-use crate::text::{literal, on_one_line};
 
 /// A scenario has not many more patterns.
 const EXTRACTIONS_MAX: usize = 200;

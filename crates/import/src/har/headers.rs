@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use akrida_draft::draft::{Body, Request};
+use akrida_draft::note::Notes;
+use akrida_draft::text::{literal, on_one_line};
 use akrida_model::document::problem::Position;
 
 use super::entry::Recorded;
 use super::request::Context;
-use crate::draft::{Body, Request};
-use crate::note::Notes;
-use crate::text::{literal, on_one_line};
 
 /// Headers that belong to one connection, or that the client derives from the request.
 const OF_THE_CONNECTION: &[&str] = &[

@@ -16,17 +16,17 @@ mod value_path;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use akrida_draft::draft::{Action, Class, Draft, Step, Task};
+use akrida_draft::note::Notes;
 use akrida_model::document::problem::Position;
 use akrida_model::limits::WAIT_MAX;
-
-use crate::ImportOptions;
-use crate::draft::{Action, Class, Draft, Step, Task};
-use crate::node::Node;
-use crate::note::Notes;
 use correlation::Producer;
 use entry::Recorded;
 use request::Translator;
 use select::Selection;
+
+use crate::ImportOptions;
+use crate::node::Node;
 
 /// Fields that never change what is sent. Those that begin with `_` are a recorder's own measurements.
 pub(crate) const IRRELEVANT: &[&str] = &[

@@ -3,6 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use akrida_draft::draft::{Auth, Body, Request};
+use akrida_draft::note::Notes;
+use akrida_draft::text::{literal, on_one_line};
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 use url::form_urlencoded;
@@ -11,10 +14,7 @@ use super::body;
 use super::correlation::{Correlation, Usage};
 use super::entry::{Recorded, pairs};
 use super::headers::{self, Cookies};
-use crate::draft::{Auth, Body, Request};
 use crate::node::Node;
-use crate::note::Notes;
-use crate::text::{literal, on_one_line};
 
 /// Longer ones are no names of operations.
 const NAME_BYTES_MAX: usize = 100;

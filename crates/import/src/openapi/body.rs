@@ -1,15 +1,15 @@
 //! The body of an operation, in the media type that is the simplest to send.
 
+use akrida_draft::draft::{Body, Part, Request};
+use akrida_draft::text::{is_media_type, literal, on_one_line};
 use serde_json::Value;
 
 use super::schema::Schema;
 use super::style::{Style, text};
 use super::values::Values;
 use super::{IRRELEVANT, xml};
-use crate::draft::{Body, Part, Request};
 use crate::json::{is_too_deep, with_texts};
 use crate::node::{Entry, Node};
-use crate::text::{is_media_type, literal, on_one_line};
 use crate::unread;
 
 /// How a body is written, the preferred first.

@@ -1,11 +1,11 @@
 //! Reads examples with the digits that they are written with.
 
+use akrida_draft::note::Notes;
 use serde_json::Value;
 
 use super::reference::Document;
 use super::schema::Schema;
 use crate::node::{Node, NodeValue};
-use crate::note::Notes;
 
 /// An example as JSON. Where its schema has a string, `00420` and `1.10` are texts whose author forgot the quotes.
 pub(super) fn read<'n>(node: &Node, schema: &Schema<'n>, document: &Document<'n>, notes: &mut Notes) -> Value {

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use akrida_draft::note::Notes;
 use akrida_model::document::problem::Problems;
 use akrida_model::document::{Format, Source, read_up_to};
 use percent_encoding::percent_decode_str;
@@ -12,7 +13,6 @@ use percent_encoding::percent_decode_str;
 use crate::ReadFile;
 use crate::limits::{REFERENCED_BYTES_MAX, REFERENCED_FILES_MAX};
 use crate::node::{Node, NodeValue};
-use crate::note::Notes;
 
 /// The other files by their paths, or why one is not loaded.
 pub(crate) type Files = BTreeMap<String, Result<Node, String>>;

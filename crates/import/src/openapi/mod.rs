@@ -19,20 +19,20 @@ mod validate;
 mod values;
 mod xml;
 
+use akrida_draft::draft::{Action, Class, Draft, Request, Step, Task};
+use akrida_draft::note::Notes;
+use akrida_draft::task_names::TaskNames;
+use akrida_draft::text::{address, literal};
 use akrida_model::limits::TAGS_MAX;
-
-use crate::draft::{Action, Class, Draft, Request, Step, Task};
-use crate::node::{Entry, Node};
-use crate::note::Notes;
-use crate::task_names::TaskNames;
-use crate::text::{address, literal};
-use crate::unread;
 use files::Files;
 pub(crate) use files::load as load_files;
 use reference::Document;
 use security::Security;
 use server::Server;
 use values::Values;
+
+use crate::node::{Entry, Node};
+use crate::unread;
 
 const METHODS: &[&str] = &["get", "put", "post", "delete", "options", "head", "patch", "trace", "query"];
 

@@ -1,5 +1,8 @@
 //! Puts the parameters of an operation into its request.
 
+use akrida_draft::draft::Request;
+use akrida_draft::note::Notes;
+use akrida_draft::text::{address, literal, on_one_line};
 use akrida_model::document::problem::Position;
 use serde_json::Value;
 
@@ -8,10 +11,7 @@ use super::reference::Document;
 use super::schema::Schema;
 use super::style::{STYLES, Style, percent_encode, percent_encode_but_reserved, text};
 use super::values::Values;
-use crate::draft::Request;
 use crate::node::Node;
-use crate::note::Notes;
-use crate::text::{address, literal, on_one_line};
 use crate::unread;
 
 /// The parameters of an operation and those of its path that it does not replace.

@@ -2,12 +2,12 @@
 
 use std::cell::Cell;
 
+use akrida_draft::note::Notes;
 use percent_encoding::percent_decode_str;
 
 use super::files::Files;
 use super::pattern::Patterns;
 use crate::node::Node;
-use crate::note::Notes;
 
 /// References that lead to references.
 const REFERENCES_MAX: usize = 16;

@@ -1,11 +1,12 @@
 //! Credentials that operations ask for: the scenario gets variables for them, without values.
 
+use akrida_draft::draft::{Auth, Draft, Request};
+use akrida_draft::note::Notes;
+use akrida_draft::text::identifier;
+
 use super::parameters::{add_cookie, is_header};
 use super::reference::Document;
-use crate::draft::{Auth, Draft, Request};
 use crate::node::{Entry, Node};
-use crate::note::Notes;
-use crate::text::identifier;
 
 const FILL_IN: &str = "The description asks for it: put a value here.";
 
@@ -108,7 +109,7 @@ fn build_scheme(scheme: &Node, scopes: &Node, draft: &mut Draft) -> Option<Auth>
         let slash = if url.starts_with('/') || url.contains("://") { "" } else { "/" };
         let scope = Vec::from_iter(scopes.items().iter().filter_map(Node::written)).join(" ");
         let mut fields = vec![("token_url", format!("{slash}{url}"))];
-        fields.extend((!scope.is_empty()).then(|| ("scope", crate::text::literal(&scope))));
+        fields.extend((!scope.is_empty()).then(|| ("scope", akrida_draft::text::literal(&scope))));
         (
             "oauth2",
             fields,

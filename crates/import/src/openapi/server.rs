@@ -1,9 +1,9 @@
 //! Where the requests of a description go.
 
+use akrida_draft::note::Notes;
 use url::Url;
 
 use crate::node::Node;
-use crate::note::Notes;
 
 /// The first of a list of servers.
 #[derive(Default, PartialEq)]

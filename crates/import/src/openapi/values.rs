@@ -4,6 +4,8 @@
 
 use std::ptr;
 
+use akrida_draft::note::Notes;
+use akrida_draft::text::on_one_line;
 use akrida_model::document::problem::Position;
 use akrida_model::limits::SCENARIO_BYTES_MAX;
 use serde_json::{Map, Value};
@@ -14,8 +16,6 @@ use super::schema::Schema;
 use super::validate::{Validator, Violation};
 use super::{example, scalar};
 use crate::node::Node;
-use crate::note::Notes;
-use crate::text::on_one_line;
 
 /// Levels of a value that have optional properties, and all levels.
 const OPTIONAL_DEPTH_MAX: usize = 16;

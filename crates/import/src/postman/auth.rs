@@ -1,12 +1,13 @@
 //! Translates the credentials of a request, or those that it inherits.
 
+use akrida_draft::draft::{Auth, Request};
+use akrida_draft::text::on_one_line;
+
 use super::url::escape;
 use super::variables::Place;
 use super::{Import, text_of};
-use crate::draft::{Auth, Request};
 use crate::node::Node;
 use crate::secret::is_secret_name;
-use crate::text::on_one_line;
 
 const UNSUPPORTED_SETTINGS: [&str; 6] =
     ["addAuthDataToQuery", "audience", "headerPrefix", "refreshRequestParams", "resource", "tokenRequestParams"];
@@ -85,7 +86,8 @@ impl Import<'_> {
         let others = query.split('&').filter(|pair| !pair.is_empty() && pair.split('=').next() != Some(&name));
         let others: String = others.map(|pair| format!("{pair}&")).collect();
         let value = self.key_template(&name, &escape(value, &['&', '#']), Place::Url, auth);
-        request.url = crate::text::address(&format!("{base}?{others}{}={value}", crate::text::literal(&name))).0;
+        request.url =
+            akrida_draft::text::address(&format!("{base}?{others}{}={value}", akrida_draft::text::literal(&name))).0;
     }
 
     /// An API key, which is a secret whatever its name is.

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use akrida_draft::draft::{Body, Part, Request};
+use akrida_draft::text::{is_media_type, literal, on_one_line};
 use serde_json::Value;
 
 use super::variables::Place;
 use super::{Import, enabled, text_of};
-use crate::draft::{Body, Part, Request};
 use crate::json::{is_too_deep, with_texts};
 use crate::node::Node;
-use crate::text::{is_media_type, literal, on_one_line};
 
 const JSON: &str = "application/json";
 

@@ -1,10 +1,11 @@
 //! Exported environments and globals of Postman.
 
+use akrida_draft::note::Notes;
+use akrida_draft::text::on_one_line;
+
 use super::text_of;
 use super::variables::{Scope, Variables};
 use crate::node::Node;
-use crate::note::Notes;
-use crate::text::on_one_line;
 use crate::{ImportError, SourceFile, unread};
 
 const IRRELEVANT: &[&str] = &[

@@ -13,13 +13,14 @@ mod server;
 mod url;
 mod variables;
 
-use crate::draft::{Action, Class, Draft, Step, Task};
-use crate::node::Node;
-use crate::note::Notes;
-use crate::task_names::TaskNames;
-use crate::{ImportError, SourceFile, unread};
+use akrida_draft::draft::{Action, Class, Draft, Step, Task};
+use akrida_draft::note::Notes;
+use akrida_draft::task_names::TaskNames;
 use script::{Outcome, Script};
 use variables::{Place, Scope, Variables};
+
+use crate::node::Node;
+use crate::{ImportError, SourceFile, unread};
 
 /// Fields that do not change what is sent, as [`crate::unread::report`] takes them.
 pub(crate) const IRRELEVANT: &[&str] = &[

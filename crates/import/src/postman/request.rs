@@ -1,13 +1,13 @@
 //! Translates a request: its method, headers and settings.
 
+use akrida_draft::draft::Request;
+use akrida_draft::text::{literal, on_one_line};
 use akrida_model::document::problem::Position;
 use akrida_model::http_token::is_token;
 
 use super::variables::{Place, find_reference};
 use super::{Import, enabled, text_of};
-use crate::draft::Request;
 use crate::node::Node;
-use crate::text::{literal, on_one_line};
 
 /// Postman sends no body with these, unless `disableBodyPruning` is set.
 const METHODS_WITHOUT_BODY: &[&str] = &["GET", "HEAD", "COPY", "PURGE", "UNLOCK"];

@@ -1,10 +1,10 @@
 //! Finds the server that all requests go to, which becomes the `host` that `-H` replaces.
 
+use akrida_draft::draft::{Request, Task, requests_of_task};
+use akrida_draft::text::{Segment, literal, segments};
 use url::Url;
 
 use super::variables::Variables;
-use crate::draft::{Request, Task, requests_of_task};
-use crate::text::{Segment, literal, segments};
 
 /// Takes the server from the URLs of all requests, if they begin alike.
 pub(super) fn take_common(tasks: &mut [Task], variables: &mut Variables) -> Option<String> {

@@ -2,12 +2,12 @@
 //!
 //! The query stays in the URL: Postman sends it as it is written, with the escapes that it has.
 
+use akrida_draft::text::{address, on_one_line};
 use percent_encoding::percent_encode_byte;
 
 use super::variables::{Place, find_reference, name_in};
 use super::{Import, enabled, text_of};
 use crate::node::Node;
-use crate::text::{address, on_one_line};
 
 impl Import<'_> {
     /// The URL as a template, if there is a valid one.

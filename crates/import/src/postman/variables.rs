@@ -5,13 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use akrida_draft::draft::{Variable, unique_identifier};
+use akrida_draft::note::Notes;
+use akrida_draft::text::{literal, on_one_line};
 use akrida_model::document::problem::Position;
 
 use super::dynamic;
-use crate::draft::{Variable, unique_identifier};
 use crate::node::Node;
-use crate::note::Notes;
-use crate::text::{literal, on_one_line};
 
 /// The references that are followed for one text. Values may refer to each other in a circle.
 const EXPANSIONS_MAX: usize = 100;

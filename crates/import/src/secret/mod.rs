@@ -10,15 +10,14 @@ mod names;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use akrida_draft::draft::{Action, Auth, Body, Draft, Request, Variable, unique_identifier};
+use akrida_draft::note::Notes;
+use akrida_draft::text::{Segment, literal_text, segments};
 use akrida_model::document::problem::Position;
-use regex::{Captures, Regex};
-use serde_json::Value;
-
-use crate::draft::{Action, Auth, Body, Draft, Request, Variable, unique_identifier};
-use crate::note::Notes;
-use crate::text::{Segment, literal_text, segments};
 use embedded::Encoding;
 pub(crate) use names::is_secret_name;
+use regex::{Captures, Regex};
+use serde_json::Value;
 
 /// Keeps a foreign file from naming a variable that the environment has for another purpose, such as `GITHUB_TOKEN`.
 const ENVIRONMENT_PREFIX: &str = "IMPORT_";

@@ -15,8 +15,8 @@ use akrida_model::ids::UserIndex;
 use akrida_model::plan::slots::SlotSet;
 use akrida_samples::capture::RunCapture;
 use akrida_users::clock::PlanClock;
-use akrida_users::shared::context::UserSpec;
 use akrida_users::shared::exhausted::ExhaustedNotice;
+use akrida_users::shared::user_spec::UserSpec;
 use tokio::sync::oneshot;
 
 use super::master_side::MasterSide;

@@ -13,7 +13,7 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::exchange::RowReply;
 use akrida_model::rows::ranges::RowRange;
 use akrida_users::clock::PlanClock;
-use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use futures_util::future::{LocalBoxFuture, OptionFuture, join};
 
 use super::processes::Processes;

@@ -16,7 +16,7 @@ use akrida_model::stats::measurements::Measurements;
 use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
 use akrida_users::clock::PlanClock;
-use akrida_users::shared::context::{StopMode, UserSpec};
+use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use futures_util::future::LocalBoxFuture;
 use tokio::sync::watch;
 use tokio::time::{sleep_until, timeout};

@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use akrida_cluster::master::Done;
 use akrida_model::ids::ProposalId;
 
-use super::{Counts, Invariant};
-use crate::master::host::Asker;
-use crate::workload::ActionId;
+use super::report::{Counts, Invariant};
+use crate::message::{ActionId, Asker};
 
 /// Which proposals carry out which actions, and which of them took effect.
 #[derive(Debug, Default)]

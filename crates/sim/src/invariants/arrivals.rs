@@ -10,7 +10,7 @@ use akrida_state::limits;
 use akrida_state::run::Run;
 use fastrand::Rng;
 
-use super::Invariant;
+use super::report::Invariant;
 use crate::clock::SECOND;
 
 /// How far the plan clocks of two workers may differ when arrivals change hands.

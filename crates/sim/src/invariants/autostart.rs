@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use akrida_model::ids::RunId;
 
-use super::Invariant;
+use super::report::Invariant;
 
 /// The scenario of autostarted runs, and of no others.
 pub(crate) const SCENARIO: &str = "autostart";

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use akrida_model::chunks::ChunkHash;
 use akrida_state::command::RunSpec;
 
-use super::{Counts, Invariant};
+use super::report::{Counts, Invariant};
 
 /// Where chunks were written. A disk that was lost since still counts.
 #[derive(Debug, Default)]

@@ -4,7 +4,7 @@
 
 use akrida_replica::event::Committed;
 
-use super::Invariant;
+use super::report::Invariant;
 use crate::disk::Disk;
 use crate::world::World;
 

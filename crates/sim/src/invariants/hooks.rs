@@ -9,7 +9,7 @@ use akrida_state::command::Command;
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::Run;
 
-use super::{Counts, Invariant};
+use super::report::{Counts, Invariant};
 
 type Checked = Result<(), (Invariant, String)>;
 

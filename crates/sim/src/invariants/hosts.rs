@@ -9,7 +9,7 @@ use akrida_state::master_side::{HostAction, HostId};
 use akrida_state::run::Run;
 use akrida_wire::master_side::HostStatus;
 
-use super::{Counts, Invariant};
+use super::report::{Counts, Invariant};
 
 type Checked = Result<(), (Invariant, String)>;
 

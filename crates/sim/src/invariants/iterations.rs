@@ -9,7 +9,7 @@ use akrida_results::view::RunView;
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::{Run, RunPhase};
 
-use super::{Counts, Invariant};
+use super::report::{Counts, Invariant};
 
 type Outcome = Result<(), (Invariant, String)>;
 

@@ -12,8 +12,7 @@ use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::run::{Run, RunPhase};
 use akrida_wire::ToWorker;
 
-use super::{Counts, Invariant};
-use crate::worker::engine::Open;
+use super::report::{Counts, Invariant};
 
 /// A sealed delta.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -246,4 +245,14 @@ impl Ledger {
     pub(crate) fn measured(&self, run: RunId) -> u64 {
         self.sealed.iter().filter(|sealed| sealed.by.run == run).map(|sealed| sealed.open.requests).sum()
     }
+}
+
+/// Requests that were sent and not drained.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Open {
+    pub(crate) requests: u64,
+    /// The sum of their unique numbers.
+    pub(crate) numbers: u64,
+    /// What became of arrivals.
+    pub(crate) arrivals: Arrivals,
 }

@@ -14,7 +14,7 @@ use akrida_results::view::RunView;
 use akrida_state::run::{Run, RunPhase};
 
 use super::ledger::Ledger;
-use super::{Counts, Invariant};
+use super::report::{Counts, Invariant};
 use crate::clock::{MS, SECOND};
 
 /// The share of the planned load above which a shortfall must make a run INVALID.

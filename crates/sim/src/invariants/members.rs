@@ -7,7 +7,7 @@ use akrida_model::ids::RaftId;
 use akrida_replica::change::MemberChange;
 use akrida_replica::status::ReplicaStatus;
 
-use super::Invariant;
+use super::report::Invariant;
 
 /// A master with this status acknowledges a change.
 pub(crate) fn check_acknowledged(

@@ -5,7 +5,7 @@ use akrida_state::ClusterState;
 use akrida_state::command::Command;
 use akrida_state::schedules::ScheduleChange;
 
-use super::Invariant;
+use super::report::Invariant;
 
 /// Occurrences are due at its multiples.
 pub(crate) const PERIOD_MS: u64 = 10_000;

@@ -6,7 +6,7 @@ use akrida_model::ids::RunId;
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::Run;
 
-use super::Invariant;
+use super::report::Invariant;
 use crate::clock::SECOND;
 
 /// The longest wait for a row in a run without faults.

@@ -9,7 +9,7 @@ use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch};
 use akrida_state::run::Run;
 
-use super::Invariant;
+use super::report::Invariant;
 
 type Outcome = Result<(), (Invariant, String)>;
 

@@ -14,8 +14,8 @@ use akrida_state::run::{Run, RunPhase};
 use akrida_state::schedules::ScheduleChange;
 use akrida_state::worker::Worker;
 
-use super::{Counts, Invariant};
-use crate::master::host::Asker;
+use super::report::{Counts, Invariant};
+use crate::message::Asker;
 
 type Checked = Result<(), (Invariant, String)>;
 

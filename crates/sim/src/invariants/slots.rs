@@ -7,9 +7,6 @@ use std::collections::BTreeMap;
 
 use akrida_model::ids::RunId;
 
-use super::Invariant;
-use crate::world::World;
-
 /// Where users exist.
 #[derive(Debug, Default)]
 pub(crate) struct SlotWatch {
@@ -34,17 +31,5 @@ impl SlotWatch {
     /// Where a user exists; the same worker comes twice while it replaces one that is stopping.
     pub(crate) fn find_runners(&self, run: RunId, user: u64) -> &[usize] {
         self.workers.get(&(run, user)).map_or(&[], Vec::as_slice)
-    }
-}
-
-impl World {
-    /// A user runs on a worker: it must not on another one.
-    pub(crate) fn check_alone(&mut self, at: usize, run: RunId, user: u64, now_us: u64) {
-        let may_send = |other: usize| self.workers[other].process.as_ref().is_some_and(|known| known.may_send(now_us));
-        let others = self.oracle.slots.find_runners(run, user).iter().copied().filter(|other| *other != at);
-        if let Some(other) = others.into_iter().find(|other| may_send(*other)) {
-            self.oracle.at_us(now_us);
-            self.oracle.fail(Invariant::D, format!("user {user} of run {run} runs on workers {other} and {at}"));
-        }
     }
 }

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Invariant, Oracle};
+use super::Oracle;
+use super::report::Invariant;
 
 /// Who acted as leader.
 #[derive(Debug, Default)]

@@ -12,7 +12,7 @@ use akrida_state::master_side::HostAction;
 use akrida_state::record::Record;
 use akrida_state::run::RunPhase;
 
-use super::Invariant;
+use super::report::Invariant;
 use crate::clock::{MS, SECOND};
 
 /// What the drift of clocks may explain.

@@ -8,7 +8,7 @@ use akrida_results::view::RunView;
 use akrida_results::view::line::RunLine;
 use akrida_state::run::Run;
 
-use super::{Counts, Invariant};
+use super::report::{Counts, Invariant};
 use crate::bugs::Bug;
 
 /// The first verdict for each run.

@@ -15,12 +15,12 @@ use akrida_state::command::{Command, RunSpec};
 use akrida_wire::handshake::PeerHello;
 
 use super::Master;
-use super::host::Asker;
 use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};
 use crate::event::MasterEvent;
 use crate::features::AutostartOptions;
 use crate::invariants::autostart::SCENARIO;
+use crate::message::Asker;
 use crate::workload::spec;
 use crate::world::World;
 

@@ -11,10 +11,10 @@ use akrida_state::command::Command;
 use akrida_state::request::RequestKey;
 
 use super::Master;
-use super::host::Asker;
 use crate::bugs::Bug;
 use crate::clock::SECOND;
 use crate::invariants::members;
+use crate::message::Asker;
 use crate::world::World;
 
 /// A request that a master is serving.

@@ -10,7 +10,7 @@ use akrida_wire::chunks::{ChunkContent, ChunkMessage};
 use crate::bugs::Bug;
 use crate::clock::SECOND;
 use crate::event::{MasterEvent, Node};
-use crate::workload::ActionId;
+use crate::message::ActionId;
 use crate::world::World;
 
 /// As in the program.

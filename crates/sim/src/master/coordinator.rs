@@ -12,12 +12,11 @@ use akrida_wire::{FromWorker, ToWorker};
 use bytes::Bytes;
 
 use super::Process;
-use super::host::{Asker, Effect, SimulatedHost};
-use super::raft::Inbox;
+use super::host::{Effect, SimulatedHost};
 use crate::bugs::Bug;
 use crate::invariants::series::misattribute;
 use crate::invariants::timestamps::backdate;
-use crate::links::{ConnectionId, Up};
+use crate::message::{Asker, ConnectionId, Inbox, Up};
 use crate::world::World;
 
 impl World {

@@ -12,24 +12,9 @@ use akrida_state::run::RunPhase;
 use akrida_wire::master_side::ToHost;
 use bytes::Bytes;
 
-use super::raft::Inbox;
 use crate::bugs::Bug;
 use crate::invariants::Oracle;
-use crate::links::{ConnectionId, Down};
-use crate::workload::ActionId;
-
-/// Who waits for an answer of a master.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Asker {
-    Client(ActionId),
-    /// The membership change with this number.
-    Change(u64),
-    /// Autostart, which records its intent, starts the run, or cancels it.
-    Intent,
-    Start(RunId),
-    Cancel,
-    Nobody,
-}
+use crate::message::{Asker, ConnectionId, Down, Inbox};
 
 /// I/O of a master.
 #[derive(Debug)]

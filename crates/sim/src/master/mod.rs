@@ -28,13 +28,11 @@ use akrida_wire::Leadership;
 
 use self::autostart::Autostart;
 use self::chunks::Transfers;
-use self::host::Asker;
-use self::raft::Inbox;
 use crate::bugs::Bug;
 use crate::clock::{Clock, MS, Monotonic};
 use crate::disk::Disk;
 use crate::event::{Event, MasterEvent, Node};
-use crate::links::ConnectionId;
+use crate::message::{Asker, ConnectionId, Inbox};
 use crate::world::World;
 
 /// How finely the raft thread counts time, and how often the coordinator looks at the clock.

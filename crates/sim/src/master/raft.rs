@@ -1,30 +1,15 @@
 //! The raft thread of a master, as the program drives it: messages, ticks that catch up, and writes.
 
-use akrida_model::ids::{LogIndex, ProposalId, RaftId};
+use akrida_model::ids::RaftId;
 use akrida_replica::Output;
 use akrida_replica::event::LogEvent;
 use akrida_replica::output::{Send, Write};
-use bytes::Bytes;
 
 use crate::bugs::Bug;
 use crate::clock::SECOND;
 use crate::event::{Event, MasterEvent, Node};
+use crate::message::Inbox;
 use crate::world::World;
-
-/// What the coordinator says to the raft thread.
-#[derive(Debug)]
-pub(crate) enum Inbox {
-    /// The process of another master has ended.
-    Ended(RaftId),
-    Propose(ProposalId, Bytes),
-    /// Whether this master still leads.
-    Read(u64),
-    Applied {
-        index: LogIndex,
-        is_run_active: bool,
-    },
-    Snapshot(LogIndex, Bytes),
-}
 
 impl World {
     pub(super) fn raft_tick(&mut self, at: usize) {

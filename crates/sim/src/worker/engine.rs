@@ -8,11 +8,11 @@ use akrida_model::hooks::HookValues;
 use akrida_model::ids::RunId;
 use akrida_model::plan::arrivals::Arrival;
 use akrida_model::plan::slots::SlotSet;
-use akrida_model::stats::measurements::Arrivals;
 
 use super::iterations::Iterations;
 use super::open_model::OpenModel;
 use super::rows::Rows;
+use crate::invariants::ledger::Open;
 use crate::invariants::load::Bounds;
 
 /// The users of a run on a worker.
@@ -62,16 +62,6 @@ struct User {
 enum Wait {
     ForOthers { epoch: u64, slots: SlotSet },
     ForAll(RunEvent),
-}
-
-/// Requests that were sent and not drained.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Open {
-    pub(crate) requests: u64,
-    /// The sum of their unique numbers.
-    pub(crate) numbers: u64,
-    /// What became of arrivals.
-    pub(crate) arrivals: Arrivals,
 }
 
 impl Load {

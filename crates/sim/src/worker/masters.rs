@@ -6,7 +6,7 @@ use akrida_cluster::worker::Input;
 use akrida_cluster::worker::leader::Leader;
 use akrida_wire::Leadership;
 
-use crate::links::{ConnectionId, Down};
+use crate::message::{ConnectionId, Down};
 
 /// The links of a worker, by the place of the master.
 #[derive(Debug, Default)]

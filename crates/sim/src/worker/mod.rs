@@ -25,7 +25,7 @@ use crate::bugs::Bug;
 use crate::clock::{Clock, MS, Monotonic, SECOND};
 use crate::event::{Event, Node, WorkerEvent};
 use crate::invariants::ledger::SealedBy;
-use crate::links::{ConnectionId, Up};
+use crate::message::{ConnectionId, Up};
 use crate::world::World;
 
 /// A worker by its place.
@@ -180,7 +180,7 @@ impl World {
         let Some(master) = self.links.connections.get(&link).map(|connection| connection.master) else { return };
         let Some(what) = self.take_down(link) else { return };
         self.note(format_args!("worker {at} < {link} {master}: {what:?}"));
-        if matches!(what, crate::links::Down::Closed) {
+        if matches!(what, crate::message::Down::Closed) {
             return self.close_at_worker(link, false);
         }
         let Some(process) = &mut self.workers[at].process else { return };

@@ -7,14 +7,14 @@ use akrida_model::rows::iterations::IterationPool;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 
-use super::engine::{Load, Open};
+use super::engine::Load;
 use super::iterations::Iterations;
 use super::open_model::OpenModel;
 use super::rows::Rows;
 use crate::bugs::Bug;
 use crate::clock::MS;
 use crate::event::WorkerEvent;
-use crate::invariants::ledger::{DeltaId, SealedBy};
+use crate::invariants::ledger::{DeltaId, Open, SealedBy};
 use crate::world::World;
 
 /// How long users may go on that are to stop at once: for requests in flight.

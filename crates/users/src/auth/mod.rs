@@ -1,64 +1,32 @@
 //! Authentication that needs more than a fixed header: a token request, a signature or a challenge.
 
 mod oauth2;
+pub(crate) mod program;
+pub(crate) mod state;
 
 use std::borrow::Cow;
-use std::cell::RefCell;
-use std::fmt;
 use std::rc::Rc;
-use std::sync::Arc;
 
 use akrida_auth::aws::{self, Signer};
 use akrida_auth::digest::Challenge;
+use akrida_http::HeaderName;
 use akrida_http::client::Outcome;
 use akrida_http::header_name::{AUTHORIZATION, HOST};
 use akrida_http::request::Outgoing;
 use akrida_http::response::Response;
-use akrida_http::{HeaderName, HeaderValue};
 use akrida_model::http::headers::Headers as _;
-use akrida_scenario::auth::Auth;
 use akrida_template::Template;
 use jiff::Timestamp;
 
-pub use self::oauth2::SharedTokens;
-use self::oauth2::{HeldToken, TokenProgram};
-use crate::runner::{Flow, Runner};
-use crate::steps::program::Compiler;
+use self::program::AuthProgram;
+use self::state::AuthState;
+pub use self::state::SharedTokens;
+use crate::flow::Flow;
+use crate::runner::Runner;
 use crate::steps::request_program::{RequestProgram, header_value, text};
 
 /// Servers whose challenges a user remembers.
 const CHALLENGES_MAX: usize = 16;
-
-pub(crate) enum AuthProgram {
-    OAuth2(TokenProgram),
-    Aws(Arc<[Template; 5]>, RefCell<Option<Box<Signer>>>),
-    Digest(Arc<[Template; 2]>),
-}
-
-/// What a user keeps between requests.
-#[derive(Default)]
-pub(crate) struct AuthState {
-    tokens: Vec<HeldToken>,
-    /// By host.
-    challenges: Vec<(HeaderValue, Challenge)>,
-}
-
-impl AuthProgram {
-    pub(crate) fn compile(compiler: &mut Compiler<'_>, auth: &Auth) -> Option<Box<Self>> {
-        Some(Box::new(match auth {
-            Auth::Absent | Auth::Basic { .. } | Auth::Bearer(_) => return None,
-            Auth::OAuth2(oauth2) => Self::OAuth2(TokenProgram::compile(compiler, oauth2)),
-            Auth::Aws(credentials) => Self::Aws(Arc::clone(credentials), RefCell::default()),
-            Auth::Digest(login) => Self::Digest(Arc::clone(login)),
-        }))
-    }
-}
-
-impl fmt::Debug for AuthProgram {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("AuthProgram")
-    }
-}
 
 impl RequestProgram {
     pub(crate) fn uses_digest(&self) -> bool {

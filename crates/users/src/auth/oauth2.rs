@@ -1,131 +1,18 @@
 //! Requests OAuth 2 tokens. Of the users that share one, a single user does so at a time.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
-use std::fmt;
-use std::rc::Rc;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use akrida_auth::oauth2::{Decision, Grant, Token, TokenState};
-use akrida_http::header_name::{ACCEPT, AUTHORIZATION};
-use akrida_http::request::Outgoing;
-use akrida_http::target::Target;
-use akrida_http::{HeaderValue, Method};
-use akrida_model::stats::endpoint::EndpointKey;
-use akrida_model::stats::recorder::EndpointId;
-use akrida_model::url_credentials::url_without_login;
-use akrida_scenario::auth::OAuth2;
-use akrida_scenario::render::Renderer;
+use akrida_auth::oauth2::{Decision, Grant, Token};
 
+use super::program::TokenProgram;
+use super::state::{HeldToken, TokenSlot};
+use crate::flow::Flow;
 use crate::protocols::exchanges::HttpExchange;
 use crate::protocols::recording::Answer;
-use crate::runner::{Flow, Runner};
-use crate::steps::program::Compiler;
-use crate::steps::request_program::{RequestProgram, completed, is_absolute, is_literal, text};
-
-/// Grants whose tokens a worker keeps. Beyond that, users do not share further ones.
-const SHARED_GRANTS_MAX: usize = 100_000;
-
-pub(crate) struct TokenProgram {
-    rules: Arc<OAuth2>,
-    base: Option<String>,
-    endpoint: EndpointId,
-    timeout: Duration,
-}
-
-/// The tokens that the users of a worker share.
-#[derive(Default)]
-pub struct SharedTokens(Mutex<HashMap<Grant, Arc<TokenSlot>>>);
-
-struct TokenSlot {
-    grant: Grant,
-    state: Mutex<TokenState>,
-    /// Held during a token request.
-    turn: tokio::sync::Mutex<()>,
-}
-
-/// The token that a user has for one `auth`.
-pub(super) struct HeldToken {
-    rules: Arc<OAuth2>,
-    slot: Arc<TokenSlot>,
-    header: Option<Arc<str>>,
-}
-
-impl TokenProgram {
-    pub(super) fn compile(compiler: &mut Compiler<'_>, rules: &Arc<OAuth2>) -> Self {
-        let url = rules.token_url.source();
-        compiler.targets.extend(Target::parse(url).ok().filter(|_| is_literal(&rules.token_url)).map(Rc::new));
-        let name = url_without_login(url.split('?').next().unwrap_or(url));
-        Self {
-            rules: Arc::clone(rules),
-            base: compiler.host.map(|host| host.trim_end_matches('/').to_owned()),
-            endpoint: compiler.recorder.endpoint(&EndpointKey::request("POST", &name)),
-            timeout: compiler.defaults.timeout,
-        }
-    }
-
-    fn render(&self, renderer: &Renderer<'_>) -> Result<Grant, String> {
-        let url = text(renderer, &self.rules.token_url)?;
-        let base = self.base.as_deref().filter(|_| !is_absolute(&url)).unwrap_or_default();
-        let fields =
-            self.rules.fields.iter().map(|(name, value)| Ok((Arc::clone(name), text(renderer, value)?.into_owned())));
-        Ok(Grant {
-            url: [base, &url].concat(),
-            fields: fields.collect::<Result<_, String>>()?,
-            has_client_in_body: self.rules.has_client_in_body,
-        })
-    }
-
-    fn build_request(&self, grant: &Grant, refresh_token: Option<&str>) -> Result<Outgoing, String> {
-        let target = Target::parse(&grant.url).map_err(|error| format!("`token_url`: {error}"))?;
-        let (client, form) = grant.encode(refresh_token);
-        let mut headers = vec![(ACCEPT, HeaderValue::from_static("application/json"))];
-        headers
-            .extend(client.and_then(|client| HeaderValue::try_from(client).ok()).map(|client| (AUTHORIZATION, client)));
-        let headers = completed(headers, &target, Some("application/x-www-form-urlencoded"), &[]);
-        // A redirect would take the form with its secrets elsewhere.
-        Ok(Outgoing {
-            method: Method::POST,
-            target: target.into(),
-            headers,
-            body: Some(form.into()),
-            timeout: self.timeout,
-            redirects_max: 0,
-            keep_body: true,
-        })
-    }
-}
-
-impl TokenSlot {
-    fn new(grant: Grant) -> Arc<Self> {
-        Arc::new(Self { grant, state: Mutex::default(), turn: tokio::sync::Mutex::default() })
-    }
-
-    fn state(&self) -> MutexGuard<'_, TokenState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn decide(&self) -> Decision {
-        self.state().decide(Instant::now())
-    }
-}
-
-impl SharedTokens {
-    fn find_slot(&self, grant: Grant) -> Arc<TokenSlot> {
-        let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if slots.len() >= SHARED_GRANTS_MAX && !slots.contains_key(&grant) {
-            return TokenSlot::new(grant);
-        }
-        Arc::clone(slots.entry(grant).or_insert_with_key(|grant| TokenSlot::new(grant.clone())))
-    }
-}
-
-impl fmt::Debug for SharedTokens {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("SharedTokens")
-    }
-}
+use crate::runner::Runner;
+use crate::steps::request_program::RequestProgram;
 
 impl Runner {
     pub(super) async fn acquire(&mut self, program: &TokenProgram, request: &RequestProgram) -> Result<(), Flow> {

@@ -16,8 +16,9 @@ use futures_util::FutureExt as _;
 use crate::limits;
 use crate::runner::Runner;
 use crate::session::stop::{Phase, StopSignal};
-use crate::shared::context::{SharedContext, StopMode, UserSpec};
+use crate::shared::context::SharedContext;
 use crate::shared::remote::RemoteLife;
+use crate::shared::user_spec::{StopMode, UserSpec};
 use crate::steps::program::Program;
 
 /// Tells a user to stop. A second order may hasten its end, never delay it.

@@ -22,12 +22,15 @@ use minijinja::Value;
 use super::actor::panic_text;
 use super::watched::find_secrets;
 use crate::clock::PlanClock;
+use crate::flow::Flow;
+use crate::native::error::Reason;
 use crate::native::registry::NativeUsers;
-use crate::runner::{Flow, Runner};
+use crate::runner::Runner;
 use crate::session::stop::{Phase, StopSignal};
-use crate::shared::context::{ArbiterContext, StopMode, UserSpec};
+use crate::shared::context::ArbiterContext;
 use crate::shared::permit::SendPermit;
 use crate::shared::setup_values::SetupValues;
+use crate::shared::user_spec::{StopMode, UserSpec};
 use crate::steps::program::Program;
 
 /// What the hooks of a run need.
@@ -46,7 +49,7 @@ pub struct HookRunner {
 }
 
 /// Why a hook did not succeed.
-pub(crate) enum Halt {
+enum Halt {
     Interrupted,
     Failed(String),
 }
@@ -126,6 +129,20 @@ impl HookRunner {
 }
 
 impl Runner {
+    async fn run_native_hook(&mut self, hook: Hook) -> Result<(), Halt> {
+        let (context, stop) = (Rc::clone(&self.context), Rc::clone(&self.stop));
+        let Some(code) = context.natives.hook(hook) else { return Ok(()) };
+        let ended = stop.unless_cut(pin!(code.call(self))).await;
+        match ended.ok_or(Halt::Interrupted)?.map_err(|error| error.0) {
+            Ok(()) | Err(Reason::StopUser) => Ok(()),
+            Err(Reason::Raised(text)) => Err(Halt::Failed(text)),
+            Err(Reason::Recorded(text)) => {
+                let last = failed_requests(&context).into_iter().max_by_key(|(_, last_us, _)| *last_us);
+                Err(Halt::Failed(last.map_or_else(|| text.clone(), |(.., name)| format!("{name}: {text}"))))
+            }
+        }
+    }
+
     async fn run_hook(&mut self, hook: Hook) -> Result<(), Halt> {
         if self.context.natives.has_hook(hook) {
             return self.run_native_hook(hook).await;
@@ -222,7 +239,7 @@ impl Observer for Watcher {
 }
 
 /// The failed requests of a hook: when each failed first and last, and its method and name.
-pub(crate) fn failed_requests(context: &ArbiterContext) -> Vec<(u64, u64, String)> {
+fn failed_requests(context: &ArbiterContext) -> Vec<(u64, u64, String)> {
     let errors = context.recorder.borrow_mut().drain().errors.into_iter();
     let requests = errors.filter(|(key, _)| key.endpoint.kind != EndpointKind::Group);
     requests

@@ -7,11 +7,12 @@ use akrida_model::plan::arrivals::Arrival;
 use akrida_scenario::model::{Iterations, WaitTime};
 use tokio::time::Instant;
 
+use crate::flow::Flow;
+use crate::runner::Runner;
 use crate::runner::iterate::Progress;
 use crate::runner::tasks::Picks;
-use crate::runner::{Flow, Runner};
 use crate::session::stop::Phase;
-use crate::shared::context::StopMode;
+use crate::shared::user_spec::StopMode;
 use crate::steps::program::{ClassProgram, SetProgram, TaskProgram};
 
 impl Runner {

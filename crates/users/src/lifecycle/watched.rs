@@ -9,9 +9,11 @@ use akrida_model::ids::UserIndex;
 use akrida_samples::exchange::parse_head;
 use akrida_samples::mask::find_in_message;
 
-use crate::runner::{Flow, Runner};
+use crate::flow::Flow;
+use crate::runner::Runner;
 use crate::session::stop::{Phase, StopSignal};
-use crate::shared::context::{SharedContext, StopMode, UserSpec};
+use crate::shared::context::SharedContext;
+use crate::shared::user_spec::{StopMode, UserSpec};
 use crate::steps::program::{ClassProgram, Program, SetProgram, TaskProgram};
 
 /// Lives as one user of a class, an index into the scenario's classes. With a run time it lives as in a run of that

@@ -17,8 +17,8 @@ use super::error::{Reason, TaskError, TaskResult};
 use super::http::Http;
 use super::names::NativeNames;
 use super::sample::{ClientError, Content, Sample, judged};
+use crate::flow::Flow;
 use crate::protocols::in_flight::{InFlight, Start};
-use crate::runner::Flow;
 use crate::session::stop::Phase;
 
 impl UserContext {

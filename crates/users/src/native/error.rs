@@ -8,11 +8,11 @@ pub type TaskResult<T = ()> = Result<T, TaskError>;
 
 /// Why a task ended early. Any error becomes one with `?`, and is then counted as an exception; a request that failed
 /// is in the statistics already and is not counted again.
-pub struct TaskError(pub(super) Reason);
+pub struct TaskError(pub(crate) Reason);
 
 /// What is to be done about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Reason {
+pub(crate) enum Reason {
     /// Nothing: it is in the statistics.
     Recorded(String),
     /// It is an exception.
@@ -34,7 +34,7 @@ impl TaskError {
         Self(Reason::StopUser)
     }
 
-    pub(super) fn recorded(text: impl Into<String>) -> Self {
+    pub(crate) fn recorded(text: impl Into<String>) -> Self {
         Self(Reason::Recorded(text.into()))
     }
 }
@@ -46,7 +46,7 @@ impl<E: Error + 'static> From<E> for TaskError {
 }
 
 /// The text of an error and of the errors behind it.
-pub(super) fn text_of(error: &dyn Error) -> String {
+pub(crate) fn text_of(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(error) = source {

@@ -26,9 +26,9 @@ use serde::de::DeserializeOwned;
 
 use super::UserContext;
 use super::error::{TaskError, TaskResult};
+use crate::flow::Flow;
 use crate::protocols::exchanges::{CallExchange, add_traceparent};
 use crate::protocols::in_flight::InFlight;
-use crate::runner::Flow;
 use crate::steps::request_program::{completed, header_value};
 
 impl UserContext {

@@ -1,8 +1,5 @@
 //! Setup, refresh and teardown that are code of the program, and the values that they share with users.
 
-use std::pin::pin;
-use std::rc::Rc;
-
 use akrida_model::hooks::Hook;
 use futures_util::future::LocalBoxFuture;
 use minijinja::Value;
@@ -10,11 +7,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::UserContext;
-use super::error::{Reason, TaskError, TaskResult};
-use crate::lifecycle::hook::{Halt, failed_requests};
+use super::error::{TaskError, TaskResult};
 
 /// The code of a hook.
-pub(super) trait HookCode: Send + Sync {
+pub(crate) trait HookCode: Send + Sync {
     fn call<'a>(&'a self, context: &'a mut UserContext) -> LocalBoxFuture<'a, TaskResult>;
 }
 
@@ -47,19 +43,5 @@ impl UserContext {
         let values = values.ok_or_else(|| TaskError::new("only a setup or a refresh can set a setup value"))?;
         values.set(name, serde_json::from_str::<Value>(&serde_json::to_string(value)?)?);
         Ok(())
-    }
-
-    pub(crate) async fn run_native_hook(&mut self, hook: Hook) -> Result<(), Halt> {
-        let (context, stop) = (Rc::clone(&self.context), Rc::clone(&self.stop));
-        let Some(code) = context.natives.hook(hook) else { return Ok(()) };
-        let ended = stop.unless_cut(pin!(code.call(self))).await;
-        match ended.ok_or(Halt::Interrupted)?.map_err(|error| error.0) {
-            Ok(()) | Err(Reason::StopUser) => Ok(()),
-            Err(Reason::Raised(text)) => Err(Halt::Failed(text)),
-            Err(Reason::Recorded(text)) => {
-                let last = failed_requests(&context).into_iter().max_by_key(|(_, last_us, _)| *last_us);
-                Err(Halt::Failed(last.map_or_else(|| text.clone(), |(.., name)| format!("{name}: {text}"))))
-            }
-        }
     }
 }

@@ -23,9 +23,9 @@ use url::form_urlencoded;
 use super::UserContext;
 use super::error::{TaskError, TaskResult};
 use super::response::Response;
+use crate::flow::Flow;
 use crate::protocols::exchanges::{HttpExchange, add_traceparent};
 use crate::protocols::recording::Exchanged;
-use crate::runner::Flow;
 use crate::steps::request_program::{completed, header_value, with_query};
 
 /// A user's HTTP client: its connections and cookies are its own.

@@ -10,9 +10,9 @@ use super::UserContext;
 use super::error::{TaskError, TaskResult};
 use super::http::HttpRequest;
 use super::response::Response;
+use crate::flow::Flow;
 use crate::protocols::parallel::Batch;
 use crate::protocols::recording::Answer;
-use crate::runner::Flow;
 
 impl UserContext {
     /// Sends requests at once, with at most `concurrency` (1 to 100) in flight. Each is checked and recorded as by

@@ -38,7 +38,7 @@ impl NativeUsers {
         self.hook(hook).is_some()
     }
 
-    pub(super) fn hook(&self, hook: Hook) -> Option<&dyn HookCode> {
+    pub(crate) fn hook(&self, hook: Hook) -> Option<&dyn HookCode> {
         self.hooks[hook as usize].as_deref()
     }
 

@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 
 use super::UserContext;
 use super::error::{TaskError, TaskResult};
-use crate::runner::Flow;
+use crate::flow::Flow;
 
 impl UserContext {
     /// Takes the next row of a data feeder, by its name under `data` in the settings. Which one that is, and who else may

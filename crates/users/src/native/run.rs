@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use akrida_http::observe::Event;
 
-use super::super::runner::{Flow, Runner};
+use super::super::runner::Runner;
 use super::error::{Reason, TaskError};
+use crate::flow::Flow;
 use crate::limits;
 use crate::session::stop::Phase;
 use crate::steps::program::ClassProgram;

@@ -11,7 +11,8 @@ use futures_util::future::LocalBoxFuture;
 
 use super::in_flight::{InFlight, Start};
 use super::recording::Answer;
-use crate::runner::{Flow, Runner};
+use crate::flow::Flow;
+use crate::runner::Runner;
 
 /// Requests that are known by their indexes. Whatever is recorded in a call takes on the lag of that request.
 pub(crate) trait Batch {

@@ -15,8 +15,9 @@ use akrida_samples::sampler::Observation;
 use super::exchanges::HttpExchange;
 use super::in_flight::{InFlight, Start};
 use super::timing::Timing;
+use crate::flow::Flow;
 use crate::limits;
-use crate::runner::{Flow, Runner};
+use crate::runner::Runner;
 use crate::session::stop::Phase;
 
 /// What the statistics say of a group whose steps failed.

@@ -18,8 +18,9 @@ use super::exchanges::{HttpExchange, OwnedHttpExchange};
 use super::in_flight::{InFlight, Start, classify};
 use super::recording::Exchanged;
 use super::timing::Timing;
+use crate::flow::Flow;
 use crate::limits;
-use crate::runner::{Flow, Runner};
+use crate::runner::Runner;
 
 /// Why a stream has no further event.
 #[derive(Debug)]

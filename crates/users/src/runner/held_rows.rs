@@ -7,7 +7,8 @@ use akrida_feeders::stock::Draw;
 use akrida_scenario::data::Pick;
 use akrida_scenario::data::row::Row;
 
-use super::{Flow, Runner};
+use super::Runner;
+use crate::flow::Flow;
 use crate::session::stop::Phase;
 use crate::shared::context::SharedContext;
 

@@ -19,25 +19,12 @@ use tokio::time::Instant;
 use self::held_rows::HeldRows;
 use super::native::registry::Living;
 use super::session::Session;
+use crate::flow::Flow;
 use crate::session::stop::{Phase, StopSignal};
-use crate::shared::context::{SharedContext, UserSpec};
+use crate::shared::context::SharedContext;
 use crate::shared::dispatcher::ArrivalDispatcher;
+use crate::shared::user_spec::UserSpec;
 use crate::steps::program::Program;
-
-/// How steps ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Flow {
-    /// By themselves.
-    Continue,
-    /// The rest of the task is pointless.
-    EndTask,
-    /// An `interrupt` step leaves the task set.
-    Interrupt,
-    /// A `stop_user` step ends the user.
-    StopUser,
-    /// The user was told to stop.
-    Cut,
-}
 
 /// What runs a user calls it so; code of the program knows it as its [`UserContext`].
 pub(crate) type Runner = UserContext;

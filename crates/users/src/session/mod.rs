@@ -14,9 +14,9 @@ use minijinja::Value;
 
 use self::functions::with_random;
 use self::variables::Variables;
-use crate::auth::AuthState;
-use crate::shared::context::UserSpec;
+use crate::auth::state::AuthState;
 use crate::shared::setup_values::SetupValues;
+use crate::shared::user_spec::UserSpec;
 
 /// The state of one user.
 pub(crate) struct Session {

@@ -4,13 +4,11 @@ use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
 
 use akrida_feeders::RunFeeders;
 use akrida_http::HttpOptions;
 use akrida_http::observe::{Event, Observer};
 use akrida_model::hooks::Hook;
-use akrida_model::ids::UserIndex;
 use akrida_model::stats::recorder::Recorder;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::failure_texts::FailureTexts;
@@ -151,28 +149,6 @@ impl ArbiterContext {
             observer.see(event);
         }
     }
-}
-
-/// Which user to start.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct UserSpec {
-    /// Its index in the plan.
-    pub index: UserIndex,
-    /// Its class, an index into `Scenario::classes`.
-    pub class: usize,
-    /// When the plan wanted it to start, in plan time. In a closed model, the difference to the real start is schedule
-    /// lag.
-    pub intended_start_us: u64,
-}
-
-/// How a user is to stop.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StopMode {
-    /// At once: a wait ends, a request in flight gets `limits::STOP_GRACE`, then it is interrupted. `on_stop` runs
-    /// within the same grace.
-    Now,
-    /// A wait ends at once, the running task may end by itself within this time.
-    AfterTask(Duration),
 }
 
 /// A handle to the context.

@@ -10,3 +10,4 @@ pub mod remote;
 pub mod row_link;
 pub mod seeds;
 pub mod setup_values;
+pub mod user_spec;

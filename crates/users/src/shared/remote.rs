@@ -8,8 +8,9 @@ use std::time::Duration;
 use akrida_model::plan::arrivals::Arrival;
 use futures_util::future::LocalBoxFuture;
 
-use super::context::{SharedContext, StopMode, UserSpec};
+use super::context::SharedContext;
 use super::dispatcher::ArrivalDispatcher;
+use super::user_spec::{StopMode, UserSpec};
 use crate::session::stop::{Phase, StopSignal};
 
 /// The processes that run users.

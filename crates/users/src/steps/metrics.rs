@@ -8,7 +8,8 @@ use akrida_model::stats::metrics::MetricKind;
 use akrida_scenario::metrics::{Recording, metric_value};
 use minijinja::Value;
 
-use crate::runner::{Flow, UserContext};
+use crate::flow::Flow;
+use crate::runner::UserContext;
 
 /// What [`UserContext::record_metric`] takes: any integer or float, or a `bool` for a rate.
 #[derive(Clone, Debug)]

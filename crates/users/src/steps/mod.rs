@@ -1,5 +1,6 @@
 //! Runs the steps of a task.
 
+pub(crate) mod compiler;
 pub mod metrics;
 mod parallel;
 pub mod program;
@@ -21,7 +22,8 @@ use akrida_template::{Condition, Template};
 use minijinja::Value;
 
 use self::program::{Action, Times, repetitions};
-use super::runner::{Flow, Runner};
+use super::runner::Runner;
+use crate::flow::Flow;
 
 /// The variable that counts the rounds of a loop.
 pub(crate) const LOOP_INDEX: &str = "loop_index";

@@ -4,28 +4,14 @@ use std::sync::Arc;
 
 use akrida_http::request::Outgoing;
 use akrida_model::stats::recorder::EndpointId;
-use akrida_scenario::model::Parallel;
 use minijinja::Value;
 
-use super::program::Compiler;
+use super::program::ParallelProgram;
 use super::request_program::RequestProgram;
+use crate::flow::Flow;
 use crate::protocols::parallel::{Batch, Queued};
 use crate::protocols::recording::Answer;
-use crate::runner::{Flow, Runner};
-
-/// A compiled `parallel` step.
-#[derive(Debug)]
-pub(crate) struct ParallelProgram {
-    requests: Box<[RequestProgram]>,
-    concurrency: usize,
-}
-
-impl ParallelProgram {
-    pub(crate) fn compile(compiler: &mut Compiler<'_>, parallel: &Parallel) -> Self {
-        let requests = parallel.requests.iter().map(|request| RequestProgram::compile(compiler, request)).collect();
-        Self { requests, concurrency: parallel.concurrency }
-    }
-}
+use crate::runner::Runner;
 
 /// A `parallel` step under way.
 struct StepBatch<'a> {

@@ -11,15 +11,15 @@ use akrida_model::stats::recorder::{EndpointId, Recorder};
 use akrida_scenario::limits;
 use akrida_scenario::metrics::Recording;
 use akrida_scenario::model::{
-    Iterations, RequestDefaults, Scenario, Step, TaskBody, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime,
+    Iterations, Parallel, Scenario, Step, TaskBody, TaskOrder, TaskSet, UserClass, ValueTemplate, WaitTime,
 };
 use akrida_scenario::step_kind::SharedByType;
+use akrida_scenario::stream::{StreamRules, StreamedRequest};
 use akrida_template::{Condition, Template, Templates};
 
-use super::parallel::ParallelProgram;
+use super::compiler::Compiler;
 use super::request_program::RequestProgram;
 use super::step_kinds::{self, StepProgram};
-use super::stream_step::StreamProgram;
 use super::websocket_program::WebSocketProgram;
 use crate::native::names::NativeNames;
 use crate::runner::tasks::WeightTable;
@@ -183,20 +183,6 @@ fn compile(scenario: &Scenario, recorder: &mut Recorder) -> Compiled {
     (classes, problems, targets)
 }
 
-/// Compiles the steps of one class.
-pub(crate) struct Compiler<'a> {
-    pub(crate) templates: &'a Templates,
-    pub(crate) recorder: &'a mut Recorder,
-    /// The host as it is written.
-    pub(crate) host: Option<&'a Arc<str>>,
-    /// The host that paths are appended to, or why there is none.
-    pub(crate) base: Option<Result<Rc<Target>, String>>,
-    pub(crate) defaults: &'a RequestDefaults,
-    pub(crate) problems: Vec<String>,
-    /// The URLs that are written without templates.
-    pub(crate) targets: Vec<Rc<Target>>,
-}
-
 impl Compiler<'_> {
     fn class(&mut self, class: &UserClass) -> ClassProgram {
         ClassProgram {
@@ -268,6 +254,33 @@ impl Compiler<'_> {
             }
         }
         Times::Rendered(times.clone())
+    }
+}
+
+/// A compiled `parallel` step.
+#[derive(Debug)]
+pub(crate) struct ParallelProgram {
+    pub(super) requests: Box<[RequestProgram]>,
+    pub(super) concurrency: usize,
+}
+
+impl ParallelProgram {
+    pub(crate) fn compile(compiler: &mut Compiler<'_>, parallel: &Parallel) -> Self {
+        let requests = parallel.requests.iter().map(|request| RequestProgram::compile(compiler, request)).collect();
+        Self { requests, concurrency: parallel.concurrency }
+    }
+}
+
+/// A compiled request with `stream`.
+#[derive(Debug)]
+pub(crate) struct StreamProgram {
+    pub(super) request: RequestProgram,
+    pub(super) rules: StreamRules,
+}
+
+impl StreamProgram {
+    pub(crate) fn compile(compiler: &mut Compiler<'_>, stream: &StreamedRequest) -> Self {
+        Self { request: RequestProgram::compile(compiler, &stream.request), rules: stream.rules.clone() }
     }
 }
 

@@ -18,9 +18,10 @@ use minijinja::Value;
 
 use super::request_program::{EndpointSource, OutgoingSource, RequestProgram};
 use crate::auth::explain_digest_failure;
+use crate::flow::Flow;
 use crate::protocols::exchanges::add_traceparent;
 use crate::protocols::recording::Answer;
-use crate::runner::{Flow, Runner};
+use crate::runner::Runner;
 
 /// The status that asks for credentials.
 const UNAUTHORIZED: u16 = 401;

@@ -23,9 +23,9 @@ use bytes::Bytes;
 use minijinja::Value;
 use url::form_urlencoded;
 
-use super::program::Compiler;
+use super::compiler::Compiler;
 use super::request_body::{body_is_literal, content_type, contradicts, rendered, with_boundary};
-use crate::auth::AuthProgram;
+use crate::auth::program::AuthProgram;
 
 /// A compiled request.
 #[derive(Debug)]

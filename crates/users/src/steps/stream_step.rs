@@ -5,27 +5,15 @@ use std::time::Duration;
 use akrida_http::events::{EventReader, StreamEvent};
 use akrida_http::observe::Event;
 use akrida_scenario::body::ParsedBody;
-use akrida_scenario::stream::{EventMatch, Extracted, StreamRules, StreamedRequest, event_view};
+use akrida_scenario::stream::{EventMatch, Extracted, StreamRules, event_view};
 
-use super::program::Compiler;
+use super::program::StreamProgram;
 use super::request::first_failure;
 use super::request_program::RequestProgram;
+use crate::flow::Flow;
 use crate::protocols::recording::Answer;
 use crate::protocols::stream::{Ending, OpenStream};
-use crate::runner::{Flow, Runner};
-
-/// A compiled request with `stream`.
-#[derive(Debug)]
-pub(crate) struct StreamProgram {
-    request: RequestProgram,
-    rules: StreamRules,
-}
-
-impl StreamProgram {
-    pub(crate) fn compile(compiler: &mut Compiler<'_>, stream: &StreamedRequest) -> Self {
-        Self { request: RequestProgram::compile(compiler, &stream.request), rules: stream.rules.clone() }
-    }
-}
+use crate::runner::Runner;
 
 /// The head of a response, and the reader of its events.
 type Opened<'r> = (Answer<'r>, Option<EventReader>);

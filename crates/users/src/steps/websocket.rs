@@ -25,10 +25,11 @@ use minijinja::Value;
 use super::LOOP_INDEX;
 use super::program::Action;
 use super::websocket_program::{ExpectProgram, OutgoingMessage, SocketAction, WebSocketProgram};
+use crate::flow::Flow;
 use crate::protocols::exchanges::HttpExchange;
 use crate::protocols::in_flight::{InFlight, Start};
 use crate::protocols::recording::Exchanged;
-use crate::runner::{Flow, Runner};
+use crate::runner::Runner;
 use crate::steps::request_program::RequestProgram;
 
 /// The close code of a connection that has served its purpose (RFC 6455, section 7.4.1).

@@ -10,9 +10,10 @@ use akrida_scenario::model::ValueTemplate;
 use akrida_scenario::websocket::{Expectation, METHOD, WebSocket, WebSocketStep};
 use akrida_template::{Condition, Template};
 
-use super::program::{Action, Compiler, Times};
+use super::compiler::Compiler;
+use super::program::{Action, Times};
 use super::request_program::{EndpointSource, RequestProgram};
-use crate::runner::Flow;
+use crate::flow::Flow;
 
 /// A compiled conversation.
 #[derive(Debug)]

@@ -2,10 +2,8 @@
 //!
 //! They run on the master that hosts the current run, else on the leader. A request makes at most one hop.
 
+pub(crate) mod admission;
 mod headers;
-
-use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use actix_web::http::StatusCode;
 use actix_web::http::header::{COOKIE, HeaderMap, HeaderName, HeaderValue, REFERRER_POLICY};
@@ -17,8 +15,6 @@ use akrida_model::http::route::{RouteRequest, RouteResponse};
 use akrida_state::master_side::HostKind;
 use awc::error::SendRequestError;
 use bytes::Bytes;
-use futures_util::future::BoxFuture;
-use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use crate::app_state::AppState;
@@ -27,37 +23,6 @@ use crate::failure::Failure;
 use crate::relayed::Relayed;
 use crate::security::{Caller, rules};
 use crate::{forward, gate, limits};
-
-/// Answers a request; `None` if it has no such route. The future is dropped when it takes too long.
-pub type CustomRoutes = Arc<dyn Fn(RouteRequest) -> BoxFuture<'static, Option<RouteResponse>> + Send + Sync>;
-
-/// What all threads share of custom routes.
-pub(super) struct Admission {
-    permits: Semaphore,
-    /// The idempotency keys of the last requests that change something, each with its caller.
-    keys: Mutex<VecDeque<(Arc<str>, Arc<str>)>>,
-}
-
-impl Admission {
-    pub(super) fn new() -> Self {
-        Self { permits: Semaphore::new(limits::WEB_CUSTOM_AT_ONCE_MAX), keys: Mutex::default() }
-    }
-
-    /// Whether a request may run. Load balancers retry under the same key, which is safe with our routes and not with these.
-    fn is_first(&self, relayed: &Relayed) -> bool {
-        let Some(key) = relayed.key.as_ref().filter(|_| !relayed.method.is_safe()) else { return true };
-        let key = (Arc::clone(&relayed.caller.who), Arc::clone(key));
-        let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
-        if keys.contains(&key) {
-            return false;
-        }
-        if keys.len() >= limits::WEB_CUSTOM_KEYS_MAX {
-            keys.pop_front();
-        }
-        keys.push_back(key);
-        true
-    }
-}
 
 /// The handler of paths that are not ours.
 pub(super) async fn or_not_found(

@@ -12,9 +12,9 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use super::run_views;
 use super::snapshot::{Event, FeedSnapshot};
 use super::throttle::FeedThrottle;
-use crate::app_state::WebSetup;
 use crate::cluster_handle::ClusterHandle;
 use crate::limits;
+use crate::setup::WebSetup;
 
 /// The picture, and what tells feeds to look at it.
 #[derive(Debug)]

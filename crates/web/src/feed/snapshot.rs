@@ -8,8 +8,8 @@ use akrida_results::view::series_changes::{SeriesChanges, SeriesUpdate};
 use akrida_results::view::{RunView, Status};
 use serde_json::{Value, json};
 
-use crate::app_state::Renderers;
 use crate::cluster_handle::{Leadership, Role};
+use crate::setup::Renderers;
 
 /// What a master knows and tells.
 #[derive(Debug)]

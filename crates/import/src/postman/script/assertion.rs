@@ -2,15 +2,14 @@
 
 use std::cmp::Ordering;
 
+use akrida_draft::text::literal;
 use serde_json::{Map, Value};
 
-use super::Translator;
 use super::evaluate::header_name;
-use super::json_filter;
 use super::parser::{Expression, Statement};
 use super::term::Term;
+use super::{Translator, json_filter};
 use crate::json::with_texts;
-use crate::text::literal;
 
 /// Words of a chain that mean nothing.
 const FILLERS: &[&str] =

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use akrida_draft::draft::{Action, Step};
+use akrida_draft::text::on_one_line;
 use serde_json::Value;
 
 use super::lexer::{TokenKind, tokenize};
 use super::parser::{Expression, Statement, StatementKind};
 use super::term::Term;
 use super::{Translator, is_logging};
-use crate::draft::{Action, Step};
-use crate::text::on_one_line;
 
 /// Conditions in conditions.
 const BRANCH_DEPTH_MAX: usize = 8;

@@ -13,18 +13,18 @@ mod term;
 
 use std::collections::BTreeMap;
 
+use akrida_draft::draft::{Action, Request, Step};
+use akrida_draft::note::Notes;
+use akrida_draft::text::on_one_line;
 use akrida_model::document::problem::Position;
-use serde_json::{Map, Value};
-
-use super::variables::{Scope, ValueType, Variables};
-use crate::draft::{Action, Request, Step};
-use crate::node::Node;
-use crate::note::Notes;
-use crate::text::on_one_line;
 use assertion::Subject;
 use lexer::{TokenKind, tokenize};
 use parser::{Expression, Statement, StatementKind};
+use serde_json::{Map, Value};
 use term::Term;
+
+use super::variables::{Scope, ValueType, Variables};
+use crate::node::Node;
 
 /// The longest `setTimeout` that becomes a pause.
 const DELAY_MS_MAX: u64 = 3_600_000;

@@ -1,10 +1,10 @@
 //! Symbolic values: what an expression of a script stands for, and how a template writes that.
 
+use akrida_draft::text::literal;
 use serde_json::{Value, json};
 
 use super::Translator;
 use crate::postman::variables::ValueType;
-use crate::text::literal;
 
 /// The code of an expression in a scenario has at most 1024 bytes.
 const CODE_BYTES_MAX: usize = 900;

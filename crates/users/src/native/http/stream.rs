@@ -8,11 +8,11 @@ use akrida_http::events::StreamEvent;
 use akrida_model::http::StreamFormat;
 
 use super::{HttpRequest, failure_of};
+use crate::flow::Flow;
 use crate::native::UserContext;
 use crate::native::error::{TaskError, TaskResult};
 use crate::native::response::Response;
 use crate::protocols::stream::{Ending, OpenStream};
-use crate::runner::Flow;
 
 impl<'a> HttpRequest<'a> {
     /// Sends the request, and returns once the head of the response has come and passed its checks. The timeout is that of

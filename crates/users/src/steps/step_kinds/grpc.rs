@@ -24,14 +24,15 @@ use bytes::Bytes;
 use minijinja::Value;
 
 use super::StepKind;
-use crate::auth::AuthProgram;
+use crate::auth::program::AuthProgram;
+use crate::flow::Flow;
 use crate::protocols::exchanges::CallExchange;
 use crate::protocols::in_flight::{InFlight, Start};
 use crate::protocols::recording::Exchanged;
 use crate::protocols::timing::Timing;
-use crate::runner::{Flow, Runner};
+use crate::runner::Runner;
 use crate::steps::LOOP_INDEX;
-use crate::steps::program::Compiler;
+use crate::steps::compiler::Compiler;
 use crate::steps::request::first_failure;
 use crate::steps::request_program::RequestProgram;
 

@@ -10,8 +10,9 @@ use akrida_scenario::step_kind::{Object, RegisteredStep, StepReader, StepRegistr
 use akrida_template::Template;
 use futures_util::future::LocalBoxFuture;
 
-use super::program::Compiler;
-use crate::runner::{Flow, Runner};
+use super::compiler::Compiler;
+use crate::flow::Flow;
+use crate::runner::Runner;
 
 /// What the scenario loader accepts beside its built-in steps.
 ///
