@@ -1,8 +1,8 @@
 # The image of masters, workers and `akrida run`.
 #
-#   docker build -t akrida:0.3.0-dev --build-arg COMMIT="$(git rev-parse --short=12 HEAD)" .
-#   docker run --rm akrida:0.3.0-dev --help
-#   docker build -t akrida-locust:0.3.0-dev --target locust .        with Python and Locust, for locustfiles
+#   docker build -t akrida:0.4.0-dev --build-arg COMMIT="$(git rev-parse --short=12 HEAD)" .
+#   docker run --rm akrida:0.4.0-dev --help
+#   docker build -t akrida-locust:0.4.0-dev --target locust .        with Python and Locust, for locustfiles
 
 FROM node:22-bookworm-slim AS node
 
