@@ -44,7 +44,7 @@ async fn arrivals_that_wait_get_new_users_when_others_end_with_their_task() {
     let Prepared { users, .. } = &prepared(&VISIT.replace("HOST", &server.url()), "", 1, &rush(200)).await;
     server.has_read(200).await;
     users.stop_all(StopMode::Now).await;
-    let Arrivals { due, started, dropped, .. } = users.drain(0).await.measurements.arrivals;
+    let Arrivals { due, started, dropped, .. } = users.drain(0).await.measurements.arrivals();
     assert_eq!((due, started, dropped), (200, 200, 0));
 }
 
@@ -56,7 +56,7 @@ async fn arrivals_that_came_while_there_was_no_memory_for_users_get_them_once_th
     let mut late = 0;
     in_time(async {
         while late < 200 {
-            late += users.drain(0).await.measurements.arrivals.late;
+            late += users.drain(0).await.measurements.arrivals().late;
         }
     })
     .await;
@@ -76,7 +76,7 @@ users: { Visitor: { on_start: [ GET /login, stop_user ], tasks: { only: GET / } 
     let Prepared { users, .. } = &prepared(&scenario.replace("HOST", &server.url()), "", 1, &rush(200)).await;
     server.has_read(200).await;
     users.stop_all(StopMode::Now).await;
-    let Arrivals { due, started, dropped, .. } = users.drain(0).await.measurements.arrivals;
+    let Arrivals { due, started, dropped, .. } = users.drain(0).await.measurements.arrivals();
     assert_eq!((due, started, dropped), (200, 200, 0));
     assert_eq!(server.lines().len(), 200);
 }
@@ -91,7 +91,7 @@ async fn users_that_a_move_of_slots_leaves_no_room_for_end_after_their_task_alth
     let served = server.lines().len() as u64;
     assert!(served < 50, "{served} were served before the users were gone");
     users.stop_all(StopMode::Now).await;
-    let Arrivals { due, started, dropped, .. } = users.drain(0).await.measurements.arrivals;
+    let Arrivals { due, started, dropped, .. } = users.drain(0).await.measurements.arrivals();
     assert_eq!((due, started, dropped), (100, served, 100 - served));
 }
 
@@ -115,7 +115,7 @@ async fn an_arrival_that_a_user_gets_as_it_is_told_to_stop_is_left_to_others() {
     let (dispatcher, user) = (users.context.dispatcher.as_ref().unwrap(), users.start());
     until(|| dispatcher.offer(0, Arrival { index: 0, due_us: 0 })).await;
     user.do_send(Stop(StopMode::Now));
-    assert_eq!((users.end().await.arrivals.started, dispatcher.has_waiting()), (0, true));
+    assert_eq!((users.end().await.arrivals().started, dispatcher.has_waiting()), (0, true));
 }
 
 const SLOW_AND_FAST: &str = "\
@@ -146,7 +146,7 @@ fn times_read(server: &Served, line: &str) -> usize {
 
 async fn stops_with_all_arrivals_counted(users: &impl AsRef<dyn UserPool>) {
     users.as_ref().stop_all(StopMode::Now).await;
-    let Arrivals { due, started, dropped, .. } = users.as_ref().drain(0).await.measurements.arrivals;
+    let Arrivals { due, started, dropped, .. } = users.as_ref().drain(0).await.measurements.arrivals();
     assert_eq!(due, started + dropped, "{started} started, {dropped} dropped");
 }
 

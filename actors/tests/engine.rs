@@ -181,7 +181,7 @@ async fn arrivals_that_find_no_row_are_dropped() {
     in_time(async {
         while counted.started + counted.dropped < 100 {
             tokio::time::sleep(Duration::from_millis(5)).await;
-            let drained = users.drain(0).await.measurements.arrivals;
+            let drained = users.drain(0).await.measurements.arrivals();
             counted.started += drained.started;
             counted.dropped += drained.dropped;
         }
@@ -324,7 +324,7 @@ async fn an_arrival_that_may_not_be_served_any_more_counts_as_dropped_and_not_as
     let mut counted = Arrivals::default();
     let count = async |counted: &mut Arrivals| {
         let drained = users.drain(0).await;
-        let arrivals = drained.measurements.arrivals;
+        let arrivals = drained.measurements.arrivals();
         counted.started += arrivals.started;
         counted.dropped += arrivals.dropped;
         drained.users.iter().sum::<u64>()
@@ -353,8 +353,8 @@ async fn arrivals_get_no_new_users_while_there_is_no_memory_for_them() {
             tokio::time::sleep(Duration::from_millis(5)).await;
             let drained = users.drain(0).await;
             assert_eq!(drained.users.iter().sum::<u64>(), 0);
-            counted.late += drained.measurements.arrivals.late;
-            counted.dropped += drained.measurements.arrivals.dropped;
+            counted.late += drained.measurements.arrivals().late;
+            counted.dropped += drained.measurements.arrivals().dropped;
         }
     })
     .await;

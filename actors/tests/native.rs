@@ -11,6 +11,7 @@ use akrida_model::plan::loads::IterationCount;
 use akrida_model::rows::iterations::IterationPool;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::builtin::INTERRUPTED;
 use akrida_scenario::{Format, Source, native};
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::native::description::UserDescription;
@@ -301,7 +302,7 @@ async fn a_stop_cuts_code_off_where_it_waits_and_lets_a_request_end() {
     let quick = requests(&measured, "GET", "/quick");
     assert_eq!(quick + 1, served.lines().len() as u64);
     assert_eq!(counts(&measured), (quick + 3, 0, quick), "three had the time to say goodbye");
-    assert_eq!(measured.interrupted, 1, "the silent one");
+    assert_eq!(measured.count(&INTERRUPTED), 1, "the silent one");
     assert_eq!(measured.unanswered.0[&EndpointKey::request("GET", "/silent")].cancelled, 0);
 }
 
@@ -455,7 +456,7 @@ async fn in_an_open_model_a_task_serves_an_arrival_and_its_first_request_has_the
     let user = users.start();
     user.send(Stop(StopMode::AfterTask(Duration::from_secs(3_600)))).await.unwrap();
     let measured = users.end().await;
-    assert_eq!((measured.arrivals.started, requests(&measured, "OWN", "second")), (3, 3), "due before the end");
+    assert_eq!((measured.arrivals().started, requests(&measured, "OWN", "second")), (3, 3), "due before the end");
     let lag = |name| measured.endpoints[&EndpointKey::request("OWN", name)].corrected.min_us().unwrap();
     assert!(lag("first") >= 20_000 && lag("second") < lag("first"));
 }

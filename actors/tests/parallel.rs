@@ -7,6 +7,7 @@ use std::time::Instant;
 use akrida_http::HttpOptions;
 use akrida_model::plan::arrivals::Arrival;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::metrics::builtin::INTERRUPTED;
 use akrida_users::clock::PlanClock;
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::native::description::UserDescription;
@@ -88,7 +89,7 @@ async fn a_stop_keeps_what_has_ended_interrupts_what_is_in_flight_and_starts_not
     served.has_read(4).await;
     user.send(Stop(StopMode::Now)).await.unwrap();
     let measured = users.end().await;
-    assert_eq!((counts(&measured), measured.interrupted, served.log().len()), ((1, 0, 1), 3, 4));
+    assert_eq!((counts(&measured), measured.count(&INTERRUPTED), served.log().len()), ((1, 0, 1), 3, 4));
 }
 
 #[actix::test]
@@ -181,7 +182,7 @@ async fn code_gets_its_results_in_order_and_is_stopped_like_a_step() {
     served.has_read(8).await;
     user.send(Stop(StopMode::Now)).await.unwrap();
     let measured = users.end().await;
-    assert_eq!((counts(&measured), measured.interrupted, measured.exceptions.len()), ((5, 2, 6), 2, 0));
+    assert_eq!((counts(&measured), measured.count(&INTERRUPTED), measured.exceptions.len()), ((5, 2, 6), 2, 0));
     let put = served.log().into_iter().find(|request| request.starts_with("PUT")).unwrap();
     assert!(put.contains("X-Tag: 1\r\nX-Tag: 2\r\n") && header(&put, "accept").is_none(), "{put}");
 }

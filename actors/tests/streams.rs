@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use akrida_model::http::StreamFormat;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED};
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::native::description::UserDescription;
 use akrida_users::native::error::{TaskError, TaskResult};
@@ -111,7 +112,7 @@ async fn a_stream_ends_as_its_rules_say_or_fails() {
                 .await;
         let found: String = failures(&measured).into_iter().map(|(text, _)| text).collect();
         assert_eq!((events(&measured, path), &*found), (expected, failure), "{path} {options}");
-        assert_eq!((measured.requests(), measured.http_exchanges), (1, 1), "{path} {options}");
+        assert_eq!((measured.requests(), measured.count(&HTTP_EXCHANGES)), (1, 1), "{path} {options}");
     }
 }
 
@@ -132,7 +133,7 @@ async fn a_stop_interrupts_a_stream_and_on_stop_runs() {
     until(|| events(&users.context.recorder.borrow_mut().drain(), "/open") == [1, 0]).await;
     user.do_send(Stop(StopMode::Now));
     let measured = users.end().await;
-    assert_eq!((measured.interrupted, counts(&measured)), (1, (1, 0, 1)));
+    assert_eq!((measured.count(&INTERRUPTED), counts(&measured)), (1, (1, 0, 1)));
     assert_eq!(served.lines(), ["GET /open", "GET /bye"]);
 }
 

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use akrida_http::HttpOptions;
 use akrida_http::observe::{Event, Observer};
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED};
 use akrida_users::clock::PlanClock;
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::session::functions;
@@ -216,7 +217,7 @@ users:
 ";
     let measured = run(scenario, &served.url()).await;
     assert_eq!(served.lines(), ["GET /last"]);
-    assert_eq!((requests(&measured, "GET", "broken"), measured.http_exchanges), (1, 1));
+    assert_eq!((requests(&measured, "GET", "broken"), measured.count(&HTTP_EXCHANGES)), (1, 1));
     assert!(failures(&measured)[0].0.contains("random_int"), "{:?}", failures(&measured));
     assert_eq!(measured.exceptions.values().map(|exception| exception.count).sum::<u64>(), 2);
 }
@@ -368,7 +369,7 @@ async fn a_user_that_pauses_between_tasks_stops_at_once_and_says_goodbye() {
         .await;
         let measured = users.end().await;
         assert_eq!(served.lines(), ["GET /first", "GET /second", "GET /bye"]);
-        assert_eq!((counts(&measured), measured.interrupted), ((3, 0, 3), 0));
+        assert_eq!((counts(&measured), measured.count(&INTERRUPTED)), ((3, 0, 3), 0));
     }
 }
 
@@ -387,7 +388,7 @@ async fn a_stop_now_interrupts_a_request_that_does_not_end_within_the_grace() {
     user.send(Stop(StopMode::Now)).await.unwrap();
     let measured = users.end().await;
     assert_eq!(counts(&measured), (0, 0, 1), "the hop that was over is an exchange");
-    assert_eq!(measured.interrupted, 1);
+    assert_eq!(measured.count(&INTERRUPTED), 1);
     assert_eq!(served.lines().len(), 2);
 }
 
@@ -412,7 +413,7 @@ users:
     let measured = users.end().await;
     assert_eq!(counts(&measured), (served.lines().len() as u64, 0, served.lines().len() as u64));
     assert_eq!(served.lines().last().unwrap(), "GET /second");
-    assert_eq!(measured.interrupted, 0);
+    assert_eq!(measured.count(&INTERRUPTED), 0);
 }
 
 #[actix::test]
@@ -425,7 +426,7 @@ async fn a_second_order_hastens_the_first() {
     user.send(Stop(StopMode::Now)).await.unwrap();
     let measured = users.end().await;
     assert_eq!(served.lines(), ["GET /first"]);
-    assert_eq!(measured.interrupted, 0);
+    assert_eq!(measured.count(&INTERRUPTED), 0);
 }
 
 #[actix::test]
@@ -458,5 +459,5 @@ async fn a_panic_is_an_exception_and_the_user_starts_again() {
     assert_eq!(served.lines(), ["GET /before", "GET /before", "GET /again"]);
     let exceptions: Vec<_> = measured.exceptions.iter().map(|(key, found)| (&*key.message, found.count)).collect();
     assert_eq!(exceptions, [("panic: boom", 1)]);
-    assert_eq!((counts(&measured), measured.interrupted), ((3, 0, 3), 0));
+    assert_eq!((counts(&measured), measured.count(&INTERRUPTED)), ((3, 0, 3), 0));
 }

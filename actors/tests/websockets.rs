@@ -9,6 +9,7 @@ use actix_service::{Service as _, ServiceFactory};
 use actix_tls::accept::rustls_0_23::Acceptor;
 use akrida_http::HttpOptions;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_tls::client::{TlsOptions, build};
 use akrida_users::lifecycle::actor::Stop;
 use akrida_users::session::functions;
@@ -238,7 +239,7 @@ async fn a_conversation_repeats_branches_and_sends_requests_while_it_is_open() {
     assert_eq!(header(&http.log()[0], "cookie"), Some("node=7"), "the opening has set it");
     assert_eq!((requests(&measured, "WS", "/chat"), requests(&measured, "WS", "news")), (2, 1));
     let groups = measured.endpoints.get(&EndpointKey::group("told")).map(|group| (group.requests(), group.failures()));
-    assert_eq!((groups, measured.http_exchanges), (Some((1, 0)), 2));
+    assert_eq!((groups, measured.count(&HTTP_EXCHANGES)), (Some((1, 0)), 2));
 }
 
 #[actix::test]

@@ -21,6 +21,7 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::{Measurements, NO_MEMORY_FOR_USERS};
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_scenario::model::Scenario;
 use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
 use akrida_users::clock::PlanClock;
@@ -337,7 +338,7 @@ async fn a_worker_that_is_asked_to_leaves_when_its_last_delta_is_safe() {
     until(|| master.deltas().last().is_some_and(|delta| delta.interval.users == [0])).await;
     let last = master.deltas().pop().unwrap();
     assert!(!master.said.borrow().contains(&FromWorker::Goodbye) && !last.last);
-    let counted: u64 = master.deltas().iter().map(|delta| delta.interval.measurements.http_exchanges).sum();
+    let counted: u64 = master.deltas().iter().map(|delta| delta.interval.measurements.count(&HTTP_EXCHANGES)).sum();
     assert_eq!(counted, server.lines().len() as u64);
     master.say(ToWorker::Acknowledge { run: RUN, seq: last.seq }).await;
     master.hears(|said| *said == FromWorker::Goodbye).await;

@@ -8,6 +8,7 @@ use std::time::Instant;
 use akrida::prelude::*;
 use akrida::target::{Target, TargetOptions, start};
 use akrida_http::HttpOptions;
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_scenario::native::{Settings, scenario};
 use akrida_users::clock::PlanClock;
 use akrida_users::lifecycle::watched;
@@ -248,5 +249,5 @@ async fn users_in_rust_make_calls_and_hold_streams() {
     let unknown = "message.idd: unknown field `idd`, did you mean `id`? (allowed: id, quantity)";
     assert_eq!(errors, [unknown, "status was NOT_FOUND (no such product)", "too dear"]);
     let requests: u64 = measured.endpoints.values().map(|endpoint| endpoint.requests()).sum();
-    assert_eq!((requests, measured.http_exchanges, target.counts().received), (10, 9, 9));
+    assert_eq!((requests, measured.count(&HTTP_EXCHANGES), target.counts().received), (10, 9, 9));
 }

@@ -6,6 +6,7 @@ use akrida_model::limits::PHASE_DIGITS;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::{EndpointMeasurements, ErrorCount, ErrorKey, Measurements};
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, SCHEDULE_LAG};
 use akrida_model::stats::resolution::Resolution;
 use akrida_wire::packed_delta::PackedEndpoints;
 
@@ -49,7 +50,7 @@ impl Pool {
 fn draw(endpoints: usize, samples_per_s: u64, seconds: u64) -> Draw {
     let samples = samples_per_s * seconds;
     let digits = Resolution { interval_s: seconds as u32, ..Resolution::default() }.interval_digits();
-    let mut rest = Measurements { http_exchanges: endpoints as u64 * samples, ..Measurements::default() };
+    let mut rest = Measurements::default().with(&HTTP_EXCHANGES, endpoints as u64 * samples);
     let mut all = BTreeMap::new();
     for number in 0..endpoints {
         let key = EndpointKey::request("GET", &format!("/api/endpoint/{number}"));
@@ -71,8 +72,9 @@ fn draw(endpoints: usize, samples_per_s: u64, seconds: u64) -> Draw {
         measured.round(digits);
         all.insert(key, measured);
     }
-    let lag = rest.schedule_lag.insert(Histogram::new(PHASE_DIGITS));
+    let mut lag = Histogram::new(PHASE_DIGITS);
     (0..samples).for_each(|_| lag.record(log_normal_us(300.0)));
+    rest.add_times(&SCHEDULE_LAG, &lag);
     (PackedEndpoints::pack(&all).expect("recorded histograms are valid"), rest)
 }
 

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use actix::{Actor, Context, Handler, Message, ResponseFuture};
 use akrida_model::samples::Samples;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::builtin::UNFINISHED_TASKS;
 use akrida_model::stats::recording::Recording;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::sampler::Candidate;
@@ -76,7 +77,7 @@ impl Handler<Drain> for StatsCollector {
         }
         let candidates = self.context.sampler.borrow_mut().take();
         if let (Some(dispatcher), Some(_)) = (&self.context.dispatcher, &self.context.scenario.load.search) {
-            recording.rest.unfinished_tasks = dispatcher.unfinished(users.iter().sum());
+            recording.rest.add(&UNFINISHED_TASKS, dispatcher.unfinished(users.iter().sum()));
         }
         let (context, cpu_permille, handover) = (Rc::clone(&self.context), self.cpu.permille(), began.elapsed());
         Box::pin(async move {

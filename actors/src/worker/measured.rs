@@ -4,6 +4,7 @@ use akrida_model::limits;
 use akrida_model::stats::endpoint::EndpointKind;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::Metrics;
 
 /// What a worker has measured since it started.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,14 +15,12 @@ pub struct Measured {
     pub failures: u64,
     /// How long requests took, failed ones included, in microseconds; in an open model from when they were due.
     pub latency: Histogram,
-    /// How late it started what was planned, in microseconds.
-    pub schedule_lag: Histogram,
+    pub builtins: Metrics,
 }
 
 impl Default for Measured {
     fn default() -> Self {
-        let nothing = || Histogram::new(limits::LATENCY_DIGITS);
-        Self { requests: 0, failures: 0, latency: nothing(), schedule_lag: nothing() }
+        Self { requests: 0, failures: 0, latency: Histogram::new(limits::LATENCY_DIGITS), builtins: Metrics::default() }
     }
 }
 
@@ -34,9 +33,7 @@ impl Measured {
             self.failures = self.failures.saturating_add(measured.failures());
             self.latency.merge(&measured.latency());
         }
-        if let Some(lag) = &measurements.schedule_lag {
-            self.schedule_lag.merge(lag);
-        }
+        self.builtins.merge(&measurements.builtins);
     }
 }
 

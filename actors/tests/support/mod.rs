@@ -20,6 +20,7 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::native::{Settings, scenario};
 use akrida_scenario::{Format, Source, load_with};
@@ -330,7 +331,7 @@ pub fn counts(measured: &Measurements) -> (u64, u64, u64) {
     let sum = |of: fn(&akrida_model::stats::measurements::EndpointMeasurements) -> u64| {
         measured.endpoints.values().map(of).sum()
     };
-    (sum(|endpoint| endpoint.requests()), sum(|endpoint| endpoint.failures()), measured.http_exchanges)
+    (sum(|endpoint| endpoint.requests()), sum(|endpoint| endpoint.failures()), measured.count(&HTTP_EXCHANGES))
 }
 
 /// The texts of all failures, with how often each was seen.

@@ -8,6 +8,7 @@ use akrida_model::ids::WorkerId;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution, LatePolicy};
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::metrics::builtin::{ARRIVALS_DUE, UNFINISHED_TASKS};
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::stop_reason::StopReason;
 use akrida_model::validity_limits::ValidityLimits;
@@ -25,7 +26,8 @@ fn search(spec: &SearchSpec, rules: Rules) -> Search {
     for second in 0..8 {
         let mut interval = Interval { from_us: second * 1_000_000, ..Interval::default() };
         let measured = &mut interval.measurements;
-        (measured.arrivals.due, measured.unfinished_tasks) = (20, u64::from(second != 3));
+        measured.add(&ARRIVALS_DUE, 20);
+        measured.add(&UNFINISHED_TASKS, u64::from(second != 3));
         measured.endpoints.entry(EndpointKey::request("GET", "/")).or_default().ok_latency.record(900);
         let mut intervals = MergedIntervals::default();
         intervals.add(&WorkerId("w1".into()), &interval);

@@ -13,6 +13,7 @@ use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{Arrivals, Measurements};
+use akrida_model::stats::metrics::builtin::{INTERRUPTED, ROUNDED_LATENCIES};
 use akrida_model::stats::recorder::{Phases, Recorder, Sample};
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::stop_reason::StopReason;
@@ -138,7 +139,7 @@ fn merge_open() -> Command {
         recorder.record_exception("no token", "shop.yml:3");
         recorder.count_generator_error("out of ports");
         let arrivals = Arrivals { due: 10, started: 7, late: 2, dropped: 3 };
-        let measurements = Measurements { arrivals, interrupted: 1, rounded_latencies: 2, ..recorder.drain() };
+        let measurements = recorder.drain().with_arrivals(arrivals).with(&INTERRUPTED, 1).with(&ROUNDED_LATENCIES, 2);
         let to_us = from_us + 1_000_000;
         let interval = Interval {
             from_us,

@@ -9,7 +9,7 @@ use akrida_model::settings::{Capabilities, RunSettings, SEED};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::Fixed;
-use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
+use akrida_model::stats::metrics::builtin::{INTERRUPTED, SENT_BEFORE_RESET};
 use akrida_model::stats::unanswered::RequestState;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::gate::Gate;
@@ -46,8 +46,7 @@ fn hook_ended(has_recorded: bool) -> FromWorker {
 }
 
 fn measurements() -> Measurements {
-    let (mut measured, key) =
-        (Measurements { interrupted: 3, ..Measurements::default() }, EndpointKey::request("GET", "/"));
+    let (mut measured, key) = (Measurements::default().with(&INTERRUPTED, 3), EndpointKey::request("GET", "/"));
     measured.record(&SENT_BEFORE_RESET, Fixed::whole(1));
     for state in [RequestState::Pending, RequestState::Streaming, RequestState::Waiting, RequestState::WithinTimeout] {
         measured.unanswered.row_mut(&key).ages_mut(state).record(1_500_000);
@@ -86,7 +85,7 @@ fn the_log_of_version_5_gets_only_the_count_of_unanswered_requests() {
     assert_eq!((start().find_unsupported(5), start().find_unsupported(6)), (Some("strict"), None));
     let mut measured = measurements();
     measured.downgrade(5);
-    assert_eq!(measured, Measurements { interrupted: 3, ..Measurements::default() });
+    assert_eq!(measured, Measurements::default().with(&INTERRUPTED, 3));
 }
 
 #[test]

@@ -6,6 +6,7 @@ use akrida_model::limits::{LATENCY_DIGITS, OTHER, PHASE_DIGITS};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, SCHEDULE_LAG};
 use akrida_model::stats::unanswered::RequestState;
 
 use crate::limits::{GENERATOR_ERROR_CHARS_MAX, GENERATOR_ERROR_KINDS_MAX};
@@ -13,13 +14,13 @@ use crate::message::from_worker::{EndpointPhases, PathCount, Report, TimesUs};
 
 /// `measured` holds the requests of the same report.
 pub(crate) fn add(report: &Report, measured: &mut Measurements) {
-    measured.http_exchanges = report.http_exchanges.unwrap_or_else(|| measured.requests());
-    measured.interrupted = report.interrupted;
+    measured.add(&HTTP_EXCHANGES, report.http_exchanges.unwrap_or_else(|| measured.requests()));
+    measured.add(&INTERRUPTED, report.interrupted);
     for (name, method, ages) in &report.unanswered {
         let row = measured.unanswered.row_mut(&EndpointKey::request(method, name).bounded());
         row.ages_mut(RequestState::Pending).merge(&histogram(LATENCY_DIGITS, ages));
     }
-    measured.schedule_lag = Some(histogram(PHASE_DIGITS, &report.schedule_lag)).filter(|lag| !lag.is_empty());
+    measured.add_times(&SCHEDULE_LAG, &histogram(PHASE_DIGITS, &report.schedule_lag));
     for EndpointPhases(name, method, phases) in &report.phases {
         let endpoint = measured.endpoints.get_mut(&EndpointKey::request(method, name).bounded());
         let Some(endpoint) = endpoint.filter(|endpoint| endpoint.requests() > 0) else { continue };
@@ -103,12 +104,12 @@ mod tests {
         let measured = measurements(&report(data), 0);
         let total = measured.total();
         assert_eq!((measured.endpoints.len(), total.requests()), (1, 3));
-        assert_eq!((measured.http_exchanges, measured.interrupted), (5, 2));
+        assert_eq!((measured.count(&HTTP_EXCHANGES), measured.count(&INTERRUPTED)), (5, 2));
         assert_eq!(figures(&total.connect), (1, 150, Some(150), Some(150)));
         assert_eq!(figures(&total.tls), (1, 900, Some(900), Some(900)));
         assert_eq!(figures(&total.first_byte), (3, 4_500, Some(700), Some(1_900)));
         assert_eq!(figures(&total.latency()), (3, 156_000, Some(52_000), Some(52_000)));
-        assert_eq!(measured.schedule_lag.as_ref().map(figures), Some((4, 50_080, Some(0), Some(50_000))));
+        assert_eq!(measured.times(&SCHEDULE_LAG).map(figures), Some((4, 50_080, Some(0), Some(50_000))));
         assert_eq!(measured.generator_errors, [("no local ports left".into(), 4)].into());
         assert_eq!(ClientPath::ALL.map(|path| measured.client_paths.requests(path)), [1, 2, 0]);
     }
@@ -116,7 +117,7 @@ mod tests {
     #[test]
     fn keys_of_the_same_names_that_a_locustfile_adds_do_not_spoil_a_report() {
         let plain = measurements(&report(json!({})), 0);
-        assert_eq!((plain.http_exchanges, &plain.schedule_lag), (3, &None));
+        assert_eq!((plain.count(&HTTP_EXCHANGES), plain.times(&SCHEDULE_LAG)), (3, None));
         let keys = [
             "akrida_http_exchanges",
             "akrida_interrupted",

@@ -15,6 +15,7 @@ use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::measurements::{
     EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements, Untimed,
 };
+use akrida_model::stats::metrics::builtin::ROUNDED_LATENCIES;
 
 use crate::client_report;
 use crate::message::from_worker::{Entry, Exception, FailedTimes, Failure, Report};
@@ -36,7 +37,7 @@ pub fn measurements(report: &Report, now_us: u64) -> Measurements {
         let failed = failed_times.as_ref().map(|told| told.get(&named).cloned().unwrap_or_default());
         let endpoint = endpoint(entry, failed.as_ref());
         let rounded = if is_rounded { endpoint.requests().saturating_sub(endpoint.untimed.count()) } else { 0 };
-        measured.rounded_latencies = measured.rounded_latencies.saturating_add(rounded);
+        measured.add(&ROUNDED_LATENCIES, rounded);
         measured.endpoints.entry(key(&entry.method, &entry.name)).or_default().merge(&endpoint);
     }
     for failure in report.errors.values() {
@@ -173,6 +174,7 @@ pub fn in_order(classes: &[Arc<str>], counts: &BTreeMap<String, u64>) -> Vec<u64
 
 #[cfg(test)]
 mod tests {
+    use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
     use akrida_results::verdict::{OF_LISTENER, is_of_listener};
     use proptest::prelude::*;
 
@@ -203,9 +205,9 @@ mod tests {
         assert_eq!((total.min_us(), total.max_us()), (Some(1_600), Some(144_900)));
         assert_eq!(total.quantile_us(0.5), Some(2_000));
         assert!(total.quantile_us(0.9).is_some_and(|us| (140_000..140_200).contains(&us)));
-        assert_eq!((measured.http_exchanges, measured.rounded_latencies), (10, 10));
+        assert_eq!((measured.count(&HTTP_EXCHANGES), measured.count(&ROUNDED_LATENCIES)), (10, 10));
         let fine = Report { response_time_digits: Some(3), ..report };
-        assert_eq!(measurements(&fine, 7).rounded_latencies, 0);
+        assert_eq!(measurements(&fine, 7).count(&ROUNDED_LATENCIES), 0);
     }
 
     #[test]
@@ -239,7 +241,7 @@ mod tests {
         let entry = Entry { num_requests: 8, ..entry(&[(5.0, 2)], 4) };
         let measured = measurements(&Report { stats: vec![entry.clone()], ..Report::default() }, 0);
         let (total, latency) = (measured.total(), measured.total().latency());
-        assert_eq!((total.requests(), total.failures(), measured.rounded_latencies), (8, 4, 2));
+        assert_eq!((total.requests(), total.failures(), measured.count(&ROUNDED_LATENCIES)), (8, 4, 2));
         assert_eq!((latency.count(), latency.min_us(), latency.mean_us()), (2, Some(5_000), Some(5_000.0)));
         assert_eq!(total.untimed, Untimed { ok: 3, failed: 3 }, "an even share");
         assert_eq!(endpoint(&entry, Some(&Vec::new())).untimed, Untimed { ok: 2, failed: 4 });

@@ -22,11 +22,11 @@ pub trait Versioned {
 #[macro_export]
 macro_rules! layout {
     (
-        $type:ident { $($field:ident),+ }
+        $type:ident $(<$life:lifetime>)? { $($field:ident),+ }
         $(optional { $($optional:ident),+ })?
         $(since $version:literal { $($tagged:ident),+ })*
     ) => {
-        impl serde::Serialize for $type {
+        impl serde::Serialize for $type$(<$life>)? {
             fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 use $crate::layout::{FieldWriter, is_set};
                 let Self { $($field,)+ $($($optional,)+)? $($($tagged,)+)* } = self;
@@ -42,7 +42,7 @@ macro_rules! layout {
             }
         }
 
-        impl $crate::layout::Versioned for $type {
+        impl $crate::layout::Versioned for $type$(<$life>)? {
             fn find_newer(&self, _version: u32) -> Option<&'static str> {
                 $($(if _version < $version && $crate::layout::is_set(&self.$tagged) {
                     return Some(stringify!($tagged));

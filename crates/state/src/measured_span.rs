@@ -1,6 +1,7 @@
 //! The time that a run's figures are of.
 
 use akrida_model::stats::endpoint::EndpointKind;
+use akrida_model::stats::metrics::builtin::{INTERRUPTED, SCHEDULE_LAG};
 use akrida_model::stats::series::Point;
 use akrida_model::stop_reason::StopReason;
 
@@ -47,7 +48,7 @@ impl Run {
     /// Locust has the users: the last report of its processes takes a while.
     fn last_request_us(&self, point: &Point, plan_end_us: u64) -> u64 {
         let measured = &self.stats().total;
-        if self.phase() == RunPhase::Ended && measured.interrupted == 0 && !self.has_locust_users() {
+        if self.phase() == RunPhase::Ended && measured.count(&INTERRUPTED) == 0 && !self.has_locust_users() {
             return point.to_us;
         }
         let requests = measured.endpoints.iter().filter(|(key, _)| key.kind == EndpointKind::Request);
@@ -62,6 +63,6 @@ impl Run {
         std::path::Path::new(&*spec.scenario).extension().is_some_and(|extension| extension == "py")
             || spec.distribution.master_side.is_some()
             || !measured.client_paths.is_empty()
-            || measured.schedule_lag.is_none()
+            || measured.times(&SCHEDULE_LAG).is_none()
     }
 }

@@ -312,7 +312,7 @@ impl Run {
     pub fn arrivals_due(&self) -> u64 {
         match self.spec.plan.distribution() {
             Some(Distribution::Uniform) => self.planned_arrivals(),
-            Some(Distribution::Poisson) => self.stats.total.arrivals.due,
+            Some(Distribution::Poisson) => self.stats.total.arrivals().due,
             None => 0,
         }
     }
@@ -323,7 +323,7 @@ impl Run {
     fn planned_arrivals(&self) -> u64 {
         let RunStats { segment, since_us, until_us, .. } = self.stats;
         let apart_us = if segment == 0 { 0 } else { limits::HANDOVER_AHEAD.as_micros() as u64 };
-        let counted = self.stats.total.arrivals;
+        let counted = self.stats.total.arrivals();
         let planned = self.spec.plan.arrivals_due(since_us.saturating_add(apart_us), until_us);
         planned.max(counted.started.saturating_add(counted.dropped))
     }
@@ -332,7 +332,7 @@ impl Run {
     /// those that wait for a user are not among them.
     #[must_use]
     pub fn missed_arrivals(&self) -> u64 {
-        let arrivals = self.stats.total.arrivals;
+        let arrivals = self.stats.total.arrivals();
         let waiting = if self.phase() == RunPhase::Ended { 0 } else { arrivals.late };
         self.arrivals_due().saturating_sub(arrivals.started).saturating_sub(arrivals.dropped).saturating_sub(waiting)
     }

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use akrida_model::ids::Seq;
 use akrida_model::stats::delta::Delta;
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED};
 
 use crate::limits;
 
@@ -112,7 +113,7 @@ impl Outbox {
             nothing_failed
                 && measured.endpoints.is_empty()
                 && measured.generator_errors.is_empty()
-                && (measured.http_exchanges, measured.interrupted) == (0, 0)
+                && (measured.count(&HTTP_EXCHANGES), measured.count(&INTERRUPTED)) == (0, 0)
         };
         self.deltas.iter().filter(|delta| !is_empty(delta)).count()
     }

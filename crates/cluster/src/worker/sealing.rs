@@ -4,6 +4,7 @@ use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::limits;
 use akrida_model::stats::delta::{Delta, Interval};
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_wire::IntervalWidth;
 use akrida_wire::limits::INTERVAL_WIDTH_MAX_S;
 
@@ -166,7 +167,7 @@ impl Sealing {
         sealed.measurements.round_latencies(sealed.measurements.resolution.interval_digits());
         sealed.measurements.unanswered.0.values_mut().for_each(|row| row.until_us = to_us);
         self.seq = self.seq.next();
-        self.exchanges = self.exchanges.saturating_add(sealed.measurements.http_exchanges);
+        self.exchanges = self.exchanges.saturating_add(sealed.measurements.count(&HTTP_EXCHANGES));
         let interval = Interval {
             from_us: self.open_from_us,
             to_us,

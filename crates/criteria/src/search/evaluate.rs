@@ -5,6 +5,7 @@ use akrida_model::stats::endpoint::EndpointKind;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::load_report::scale;
 use akrida_model::stats::measurements::{Measurements, NO_MEMORY_FOR_USERS};
+use akrida_model::stats::metrics::builtin::SCHEDULE_LAG;
 use akrida_model::stats::metrics::{Fixed, MetricValues, StreamMetric};
 use akrida_model::stats::run::RunStats;
 
@@ -120,7 +121,7 @@ impl Evidence<'_> {
     }
 
     fn target_limit(&self) -> Option<TargetLimit> {
-        let arrivals = self.measured().arrivals;
+        let arrivals = self.measured().arrivals();
         let has_failed = self.failed_thresholds().next().is_some();
         let limits = [
             has_failed.then_some(TargetLimit::Thresholds),
@@ -195,7 +196,7 @@ impl Evidence<'_> {
     }
 
     fn is_lagging(&self) -> bool {
-        let lag_us = self.measured().schedule_lag.as_ref().and_then(|lag| lag.quantile_us(0.99)).unwrap_or(0);
+        let lag_us = self.measured().times(&SCHEDULE_LAG).and_then(|lag| lag.quantile_us(0.99)).unwrap_or(0);
         let latency_us = self.latency.quantile_us(0.99).unwrap_or(0);
         let limits = self.criteria.validity;
         lag_us > limits.invalid_us || (lag_us > limits.degraded_us && lag_us >= latency_us / LAG_SHARE_DIVISOR)
@@ -204,7 +205,7 @@ impl Evidence<'_> {
     /// A saturated target also occupies all users, by answering more slowly. So users are the limit only if the slowdown
     /// since the first step took less than half of their time, and requests met the limits once they were sent.
     fn is_short_of_users(&self) -> bool {
-        let arrivals = self.measured().arrivals;
+        let arrivals = self.measured().arrivals();
         if !self.exceeds_loss_limit(arrivals.late, arrivals.due) {
             return false;
         }

@@ -24,6 +24,7 @@ use akrida_model::limits::WATERMARK_WAIT_MAX;
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate};
 use akrida_model::samples::Samples;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::builtin::UNFINISHED_TASKS;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::validity_limits::ValidityLimits;
 use bracket::{Bracket, Next};
@@ -202,7 +203,7 @@ impl Search {
         let Stage::Running(trial) = &mut self.stage else { return };
         // A worker that was held up reports several seconds as one, and nothing for the others.
         let has_all_workers = second.workers.len() >= progress.workers;
-        let (now_s, is_idle) = (self.next_s, second.measurements.unfinished_tasks == 0);
+        let (now_s, is_idle) = (self.next_s, second.measurements.count(&UNFINISHED_TASKS) == 0);
         trial.add(now_s, second, has_all_workers, criteria);
         if trial.end_early(progress.newest_s + 1) {
             *plan = plan.edited(trial.end_s * SECOND_US, ArrivalRate::ZERO, plan.users_max);

@@ -9,6 +9,7 @@ use akrida_model::plan::arrivals::{Distribution, LatePolicy};
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::builtin::{ARRIVALS_DUE, ARRIVALS_LATE, SCHEDULE_LAG, UNFINISHED_TASKS};
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use fastrand::Rng;
 use proptest::prelude::*;
@@ -114,12 +115,12 @@ impl World {
         let (lag_us, cpu_permille) =
             if due > self.generator_limit.0 { (300_000, self.generator_limit.1) } else { (0, 0) };
         let (mut measurements, mut lag) = (Measurements::default(), Histogram::new(2));
-        measurements.arrivals.due = due;
+        measurements.add(&ARRIVALS_DUE, due);
         for due_us in (0..due).map(|index| from_us + index * SECOND_US / due) {
             lag.record(lag_us);
             let is_full = queues.users_free_us.len() as u64 >= self.users_max;
             let free_us = if is_full { queues.users_free_us.pop().unwrap().0 } else { 0 };
-            measurements.arrivals.late += u64::from(free_us > due_us + lag_us);
+            measurements.add(&ARRIVALS_LATE, u64::from(free_us > due_us + lag_us));
             let sent_us = free_us.max(due_us + lag_us);
             let (end_us, has_failed) = self.serve(sent_us, queues);
             queues.users_free_us.push(Reverse(end_us));
@@ -137,7 +138,8 @@ impl World {
             let first_event = first_event.or_insert_with(|| MetricValues::new(MetricKind::Time));
             first_event.record(Fixed((sent_us.midpoint(end_us) - due_us).into()), end_us);
         }
-        (measurements.schedule_lag, measurements.unfinished_tasks) = (Some(lag), queues.running.len() as u64);
+        measurements.add_times(&SCHEDULE_LAG, &lag);
+        measurements.add(&UNFINISHED_TASKS, queues.running.len() as u64);
         (self.amend)(now_s, &mut measurements);
         Interval { from_us, to_us, cpu_permille, measurements, ..Interval::default() }
     }

@@ -3,6 +3,7 @@
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution};
 use akrida_model::stats::load_report::scale;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::builtin::UNFINISHED_TASKS;
 use akrida_model::stats::run::{MergedInterval, MergedIntervals, RunStats};
 use serde::{Deserialize, Serialize};
 
@@ -125,9 +126,9 @@ impl Trial {
     pub(super) fn add(&mut self, now_s: u64, second: Second, has_all_workers: bool, criteria: Criteria<'_>) {
         let Second { measurements, cpu_permille, .. } = second;
         // Also before the start: an interval is sealed a moment after its end.
-        self.due = self.due.saturating_add(measurements.arrivals.due);
+        self.due = self.due.saturating_add(measurements.arrivals().due);
         if has_all_workers {
-            self.unfinished = measurements.unfinished_tasks;
+            self.unfinished = measurements.count(&UNFINISHED_TASKS);
         }
         if now_s < self.from_s {
             self.window.unfinished_before = self.unfinished;
@@ -152,7 +153,7 @@ impl Trial {
     }
 
     fn add_to_window(&mut self, now_s: u64, measurements: &Measurements, cpu_permille: u16) {
-        let (window, arrivals) = (&mut self.window, measurements.arrivals);
+        let (window, arrivals) = (&mut self.window, measurements.arrivals());
         window.accepted = window.accepted.saturating_add(arrivals.due).saturating_sub(arrivals.dropped);
         window.unfinished_after = self.unfinished;
         window.busy_s += u64::from(cpu_permille > BUSY_PERMILLE);

@@ -39,6 +39,7 @@ impl Threshold {
 #[cfg(test)]
 mod tests {
     use akrida_model::stats::metrics::MetricKinds;
+    use akrida_model::stats::metrics::builtin::{ARRIVALS_DUE, ARRIVALS_LATE};
     use akrida_model::stats::run::RunStats;
 
     use crate::threshold::evaluate::{Observations, ThresholdWatch};
@@ -67,7 +68,8 @@ mod tests {
         let thresholds = [parse("count(akrida.arrivals_late) == 0", Options::default()).unwrap()];
         let judge = |(due, late)| {
             let mut stats = RunStats::default();
-            (stats.total.arrivals.due, stats.total.arrivals.late) = (due, late);
+            stats.total.add(&ARRIVALS_DUE, due);
+            stats.total.add(&ARRIVALS_LATE, late);
             let figures = Observations { stats: &stats, until_us: 1, missed_arrivals: 0 };
             ThresholdWatch::default().results(&thresholds, &figures)[0].verdict
         };

@@ -210,6 +210,7 @@ async fn stopped(mut reports: watch::Receiver<LocalReports>) {
 mod tests {
     use super::*;
     use crate::message::from_worker::{Entry, Report};
+    use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 
     fn requests(count: u64) -> FromWorker {
         let entry = Entry { num_requests: count, response_times: vec![(1.0, count)], ..Entry::default() };
@@ -222,9 +223,9 @@ mod tests {
         reports.add(requests(3));
         reports.begin_reset();
         reports.add(requests(5));
-        assert_eq!(reports.drain(0).measurements.http_exchanges, 0);
+        assert_eq!(reports.drain(0).measurements.count(&HTTP_EXCHANGES), 0);
         reports.complete_reset(1);
-        assert_eq!(reports.drain(0).measurements.http_exchanges, 0, "the run drops this segment");
-        assert_eq!(reports.drain(1).measurements.http_exchanges, 5);
+        assert_eq!(reports.drain(0).measurements.count(&HTTP_EXCHANGES), 0, "the run drops this segment");
+        assert_eq!(reports.drain(1).measurements.count(&HTTP_EXCHANGES), 5);
     }
 }

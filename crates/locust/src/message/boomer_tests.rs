@@ -7,6 +7,8 @@
 
 use std::collections::BTreeMap;
 
+use akrida_model::stats::metrics::builtin::ROUNDED_LATENCIES;
+
 use super::from_worker::{FromWorker, Program, Report, UserCounts, Vitals, read};
 use crate::report::measurements;
 
@@ -48,7 +50,7 @@ fn a_report_counts_all_that_it_tells() {
     assert_eq!(report.user_classes_count, Some(users()));
     let measured = measurements(&report, 0);
     let total = measured.total();
-    assert_eq!((total.requests(), total.failures(), measured.rounded_latencies), (203, 1, 203));
+    assert_eq!((total.requests(), total.failures(), measured.count(&ROUNDED_LATENCIES)), (203, 1, 203));
     let latency = total.latency();
     assert_eq!((latency.sum_us(), latency.max_us()), (200 * 8_000 + 147_000 + 3_432_000, Some(3_432_000)));
     assert_eq!(total.content_bytes, 201 * 128 + 10);

@@ -13,6 +13,7 @@ use super::observed::Observed;
 use super::resolution::{NameQuota, Resolution};
 use super::script::ScriptReport;
 use super::sources::Sources;
+use super::stored::StoredMeasurements;
 use super::text::{error_text, traceback_text};
 use super::unanswered::Unanswered;
 use crate::ids::WorkerId;
@@ -27,6 +28,7 @@ pub const STATISTICS_LOST: &str = "statistics were lost";
 
 /// Everything that was measured in a span.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(from = "StoredMeasurements<'static>")]
 pub struct Measurements {
     /// Per endpoint; up to the limit of names for each kind, and one "(other)".
     pub endpoints: BTreeMap<EndpointKey, EndpointMeasurements>,
@@ -37,75 +39,39 @@ pub struct Measurements {
     /// What the generator itself could not do, by kind (out of descriptors, out of ports): neither requests nor
     /// failures of the target.
     pub generator_errors: BTreeMap<Arc<str>, u64>,
-    /// Requests that were written to the wire in full and then answered, failed or timed out, redirects included.
-    pub http_exchanges: u64,
-    /// Requests in flight that were cut off because the run stopped.
-    pub interrupted: u64,
-    /// How late the generator started what it had planned: users, tasks after a wait, arrivals.
-    pub schedule_lag: Option<Histogram>,
-    /// Arrivals of an open model.
-    pub arrivals: Arrivals,
-    /// Requests whose latency was rounded before it came to us, to two digits and whole milliseconds, as Locust does it.
-    #[serde(default)]
-    pub rounded_latencies: u64,
     /// How the requests of a locustfile's `self.client` were sent.
-    #[serde(default)]
     pub client_paths: ClientPaths,
-    /// Tasks that were queued or running when the interval ended. Counted only in a capacity search.
-    #[serde(default)]
-    pub unfinished_tasks: u64,
     /// Custom metrics.
-    #[serde(default)]
     pub metrics: Metrics,
     /// The level of detail.
-    #[serde(default)]
     pub resolution: Resolution,
     /// Examples of failures and of slow requests.
-    #[serde(default)]
     pub samples: Samples,
     /// The interrupted requests by name.
-    #[serde(default)]
     pub unanswered: Unanswered,
-    /// The [built-in metrics](super::metrics::builtin) that have no field here. A master keeps those that it does not know.
-    #[serde(default)]
+    /// The [built-in metrics](super::metrics::builtin). A master keeps those that it does not know.
     pub builtins: Metrics,
     /// The loads behind each name.
-    #[serde(default)]
     pub sources: Sources,
     /// The ages of groups and stream timings that were cut off, each under its name as a group.
-    #[serde(default)]
     pub unfinished_timings: Unanswered,
     /// The series of observed queries. Their values are among the metrics, too.
-    #[serde(default)]
     pub observed: Observed,
     /// Of a k6 script.
-    #[serde(default)]
     pub script: ScriptReport,
 }
-
-crate::layout!(Measurements {
-    endpoints, errors, exceptions, generator_errors, http_exchanges, interrupted, schedule_lag, arrivals
-} optional {
-    rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples
-} since 6 {
-    unanswered, builtins, sources, unfinished_timings, observed, script
-});
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
 pub(super) fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// What became of the arrivals of an open model.
+/// The [built-in counters](super::metrics::builtin::ARRIVALS_DUE) of an open model, together.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Arrivals {
-    /// Those that were due, as the arbiters drew them.
     pub due: u64,
-    /// Those that a user took up.
     pub started: u64,
-    /// Those for which no user was free when they were due; they are started or dropped later.
     pub late: u64,
-    /// Those that were given up: by policy, after waiting too long, or because the run stopped.
     pub dropped: u64,
 }
 
@@ -328,12 +294,7 @@ impl Measurements {
             let known = self.generator_errors.entry(Arc::clone(kind)).or_default();
             *known = known.saturating_add(*count);
         }
-        self.http_exchanges = self.http_exchanges.saturating_add(other.http_exchanges);
-        self.interrupted = self.interrupted.saturating_add(other.interrupted);
-        self.arrivals.merge(other.arrivals);
-        self.rounded_latencies = self.rounded_latencies.saturating_add(other.rounded_latencies);
         self.client_paths.merge(&other.client_paths);
-        self.unfinished_tasks = self.unfinished_tasks.saturating_add(other.unfinished_tasks);
         self.metrics.merge(&other.metrics);
         self.samples.merge(&other.samples);
         self.unanswered.merge(&other.unanswered);
@@ -342,9 +303,6 @@ impl Measurements {
         self.unfinished_timings.merge(&other.unfinished_timings);
         self.observed.merge(&other.observed);
         self.script.merge(&other.script);
-        if let Some(lag) = &other.schedule_lag {
-            self.schedule_lag.get_or_insert_with(|| Histogram::new(lag.digits())).merge(lag);
-        }
     }
 
     /// Says on which worker the exceptions happened.

@@ -24,6 +24,7 @@ pub mod run;
 pub mod script;
 pub mod series;
 pub mod sources;
+pub mod stored;
 pub mod sum;
 mod text;
 mod timer;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::endpoint::{EndpointKey, EndpointKind};
 use super::measurements::{ErrorCount, ErrorKey, ExceptionKey, Measurements};
-use super::metrics::builtin::{Builtin, SENT_BEFORE_RESET};
+use super::metrics::builtin::{Builtin, INTERRUPTED, SENT_BEFORE_RESET};
 use super::metrics::{Fixed, MetricId, MetricRecorder, StreamMetric};
 use super::recording::{EndpointTimers, Recording};
 use super::sources::LoadSet;
@@ -188,13 +188,13 @@ impl Recorder {
 
     /// Counts a request that was written to the wire in full and is over.
     pub fn count_exchange(&mut self) {
-        self.open.rest.http_exchanges += 1;
+        self.open.http_exchanges += 1;
     }
 
     /// Records a request in flight that was cut off because its user was stopped.
     pub fn record_unanswered(&mut self, endpoint: EndpointId, state: RequestState, age_us: u64) {
         let Some(slot) = self.endpoints.get(endpoint.index()) else { return };
-        self.open.rest.interrupted += 1;
+        self.open.rest.add(&INTERRUPTED, 1);
         let row = self.open.rest.unanswered.row_mut(&slot.key);
         row.slowest_left_out_us = slot.slowest_left_out_us;
         row.ages_mut(state).record(age_us);
@@ -251,22 +251,22 @@ impl Recorder {
 
     /// Counts an arrival that is due.
     pub fn count_arrival_due(&mut self) {
-        self.open.rest.arrivals.due += 1;
+        self.open.arrivals.due += 1;
     }
 
     /// Counts an arrival that a user took up.
     pub fn count_arrival_started(&mut self) {
-        self.open.rest.arrivals.started += 1;
+        self.open.arrivals.started += 1;
     }
 
     /// Counts an arrival for which no user was free when it was due.
     pub fn count_arrival_late(&mut self) {
-        self.open.rest.arrivals.late += 1;
+        self.open.arrivals.late += 1;
     }
 
     /// Counts arrivals that were given up.
     pub fn count_arrivals_dropped(&mut self, count: u64) {
-        self.open.rest.arrivals.dropped += count;
+        self.open.arrivals.dropped += count;
     }
 
     /// Hands over the buffers of everything since the last call. The handles stay valid.

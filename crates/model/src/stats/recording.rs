@@ -1,7 +1,8 @@
 //! The buffers of one interval. An arbiter hands them over as they are, and another thread makes histograms of them.
 
 use super::endpoint::EndpointKey;
-use super::measurements::{EndpointMeasurements, Measurements, Untimed};
+use super::measurements::{Arrivals, EndpointMeasurements, Measurements, Untimed};
+use super::metrics::builtin::{HTTP_EXCHANGES, SCHEDULE_LAG};
 use super::recorder::Sample;
 use super::timer::Timer;
 use crate::limits::{LATENCY_DIGITS, PHASE_DIGITS};
@@ -9,10 +10,12 @@ use crate::limits::{LATENCY_DIGITS, PHASE_DIGITS};
 /// What a [`Recorder`](super::recorder::Recorder) has recorded in an interval.
 #[derive(Debug, Default)]
 pub struct Recording {
-    /// Everything but the endpoints and the schedule lag.
+    /// All but what follows, which is recorded too often for a look-up by name.
     pub rest: Measurements,
     pub(super) endpoints: Vec<(EndpointKey, Box<EndpointTimers>)>,
     pub(super) schedule_lag: Timer<PHASE_DIGITS>,
+    pub(super) http_exchanges: u64,
+    pub(super) arrivals: Arrivals,
 }
 
 #[derive(Debug, Default)]
@@ -36,11 +39,10 @@ impl Recording {
     /// Builds the histograms, which takes milliseconds with many names.
     #[must_use]
     pub fn into_measurements(self) -> Measurements {
-        Measurements {
-            endpoints: self.endpoints.into_iter().map(|(key, timers)| (key, timers.into_measurements())).collect(),
-            schedule_lag: Some(self.schedule_lag.into_histogram()).filter(|lag| !lag.is_empty()),
-            ..self.rest
-        }
+        let endpoints = self.endpoints.into_iter().map(|(key, timers)| (key, timers.into_measurements())).collect();
+        let mut measured = Measurements { endpoints, ..self.rest };
+        measured.add_times(&SCHEDULE_LAG, &self.schedule_lag.into_histogram());
+        measured.with(&HTTP_EXCHANGES, self.http_exchanges).with_arrivals(self.arrivals)
     }
 }
 

@@ -13,6 +13,7 @@ use super::heat::HeatMap;
 use super::histogram::Histogram;
 use super::load_report::MergedLoadReports;
 use super::measurements::{EndpointMeasurements, Measurements, requests_of, total_of};
+use super::metrics::builtin::HTTP_EXCHANGES;
 use super::series::{BucketKey, Point, Series};
 use crate::ids::WorkerId;
 use crate::limits;
@@ -61,7 +62,7 @@ impl MergedIntervals {
     /// Requests that were on the wire in all of them.
     #[must_use]
     pub fn exchanges(&self) -> u64 {
-        self.seconds.values().map(|merged| merged.measurements.http_exchanges).fold(0, u64::saturating_add)
+        self.seconds.values().map(|merged| merged.measurements.count(&HTTP_EXCHANGES)).fold(0, u64::saturating_add)
     }
 
     /// Whether any of them counts the requests of each worker.

@@ -140,7 +140,7 @@ impl Watched for WatchedWorker {
                 requests: sight.measured.requests,
                 failures: sight.measured.failures,
                 latency: sight.measured.latency.clone(),
-                schedule_lag: sight.measured.schedule_lag.clone(),
+                builtins: sight.measured.builtins.clone(),
                 names_known: http.names_known,
                 names_looked_up: http.names_looked_up,
                 connections_displaced: http.connections_displaced,

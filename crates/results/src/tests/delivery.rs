@@ -6,6 +6,7 @@ use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LateP
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::command::UniqueFeeder;
 
@@ -42,7 +43,7 @@ impl Log {
     fn report(&mut self, name: &str, seconds: Range<u64>, load: &Option<LoadReport>) {
         let mut intervals = MergedIntervals::default();
         for second in seconds.clone() {
-            let measurements = Measurements { http_exchanges: 1, ..Measurements::default() };
+            let measurements = Measurements::default().with(&HTTP_EXCHANGES, 1);
             let (from_us, to_us, segment) = (second * SECOND, (second + 1) * SECOND, self.run().stats().segment);
             let interval =
                 Interval { from_us, to_us, segment, measurements, load: load.clone(), ..Interval::default() };
@@ -55,7 +56,7 @@ impl Log {
     /// One delta of each worker for all of these seconds.
     fn report_at_once(&mut self, seq: u64, seconds: Range<u64>, interval_s: u32, load: &Option<LoadReport>) {
         for name in ["a", "b"] {
-            let mut measurements = Measurements { http_exchanges: 1, ..Measurements::default() };
+            let mut measurements = Measurements::default().with(&HTTP_EXCHANGES, 1);
             measurements.resolution.interval_s = interval_s;
             let (from_us, to_us, segment) = (seconds.start * SECOND, seconds.end * SECOND, self.run().stats().segment);
             let mut intervals = MergedIntervals::default();
@@ -261,7 +262,7 @@ fn arrivals_that_were_dropped_while_an_older_worker_kept_rows_count_as_lost() {
         let returned = vec![RowRange { low: 0, high: unused }];
         let mut interval = Interval { to_us: SECOND, load: load(65_536, 0), ..Interval::default() };
         interval.load.iter_mut().for_each(|report| _ = report.users_out_of_rows.0.insert("ids".into(), 20));
-        let arrivals = &mut interval.measurements.arrivals;
+        let arrivals = &mut interval.measurements.arrivals();
         (arrivals.due, arrivals.started, arrivals.dropped) = (50, 30, 20);
         let mut intervals = MergedIntervals::default();
         intervals.add(&worker("b"), &interval);

@@ -1,7 +1,7 @@
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_criteria::threshold::result::{Verdict, Violation};
-use akrida_model::limits::PHASE_DIGITS;
-use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::Fixed;
+use akrida_model::stats::metrics::builtin::{INTERRUPTED, SCHEDULE_LAG};
 
 use super::*;
 use crate::view::RunView;
@@ -94,7 +94,7 @@ fn users_that_hang_until_they_are_cut_off_lower_no_rate() {
         panic!("statistics are merged")
     };
     for merged in rest.intervals.seconds.values_mut() {
-        merged.measurements = Measurements { interrupted: 1, ..Measurements::default() };
+        merged.measurements = Measurements::default().with(&INTERRUPTED, 1);
     }
     log.apply(Command::MergeDeltas(rest)).expect("continues");
     assert_eq!(log.run().phase(), RunPhase::Ended);
@@ -113,7 +113,7 @@ fn requests_that_end_after_the_plan_count_with_the_time_that_they_took() {
         panic!("statistics are merged")
     };
     for merged in all.intervals.seconds.values_mut() {
-        merged.measurements.schedule_lag = Some(Histogram::new(PHASE_DIGITS));
+        merged.measurements.record(&SCHEDULE_LAG, Fixed(0));
     }
     log.apply(Command::MergeDeltas(all)).expect("continues");
     let view = RunView::from_run(log.run());
@@ -138,7 +138,7 @@ fn the_last_report_of_a_locustfile_may_come_late_also_if_it_has_schedule_lag() {
         panic!("statistics are merged")
     };
     for merged in all.intervals.seconds.values_mut() {
-        merged.measurements.schedule_lag = Some(Histogram::new(PHASE_DIGITS));
+        merged.measurements.record(&SCHEDULE_LAG, Fixed(0));
     }
     log.apply(Command::MergeDeltas(all)).expect("continues");
     assert!(RunView::from_run(log.run()).elapsed_s < 10.1, "the slowest request took 11 µs");

@@ -4,6 +4,7 @@ use akrida_criteria::search::spec::SearchSpec;
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_criteria::threshold::result::Verdict;
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution, LatePolicy};
+use akrida_model::stats::metrics::builtin::ARRIVALS_DUE;
 use akrida_model::stop_reason::StopReason;
 
 use super::*;
@@ -34,8 +35,7 @@ impl Log {
     fn serve(&mut self, name: &str, second: u64) -> Vec<Effect> {
         let (from_us, to_us) = (second * SECOND, (second + 1) * SECOND);
         let due = self.run().plan().arrivals_due(from_us, to_us);
-        let mut measurements = Measurements::default();
-        measurements.arrivals.due = due.div_ceil(2);
+        let mut measurements = Measurements::default().with(&ARRIVALS_DUE, due.div_ceil(2));
         if due > 0 {
             let endpoint = measurements.endpoints.entry(EndpointKey::request("GET", "/")).or_default();
             endpoint.ok_latency.record(if due > 32 { SECOND } else { 1_000 });

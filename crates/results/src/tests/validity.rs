@@ -1,6 +1,6 @@
-use akrida_model::limits::PHASE_DIGITS;
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
-use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::Fixed;
+use akrida_model::stats::metrics::builtin::{ARRIVALS_STARTED, HTTP_EXCHANGES, SCHEDULE_LAG};
 use akrida_model::validity_limits::ValidityLimits;
 
 use super::*;
@@ -13,7 +13,7 @@ fn a_run_is_valid_or_degraded_by_the_limits_of_its_scenario() {
         let validity = ValidityLimits { degraded_us: degraded_ms * 1_000, ..ValidityLimits::default() };
         let mut log = Log::running(&["a"], RunSpec { validity, ..spec(LossPolicy::Replace) });
         let mut measurements = Measurements::default();
-        measurements.schedule_lag.get_or_insert_with(|| Histogram::new(PHASE_DIGITS)).record(20_000);
+        measurements.record(&SCHEDULE_LAG, Fixed(20_000));
         let interval = Interval { to_us: 1_000_000, users: vec![1], measurements, ..Interval::default() };
         let mut intervals = MergedIntervals::default();
         intervals.add(&worker("a"), &interval);
@@ -28,7 +28,7 @@ fn a_run_is_valid_or_degraded_by_the_limits_of_its_scenario() {
 fn a_run_that_ends_without_any_request_is_degraded_but_not_one_that_was_reset() {
     let judged = |requests: u64, keep_series: Option<bool>| {
         let mut log = Log::running(&["a"], spec(LossPolicy::Replace));
-        let mut measurements = Measurements { http_exchanges: requests, ..Measurements::default() };
+        let mut measurements = Measurements::default().with(&HTTP_EXCHANGES, requests);
         measurements.endpoints.entry(EndpointKey::request("GET", "/")).or_default().untimed.ok = requests;
         let interval = Interval { to_us: 1_000_000, users: vec![1], measurements, ..Interval::default() };
         let mut intervals = MergedIntervals::default();
@@ -77,7 +77,7 @@ fn due_and_missed_after(command: Command, interval: Interval, started: u64) -> (
     let mut log = Log::running(&["a"], RunSpec::of_one_class("test", "A", Plan::open(arrivals, None)));
     log.apply(command).expect("has begun");
     let mut measurements = Measurements::default();
-    measurements.arrivals.started = started;
+    measurements.add(&ARRIVALS_STARTED, started);
     let mut intervals = MergedIntervals::default();
     intervals.add(&worker("a"), &Interval { measurements, ..interval });
     let batch = DeltaBatch { run: RUN, parts: vec![part("a", 1, 1)], intervals };

@@ -3,6 +3,7 @@
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome};
 use akrida_model::stats::breakdown::Counts;
+use akrida_model::stats::metrics::builtin::INTERRUPTED;
 use akrida_model::stats::unanswered::RequestState::{self, Pending, Streaming, Waiting, WithinTimeout};
 use akrida_model::stop_reason::StopReason;
 use akrida_state::gate::Gate;
@@ -54,7 +55,7 @@ fn judge(thresholds: &[&str], (answers_s, latency_ms): (u64, u64), state: Reques
             measured.endpoints.entry(pay()).or_default().ok_latency.record(latency_ms * 1_000);
         }
         for age_s in ages_s.iter().filter(|_| second == 59) {
-            measured.interrupted += 1;
+            measured.add(&INTERRUPTED, 1);
             let row = measured.unanswered.row_mut(&pay());
             row.until_us = 60 * SECOND_US;
             row.ages_mut(state).record(age_s * SECOND_US);
@@ -210,8 +211,9 @@ fn a_violation_that_the_end_cuts_short_is_a_gap_if_the_whole_run_breaks_the_limi
 
 #[test]
 fn requests_that_an_older_worker_only_counts_are_a_gap() {
-    let view =
-        finish(&mut Log::running(&["a"], gated(&[])), 60, |second, measured| measured.interrupted = second / 59 * 4);
+    let view = finish(&mut Log::running(&["a"], gated(&[])), 60, |second, measured| {
+        measured.add(&INTERRUPTED, second / 59 * 4)
+    });
     assert!(view.verdict.warnings[0].starts_with("4 unanswered requests have no name"), "{:?}", view.verdict);
 }
 

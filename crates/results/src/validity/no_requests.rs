@@ -1,6 +1,7 @@
 //! Finds a run that ended without any request: it measured nothing, however little disturbed it.
 
 use akrida_model::bundle::BundleKind;
+use akrida_model::stats::metrics::builtin::INTERRUPTED;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::run::{Run, RunPhase};
 
@@ -14,7 +15,7 @@ pub(crate) fn reason(run: &Run) -> Option<(Verdict, String)> {
     if run.phase() != RunPhase::Ended || never_started || may_have_had_requests(run) {
         return None;
     }
-    let text = match stats.total.interrupted {
+    let text = match stats.total.count(&INTERRUPTED) {
         0 => "the run sent no request".to_owned(),
         interrupted => format!("the run completed no request; {interrupted} in flight were interrupted"),
     };

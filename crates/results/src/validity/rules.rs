@@ -6,6 +6,7 @@
 use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
 use akrida_model::stats::measurements::{NO_MEMORY_FOR_USERS, STATISTICS_LOST};
+use akrida_model::stats::metrics::builtin::{ROUNDED_LATENCIES, SCHEDULE_LAG};
 use akrida_model::stats::run::RunStats;
 use akrida_model::stop_reason::StopReason;
 use akrida_model::validity_limits::{Accepted, ValidityLimits};
@@ -124,7 +125,7 @@ fn loss(lost: &LostWorkerView) -> String {
 }
 
 fn lag(stats: &RunStats, limits: ValidityLimits) -> Option<(Verdict, String)> {
-    let p99_us = stats.total.schedule_lag.as_ref()?.quantile_us(0.99)?;
+    let p99_us = stats.total.times(&SCHEDULE_LAG)?.quantile_us(0.99)?;
     let (verdict, limit_us) = match p99_us {
         us if us > limits.invalid_us => (Verdict::Invalid, limits.invalid_us),
         us if us > limits.degraded_us => (Verdict::Degraded, limits.degraded_us),
@@ -198,7 +199,7 @@ fn unsent(stats: &RunStats) -> Option<(Verdict, String)> {
 
 /// No percentile is finer than the latencies that it is of.
 fn rounded(stats: &RunStats) -> Option<(Verdict, String)> {
-    let (rounded, requests) = (stats.total.rounded_latencies, stats.total.requests());
+    let (rounded, requests) = (stats.total.count(&ROUNDED_LATENCIES), stats.total.requests());
     let text = || {
         format!("{rounded} of {requests} response times were rounded by Locust, to two digits and whole milliseconds")
     };
@@ -209,7 +210,7 @@ fn rounded(stats: &RunStats) -> Option<(Verdict, String)> {
 mod tests {
     use akrida_model::limits::LOST_ARRIVALS_INVALID_PPM;
     use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
-    use akrida_model::stats::histogram::Histogram;
+    use akrida_model::stats::metrics::Fixed;
     use akrida_model::stats::run::Streak;
 
     use super::*;
@@ -220,7 +221,7 @@ mod tests {
 
     fn lagging(us: u64) -> RunStats {
         let mut stats = RunStats::default();
-        stats.total.schedule_lag.get_or_insert_with(|| Histogram::new(2)).record(us);
+        stats.total.record(&SCHEDULE_LAG, Fixed(us.into()));
         stats
     }
 
@@ -316,7 +317,7 @@ mod tests {
     #[test]
     fn rounded_latencies_are_marked_and_no_reason_to_doubt_a_run() {
         let mut stats = RunStats::default();
-        stats.total.rounded_latencies = 5;
+        stats.total.add(&ROUNDED_LATENCIES, 5);
         let judged = judge(&stats);
         assert_eq!(judged.verdict, Verdict::Valid);
         assert!(judged.reasons[0].1.starts_with("5 of 0 response times were rounded"), "{judged:?}");

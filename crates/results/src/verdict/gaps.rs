@@ -2,6 +2,7 @@
 
 use akrida_criteria::threshold::coverage::find_uncovered;
 use akrida_criteria::threshold::{Judged, Threshold};
+use akrida_model::stats::metrics::builtin::INTERRUPTED;
 use akrida_model::stats::unanswered::RequestState;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::command::RunSpec;
@@ -123,7 +124,7 @@ fn cancelled_requests(run: &Run) -> Option<String> {
 /// A locustfile has such requests with any worker, when it reads a body after Locust has counted the request.
 fn unnamed_requests(run: &Run) -> Option<String> {
     let total = &run.stats().total;
-    let unnamed = total.interrupted.saturating_sub(total.unanswered.count(|_| true));
+    let unnamed = total.count(&INTERRUPTED).saturating_sub(total.unanswered.count(|_| true));
     (unnamed > 0 && total.client_paths.is_empty())
         .then(|| format!("{unnamed} unanswered requests have no name or age, which takes version 0.3.0 on all nodes"))
 }

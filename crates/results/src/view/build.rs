@@ -7,8 +7,10 @@ use std::sync::Arc;
 use akrida_model::settings::SEED;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{EndpointMeasurements, requests_of, total_of};
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, ROUNDED_LATENCIES};
 use akrida_model::stats::run::RunStats;
 use akrida_model::stats::sources::LoadSet;
+use akrida_model::stats::stored::to_released_lag;
 use akrida_state::run::{Run, RunPhase};
 
 use super::analysis::Analysis;
@@ -59,14 +61,14 @@ impl RunView {
             ),
             errors: errors(run),
             generator_errors: stats.total.generator_errors.iter().map(|(kind, n)| (Arc::clone(kind), *n)).collect(),
-            http_exchanges: stats.total.http_exchanges,
-            interrupted: stats.total.interrupted,
-            schedule_lag: stats.total.schedule_lag.clone(),
+            http_exchanges: stats.total.count(&HTTP_EXCHANGES),
+            interrupted: stats.total.count(&INTERRUPTED),
+            schedule_lag: to_released_lag(&stats.total),
             arrivals: arrivals(run),
             history: history::points(run),
             heat: stats.heat.clone(),
             breakdown: BreakdownView::from_run(run),
-            rounded_latencies: stats.total.rounded_latencies,
+            rounded_latencies: stats.total.count(&ROUNDED_LATENCIES),
             client_paths: stats.total.client_paths.clone(),
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
             samples: SamplesView::from_run(run),

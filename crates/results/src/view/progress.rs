@@ -30,7 +30,7 @@ pub(crate) fn unix_ms(run: &Run, plan_us: u64) -> u64 {
 pub(crate) fn arrivals(run: &Run) -> Option<ArrivalsView> {
     let (peak, distribution) = run.plan().peak_rate().zip(run.plan().distribution())?;
     let stats = run.stats();
-    let counted = stats.total.arrivals;
+    let counted = stats.total.arrivals();
     Some(ArrivalsView {
         peak,
         distribution,

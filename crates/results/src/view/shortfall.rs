@@ -96,7 +96,7 @@ fn excuses_losses(run: &Run) -> bool {
 pub(crate) fn excused_arrivals(run: &Run, out_of_rows: &UsersOutOfRows) -> u64 {
     let users = out_of_rows.0.values().copied().fold(0, u64::saturating_add);
     let missed = if excuses_losses(run) { run.missed_arrivals() } else { 0 };
-    users.min(run.stats().total.arrivals.dropped).saturating_sub(run.stranded_rows()).saturating_add(missed)
+    users.min(run.stats().total.arrivals().dropped).saturating_sub(run.stranded_rows()).saturating_add(missed)
 }
 
 /// A note for each feeder whose rows ran out.

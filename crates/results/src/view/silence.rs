@@ -7,7 +7,7 @@ use std::fmt;
 
 use akrida_model::limits::INTERVAL;
 use akrida_model::stats::metrics::Metrics;
-use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
+use akrida_model::stats::metrics::builtin::{INTERRUPTED, SENT_BEFORE_RESET};
 use akrida_model::stats::unanswered::RequestState;
 use akrida_state::limits;
 use akrida_state::run::{Run, RunPhase};
@@ -34,7 +34,8 @@ impl Silence {
     /// The one at the end of a run. While it goes on, requests may still be answered.
     pub(crate) fn from_run(run: &Run) -> Option<Self> {
         let total = &run.stats().total;
-        let owed = total.interrupted.saturating_sub(total.unanswered.count(|state| state != RequestState::Pending));
+        let owed =
+            total.count(&INTERRUPTED).saturating_sub(total.unanswered.count(|state| state != RequestState::Pending));
         // The series lacks the answers that a reset has left out.
         let has_only_left_out = SENT_BEFORE_RESET.count_in(&total.builtins) > 0 && total.requests() == 0;
         let is_over = run.phase() == RunPhase::Ended

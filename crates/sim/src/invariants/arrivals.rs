@@ -104,7 +104,7 @@ impl ArrivalWatch {
                  end at {end_us} µs; slots changed hands until {settled_s:.6} s"
             );
             let (stats, run_due, run_missed) = (run.stats(), run.arrivals_due(), run.missed_arrivals());
-            let (since_us, until_us, counted) = (stats.since_us, stats.until_us, stats.total.arrivals);
+            let (since_us, until_us, counted) = (stats.since_us, stats.until_us, stats.total.arrivals());
             let told = format!("{run_due} due, {run_missed} missed from {since_us} to {until_us} µs, and {counted:?}");
             Err((Invariant::J, format!("arrivals of run {id}: {what}: {seen}; the run says {told}")))
         };
@@ -114,7 +114,7 @@ impl ArrivalWatch {
         if started + dropped + missed.len() != due.len() + late {
             return broken("some were served that the plan does not have");
         }
-        let total = run.stats().total.arrivals;
+        let total = run.stats().total.arrivals();
         if (total.started, total.dropped) != (started as u64, dropped as u64) {
             return broken("others were counted than were served and given up");
         }

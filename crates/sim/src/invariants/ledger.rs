@@ -7,6 +7,7 @@ use std::sync::Arc;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::{Arrivals, Measurements};
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_state::ClusterState;
 use akrida_state::command::{DeltaBatch, DeltaPart};
 use akrida_state::run::{Run, RunPhase};
@@ -194,8 +195,8 @@ impl Ledger {
         let (requests, numbers) =
             total.fold((0, 0), |(requests, numbers), of| (requests + of.requests(), numbers + of.content_bytes));
         let deltas = stats.total.generator_errors.len() as u64;
-        let found = Totals { requests, numbers, deltas, arrivals: stats.total.arrivals };
-        if found != expected || stats.total.http_exchanges != requests {
+        let found = Totals { requests, numbers, deltas, arrivals: stats.total.arrivals() };
+        if found != expected || stats.total.count(&HTTP_EXCHANGES) != requests {
             let what = format!("the totals of run {} are {found:?}, and accepted were {expected:?}", run.id());
             return broken(Invariant::A, what);
         }

@@ -6,6 +6,7 @@ use akrida_model::ids::RunId;
 use akrida_model::rows::iterations::IterationPool;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 
 use super::engine::Load;
 use super::iterations::Iterations;
@@ -290,8 +291,7 @@ impl World {
 
 /// What a delta holds: its requests, and its own name, which tells afterwards what was merged.
 fn measurements(id: DeltaId, open: Open) -> Measurements {
-    let (http_exchanges, arrivals) = (open.requests, open.arrivals);
-    let mut measured = Measurements { http_exchanges, arrivals, ..Measurements::default() };
+    let mut measured = Measurements::default().with(&HTTP_EXCHANGES, open.requests).with_arrivals(open.arrivals);
     measured.generator_errors.insert(id.name(), 1);
     if open.requests > 0 {
         let endpoint = measured.endpoints.entry(EndpointKey::request("GET", "/")).or_default();

@@ -158,8 +158,8 @@ pub struct WorkerMetrics {
     pub failures: u64,
     /// How long its requests took since it started, in microseconds.
     pub latency: Histogram,
-    /// How late it started what it had planned since it started, in microseconds.
-    pub schedule_lag: Histogram,
+    /// Its built-in metrics since it started.
+    pub builtins: akrida_model::stats::metrics::Metrics,
     /// Names whose addresses were known when a user connected.
     pub names_known: u64,
     /// Names that were looked up.

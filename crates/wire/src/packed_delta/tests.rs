@@ -5,6 +5,7 @@ use akrida_model::stats::breakdown::Counts;
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::{Measurements, Untimed};
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use proptest::prelude::*;
 
 use super::*;
@@ -13,7 +14,7 @@ fn deltas() -> impl Strategy<Value = Delta> {
     let value_us = (any::<u64>(), 24_u32..64).prop_map(|(value, shift)| value >> shift);
     let endpoint = (0_usize..24, prop::collection::vec((0_usize..6, value_us), 0..12), 0_u64..3, any::<u64>());
     (prop::collection::vec(endpoint, 1..20), any::<u64>(), 0_usize..20).prop_map(|(endpoints, number, classes)| {
-        let mut measurements = Measurements { http_exchanges: number, ..Measurements::default() };
+        let mut measurements = Measurements::default().with(&HTTP_EXCHANGES, number);
         for (at, values, failed, content_bytes) in endpoints {
             let name = "é".repeat(at * at);
             let key = if at % 5 == 0 { EndpointKey::group(&name) } else { EndpointKey::request("GET", &name) };

@@ -1,6 +1,7 @@
 use akrida_model::limits::LATENCY_DIGITS;
 use akrida_model::stats::client_paths::ClientPath;
 use akrida_model::stats::histogram::{Exact, Histogram};
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED};
 use akrida_results::view::line::RunLine;
 use akrida_results::view::{Audit, RunView};
 use akrida_state::limits::{LAST_DELTAS_WAIT, LAUNCH_AHEAD};
@@ -393,7 +394,7 @@ fn figures_that_nobody_can_have_measured_overflow_no_sum() {
         let mut delta = delta_of(&worker(name), Incarnation(1), seq, "/", last);
         (delta.exchanges_so_far, delta.interval.users) = (u64::MAX, vec![u64::MAX; 2]);
         let measured = &mut delta.interval.measurements;
-        (measured.http_exchanges, measured.interrupted) = (u64::MAX, u64::MAX);
+        [HTTP_EXCHANGES, INTERRUPTED].iter().for_each(|counter| measured.add(counter, u64::MAX));
         measured.generator_errors =
             ["no ports", "no descriptors"].map(|kind| (Arc::<str>::from(kind), u64::MAX)).into();
         for name in ["/", "/cart"] {

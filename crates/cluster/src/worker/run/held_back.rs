@@ -14,7 +14,7 @@ impl ActiveRun {
     /// the figures that they are those of fewer users, however many are missing and for however long.
     pub(super) fn tell_held_back(&mut self, measured: &mut Measurements) -> bool {
         // In an open model users start when arrivals need them; there it shows in those that found none.
-        let has_late_arrivals = !self.users.may_start() && measured.arrivals.late > 0;
+        let has_late_arrivals = !self.users.may_start() && measured.arrivals().late > 0;
         let is_held_back = has_late_arrivals || self.users.are_held_back();
         let segment = Some(self.sealing.segment());
         if is_held_back && self.held_back_in != segment {

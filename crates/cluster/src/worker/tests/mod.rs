@@ -20,6 +20,7 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::{Arrivals, Measurements};
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_state::worker::Vitals;
 use akrida_wire::PlanTime;
 
@@ -177,7 +178,7 @@ impl Rig {
             Output::Seal => {
                 let users = vec![self.live.len() as u64];
                 let arrivals = Arrivals { late: self.late_arrivals, ..Arrivals::default() };
-                let measurements = Measurements { http_exchanges: self.measured, arrivals, ..Measurements::default() };
+                let measurements = Measurements::default().with(&HTTP_EXCHANGES, self.measured).with_arrivals(arrivals);
                 let sealed = Sealed { users, cpu_permille: 10, measurements, ..Sealed::default() };
                 self.event(RunEvent::Sealed(Box::new(sealed)));
             }

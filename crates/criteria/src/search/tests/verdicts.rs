@@ -1,6 +1,7 @@
 //! Whether a single step holds, and what is blamed if not. It runs at 10/s until second 14.
 
 use akrida_model::stats::measurements::{ErrorCount, ErrorKey};
+use akrida_model::stats::metrics::builtin::UNFINISHED_TASKS;
 
 use super::*;
 
@@ -46,7 +47,7 @@ fn too_few_users_are_blamed_only_for_what_more_users_could_change() {
 
 #[test]
 fn hanging_tasks_are_told_from_a_backlog_of_the_generator() {
-    let amend = |_, measured: &mut Measurements| measured.unfinished_tasks += 1;
+    let amend = |_, measured: &mut Measurements| measured.add(&UNFINISHED_TASKS, 1);
     assert_eq!(first_verdict(World { amend, ..world(100, &["p50 < 60s"]) }), UNFINISHED);
     assert_eq!(first_verdict(World { amend, ..short_of_users("p50 < 60s") }), UNFINISHED);
     let mut draining = short_of_users("p50 < 60s");

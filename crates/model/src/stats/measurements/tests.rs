@@ -1,6 +1,7 @@
 //! Tests of merging measurements.
 
 use super::*;
+use crate::stats::metrics::builtin::HTTP_EXCHANGES;
 
 fn one(name: &str) -> Measurements {
     let mut measured = Measurements::default();
@@ -8,7 +9,7 @@ fn one(name: &str) -> Measurements {
     measured.endpoints.entry(key.clone()).or_default().failed_latency.record(5);
     let count = ErrorCount { occurrences: 1, first_seen_us: 7, last_seen_us: 7 };
     measured.errors.insert(ErrorKey { endpoint: key, text: "boom".into() }, count);
-    measured.http_exchanges = 1;
+    measured.add(&HTTP_EXCHANGES, 1);
     measured
 }
 

@@ -1,6 +1,7 @@
 //! The table of built-in metrics. Thresholds, reports and exporters iterate over it, so a new one is a row here.
 
-use self::Source::{Count, Recorded, Times};
+use std::sync::Arc;
+
 use super::{Fixed, MetricKind, MetricValues, Metrics};
 use crate::stats::client_paths::ClientPath;
 use crate::stats::histogram::Histogram;
@@ -10,54 +11,77 @@ use crate::stats::measurements::{Arrivals, Measurements};
 pub const PREFIX: &str = "akrida.";
 
 /// Requests that are left out because they were sent before the statistics were reset.
-pub const SENT_BEFORE_RESET: Builtin = Builtin::new("akrida.sent_before_reset", Recorded(MetricKind::Counter));
+pub const SENT_BEFORE_RESET: Builtin = Builtin::counter("akrida.sent_before_reset");
+/// Requests that were written to the wire in full and then answered, failed or timed out, redirects included.
+pub const HTTP_EXCHANGES: Builtin = Builtin::counter("akrida.http_exchanges");
+/// Requests in flight that were cut off because the run stopped.
+pub const INTERRUPTED: Builtin = Builtin::counter("akrida.interrupted");
+/// How late the generator started what it had planned: users, tasks after a wait, arrivals.
+pub const SCHEDULE_LAG: Builtin = Builtin::time("akrida.schedule_lag");
+/// Requests whose latency arrived rounded to two digits and whole milliseconds, as Locust reports it.
+pub const ROUNDED_LATENCIES: Builtin = Builtin::counter("akrida.rounded_latencies");
+/// Arrivals that were due, as the arbiters drew them.
+pub const ARRIVALS_DUE: Builtin = Builtin::counter("akrida.arrivals_due");
+/// Arrivals that a user took up.
+pub const ARRIVALS_STARTED: Builtin = Builtin::counter("akrida.arrivals_started").only_if(has_arrivals);
+/// Arrivals for which no user was free when they were due; they are started or dropped later.
+pub const ARRIVALS_LATE: Builtin = Builtin::counter("akrida.arrivals_late").only_if(has_arrivals);
+/// Arrivals that were given up: by policy, after waiting too long, or because the run stopped.
+pub const ARRIVALS_DROPPED: Builtin = Builtin::counter("akrida.arrivals_dropped").only_if(has_arrivals);
+/// Tasks that were queued or running when an interval ended. Counted only in a capacity search.
+pub const UNFINISHED_TASKS: Builtin = Builtin::counter("akrida.unfinished_tasks");
 
 const ALL: &[Builtin] = &[
     SENT_BEFORE_RESET,
-    Builtin::new("akrida.http_exchanges", Count(|all| all.http_exchanges)),
-    Builtin::new("akrida.interrupted", Count(|all| all.interrupted)),
-    Builtin::new("akrida.schedule_lag", Times(|all| all.schedule_lag.as_ref())),
-    Builtin::new("akrida.arrivals_started", Count(|all| all.arrivals.started)).only_if(has_arrivals),
-    Builtin::new("akrida.arrivals_late", Count(|all| all.arrivals.late)).only_if(has_arrivals),
-    Builtin::new("akrida.arrivals_dropped", Count(|all| all.arrivals.dropped)).only_if(has_arrivals),
-    Builtin::new(
-        "akrida.generator_errors",
-        Count(|all| all.generator_errors.values().copied().fold(0, u64::saturating_add)),
-    ),
-    Builtin::new("akrida.rounded_latencies", Count(|all| all.rounded_latencies)),
-    Builtin::new("akrida.client_fast", Count(|all| all.client_paths.requests(ClientPath::Fast))).only_if(has_paths),
-    Builtin::new("akrida.client_transport", Count(|all| all.client_paths.requests(ClientPath::Transport)))
-        .only_if(has_paths),
-    Builtin::new("akrida.client_stock", Count(|all| all.client_paths.requests(ClientPath::Stock))).only_if(has_paths),
+    HTTP_EXCHANGES,
+    INTERRUPTED,
+    SCHEDULE_LAG,
+    ARRIVALS_STARTED,
+    ARRIVALS_LATE,
+    ARRIVALS_DROPPED,
+    Builtin::sum("akrida.generator_errors", |all| all.generator_errors.values().copied().fold(0, u64::saturating_add)),
+    ROUNDED_LATENCIES,
+    Builtin::sum("akrida.client_fast", |all| all.client_paths.requests(ClientPath::Fast)).only_if(has_paths),
+    Builtin::sum("akrida.client_transport", |all| all.client_paths.requests(ClientPath::Transport)).only_if(has_paths),
+    Builtin::sum("akrida.client_stock", |all| all.client_paths.requests(ClientPath::Stock)).only_if(has_paths),
 ];
 
+/// Rows that no output shows, since their sums over a run would mislead.
+const INTERNAL: &[Builtin] = &[ARRIVALS_DUE, UNFINISHED_TASKS];
+
 fn has_arrivals(all: &Measurements) -> bool {
-    all.arrivals != Arrivals::default()
+    all.arrivals() != Arrivals::default()
 }
 
 fn has_paths(all: &Measurements) -> bool {
     !all.client_paths.is_empty()
 }
 
+fn is_internal(name: &str) -> bool {
+    INTERNAL.iter().any(|builtin| builtin.name == name)
+}
+
 /// A counter or a time that any run may have. Neither its name nor its kind changes once it is released.
 #[derive(Debug)]
 pub struct Builtin {
     name: &'static str,
-    source: Source,
+    kind: MetricKind,
+    /// Set for a counter that is not recorded, but the sum of another table.
+    sum: Option<fn(&Measurements) -> u64>,
     is_measured: fn(&Measurements) -> bool,
 }
 
-/// Where its values are. Those of 0.2.0 have fields of their own, which are part of its formats.
-#[derive(Debug)]
-enum Source {
-    Recorded(MetricKind),
-    Count(fn(&Measurements) -> u64),
-    Times(fn(&Measurements) -> Option<&Histogram>),
-}
-
 impl Builtin {
-    const fn new(name: &'static str, source: Source) -> Self {
-        Self { name, source, is_measured: |_| true }
+    const fn counter(name: &'static str) -> Self {
+        Self { name, kind: MetricKind::Counter, sum: None, is_measured: |_| true }
+    }
+
+    const fn time(name: &'static str) -> Self {
+        Self { kind: MetricKind::Time, ..Self::counter(name) }
+    }
+
+    const fn sum(name: &'static str, sum: fn(&Measurements) -> u64) -> Self {
+        Self { sum: Some(sum), ..Self::counter(name) }
     }
 
     const fn only_if(self, is_measured: fn(&Measurements) -> bool) -> Self {
@@ -70,7 +94,6 @@ impl Builtin {
         (self.is_measured)(total)
     }
 
-    /// The one of this name.
     #[must_use]
     pub fn find(name: &str) -> Option<&'static Self> {
         ALL.iter().find(|builtin| builtin.name == name)
@@ -81,14 +104,9 @@ impl Builtin {
         ALL.iter().map(|builtin| &builtin.name[PREFIX.len()..])
     }
 
-    /// How its values are aggregated.
     #[must_use]
     pub fn kind(&self) -> MetricKind {
-        match self.source {
-            Recorded(kind) => kind,
-            Count(_) => MetricKind::Counter,
-            Times(_) => MetricKind::Time,
-        }
+        self.kind
     }
 
     /// How many values a table has of it.
@@ -97,39 +115,97 @@ impl Builtin {
         table.0.get(self.name).map_or(0, MetricValues::count)
     }
 
-    fn read_field(&self, measured: &Measurements) -> Option<MetricValues> {
-        let values = match self.source {
-            Recorded(_) => return None,
-            Count(read) => MetricValues::from_count(read(measured)),
-            Times(read) => MetricValues::from_times(read(measured)?),
-        };
-        (values.count() > 0).then_some(values)
+    /// The microseconds that a table has of a time; `None` without any.
+    #[must_use]
+    pub fn times_in<'t>(&self, table: &'t Metrics) -> Option<&'t Histogram> {
+        table.0.get(self.name).map(MetricValues::times)
+    }
+
+    pub(crate) fn name(&self) -> &'static str {
+        self.name
+    }
+
+    fn compute_sum(&self, measured: &Measurements) -> Option<MetricValues> {
+        Some(self.sum?(measured)).filter(|count| *count > 0).map(MetricValues::from_count)
     }
 }
 
 impl Measurements {
     /// Records a value of a built-in metric.
     pub fn record(&mut self, metric: &Builtin, value: Fixed) {
-        match self.builtins.0.get_mut(metric.name) {
-            Some(values) => values,
-            None => self.builtins.0.entry(metric.name.into()).or_insert(MetricValues::new(metric.kind())),
+        self.update(metric, |values| values.record(value, 0));
+    }
+
+    /// Adds to a built-in counter.
+    pub fn add(&mut self, counter: &Builtin, count: u64) {
+        if count > 0 {
+            self.update(counter, |values| values.merge(&MetricValues::from_count(count)));
         }
-        .record(value, 0);
+    }
+
+    /// Adds microseconds to a built-in time.
+    pub fn add_times(&mut self, time: &Builtin, times: &Histogram) {
+        if !times.is_empty() {
+            self.update(time, |values| values.merge(&MetricValues::from_times(times)));
+        }
+    }
+
+    /// [`Self::add`] as an expression.
+    #[must_use]
+    pub fn with(mut self, counter: &Builtin, count: u64) -> Self {
+        self.add(counter, count);
+        self
+    }
+
+    /// The value of a built-in counter that is recorded.
+    #[must_use]
+    pub fn count(&self, counter: &Builtin) -> u64 {
+        counter.count_in(&self.builtins)
+    }
+
+    /// The microseconds of a built-in time; `None` without any.
+    #[must_use]
+    pub fn times(&self, time: &Builtin) -> Option<&Histogram> {
+        time.times_in(&self.builtins)
+    }
+
+    /// The four counters of arrivals.
+    #[must_use]
+    pub fn arrivals(&self) -> Arrivals {
+        let [due, started, late, dropped] =
+            [ARRIVALS_DUE, ARRIVALS_STARTED, ARRIVALS_LATE, ARRIVALS_DROPPED].map(|counter| self.count(&counter));
+        Arrivals { due, started, late, dropped }
+    }
+
+    /// Adds to the four counters of arrivals.
+    #[must_use]
+    pub fn with_arrivals(self, Arrivals { due, started, late, dropped }: Arrivals) -> Self {
+        self.with(&ARRIVALS_DUE, due)
+            .with(&ARRIVALS_STARTED, started)
+            .with(&ARRIVALS_LATE, late)
+            .with(&ARRIVALS_DROPPED, dropped)
     }
 
     /// The built-in metrics that have values, also those that only newer workers know.
     #[must_use]
     pub fn collect_builtins(&self) -> Metrics {
-        let mut table = self.builtins.clone();
-        table.0.extend(ALL.iter().filter_map(|builtin| Some((builtin.name.into(), builtin.read_field(self)?))));
-        table
+        let recorded = self.builtins.0.iter().filter(|(name, _)| !is_internal(name));
+        let sums = ALL.iter().filter_map(|builtin| Some((builtin.name.into(), builtin.compute_sum(self)?)));
+        Metrics(recorded.map(|(name, values)| (Arc::clone(name), values.clone())).chain(sums).collect())
     }
 
     /// The values of a custom or built-in metric, if it has any.
     #[must_use]
     pub fn find_metric(&self, name: &str) -> Option<MetricValues> {
-        let recorded = self.metrics.0.get(name).or_else(|| self.builtins.0.get(name));
-        recorded.cloned().or_else(|| Builtin::find(name)?.read_field(self))
+        let recorded = self.metrics.0.get(name).or_else(|| self.builtins.0.get(name).filter(|_| !is_internal(name)));
+        recorded.cloned().or_else(|| Builtin::find(name)?.compute_sum(self))
+    }
+
+    fn update(&mut self, metric: &Builtin, update: impl FnOnce(&mut MetricValues)) {
+        match self.builtins.0.get_mut(metric.name) {
+            Some(values) => update(values),
+            None => update(self.builtins.0.entry(metric.name.into()).or_insert(MetricValues::new(metric.kind))),
+        }
     }
 }
 
@@ -138,11 +214,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fields_recorded_rows_and_those_of_newer_builds_merge_into_one_table() {
-        let mut one = Measurements { http_exchanges: 4, ..Measurements::default() };
-        one.schedule_lag.insert(Histogram::new(2)).record(1_234);
+    fn recorded_rows_and_those_of_newer_builds_merge_into_one_table() {
+        let mut one = Measurements::default().with(&HTTP_EXCHANGES, 4).with(&UNFINISHED_TASKS, 1);
+        one.record(&SCHEDULE_LAG, Fixed(1_234));
         one.record(&SENT_BEFORE_RESET, Fixed::whole(1));
-        one.record(&Builtin::new("akrida.later", Recorded(MetricKind::Time)), Fixed(7));
+        one.record(&Builtin::time("akrida.later"), Fixed(7));
         let mut all = one.clone();
         all.merge(&one);
         let table = all.collect_builtins().0;

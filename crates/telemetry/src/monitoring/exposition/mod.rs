@@ -215,7 +215,7 @@ mod tests {
             requests: 9,
             failures: 2,
             latency,
-            schedule_lag: Histogram::new(3),
+            builtins: Default::default(),
             names_known: 0,
             names_looked_up: 0,
             connections_displaced: 0,

@@ -1,5 +1,9 @@
 //! The metrics of a worker.
 
+use akrida_model::limits::LATENCY_DIGITS;
+use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::builtin::SCHEDULE_LAG;
+
 use super::metric_set::MetricSet;
 use crate::monitoring::metrics::WorkerMetrics;
 
@@ -23,7 +27,9 @@ impl MetricSet {
         let help = "How long requests of this worker took since it started, failed ones included.";
         self.times("locust_worker_request_duration_seconds", help, [([], &worker.latency)]);
         let help = "How late this worker started what was planned, since it started.";
-        self.times("locust_worker_schedule_lag_seconds", help, [([], &worker.schedule_lag)]);
+        let none = Histogram::new(LATENCY_DIGITS);
+        let lag = SCHEDULE_LAG.times_in(&worker.builtins).unwrap_or(&none);
+        self.times("locust_worker_schedule_lag_seconds", help, [([], lag)]);
         let help = "Connections for which the addresses of the name were known.";
         self.counter("locust_worker_dns_cache_hits_total", help, worker.names_known);
         let help = "Look-ups of names for connections.";
