@@ -8,8 +8,8 @@ use akrida_api::RunParams;
 use akrida_config::logging::LoggingConfig;
 use akrida_kind::option_problem::Problem;
 use akrida_kind::options::{
-    ClientCertificate, Console, ExpectedWorkers, K6Options, LocustOptions, Log, NetworkOptions, Outputs,
-    ProjectOptions, RunOptions, StartMode, Tls,
+    ClientCertificate, Console, ExpectedWorkers, LocustOptions, Log, NetworkOptions, Outputs, ProjectOptions,
+    RunOptions, ScriptOptions, StartMode, Tls,
 };
 use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
 use akrida_model::class_change::ClassChange;
@@ -205,7 +205,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
             is_drop_in: environment.is_named_locust,
             is_default_file: selection.locustfile.is_none(),
         },
-        k6: K6Options { program: selection.k6.clone(), variables: selection.env.clone() },
+        script: ScriptOptions { program: selection.k6.clone(), variables: selection.env.clone() },
         project: ProjectOptions {
             directory: selection.project.clone(),
             installs_requirements: cluster.install_requirements,
@@ -300,6 +300,6 @@ fn log(logging: &LoggingFlags) -> Log {
 }
 
 fn k6_notice(flags: &Flags, scenario: &Path) -> Option<String> {
-    (!flags.scenario.env.is_empty() && !akrida_k6::is_script(scenario))
+    (!flags.scenario.env.is_empty() && !akrida_run::kinds::is_script(scenario))
         .then(|| "--env has no effect without a k6 script".to_owned())
 }

@@ -17,7 +17,7 @@ use super::scenario_source::{DEFAULT_LOCUSTFILE, find_default};
 use super::{CliError, Environment, abbreviations, option_table};
 
 /// Beside a locustfile it is never ours, so it may be short for the file's `--environment`.
-const ONLY_FOR_K6: &str = "--env";
+const ONLY_FOR_SCRIPTS: &str = "--env";
 
 /// How alike, from 0 to 1, an option of a worker must be to one of ours to look like a typo.
 const TYPO_LIKENESS_MIN: f64 = 0.93;
@@ -54,7 +54,7 @@ pub(super) fn read(
 ) -> Result<(Reading, Option<OfLocustfile>), CliError> {
     let is_left = |name: &str| match claims {
         Claims::Unknown => !option_table::is_from_first_release(name),
-        Claims::Known(claimed) => name == ONLY_FOR_K6 || claimed.iter().any(|claimed| claimed == name),
+        Claims::Known(claimed) => name == ONLY_FOR_SCRIPTS || claimed.iter().any(|claimed| claimed == name),
     };
     let (ours, typed) = set_aside(arguments.clone(), &is_left);
     let (named, is_complete) = (named_by(&ours), ours == arguments);
@@ -128,7 +128,7 @@ fn set_aside(arguments: Vec<OsString>, is_left: IsLeft) -> (Vec<OsString>, OfLoc
                 if !(text.starts_with("--") && text.contains('=')) {
                     option.extend(words(&mut rest).map(text_of));
                 }
-                if name != ONLY_FOR_K6 && (option_table::is_known(name) || expanded.is_some()) {
+                if name != ONLY_FOR_SCRIPTS && (option_table::is_known(name) || expanded.is_some()) {
                     aside.contested.push(option)
                 } else {
                     aside.arguments.extend(option)

@@ -78,8 +78,9 @@ fn file(flags: &Flags, environment: &Environment, role: Role) -> Result<PathBuf,
         return Ok(named.or(found.map(PathBuf::from)).filter(is_for_locust).unwrap_or_default());
     }
     let is_here = |name: &str| environment.current_dir.join(name).is_file();
-    let has_ending =
-        |name: &str| FILE_ENDINGS.iter().any(|ending| name.ends_with(ending)) || akrida_k6::is_script(name.as_ref());
+    let has_ending = |name: &str| {
+        FILE_ENDINGS.iter().any(|ending| name.ends_with(ending)) || akrida_run::kinds::is_script(name.as_ref())
+    };
     let classes = &flags.scenario.user_classes;
     let without_option = classes.iter().find(|class| named.is_none() && has_ending(class) && is_here(class));
     let here = find_default(environment).filter(|_| without_option.is_none());

@@ -167,9 +167,7 @@ pub fn format_name(kind: BundleKind) -> &'static str {
         BundleKind::Scenario(Format::Yaml) => "yaml",
         BundleKind::Scenario(Format::Json) => "json",
         BundleKind::Scenario(Format::Toml) => "toml",
-        BundleKind::Program => "program",
-        BundleKind::Locustfile => "locustfile",
-        BundleKind::K6 => "k6",
+        code => code.name(),
     }
 }
 

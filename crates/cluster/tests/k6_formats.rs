@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use akrida_criteria::threshold::k6;
+use akrida_criteria::threshold::quantity::Quantity;
+use akrida_criteria::threshold::script::Aggregate;
+use akrida_criteria::threshold::{Judged, Metric, Operator, Threshold};
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_model::hooks::{HookEnd, HookOutcome};
 use akrida_model::ids::RunId;
@@ -10,6 +12,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::settings::{RunSettings, SEGMENTED};
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::script::ScriptReport;
 use akrida_state::command::{Command, Refusal, RunSpec};
 
@@ -26,9 +29,28 @@ fn they_keep_their_bytes_and_need_version_6() {
         selection: Default::default(),
         large_files: [].into(),
     });
-    let expressions = ["count!=1", "rate>1", "rate<1", "value<1", "avg<1", "min<1", "max<1", "p(99.9)<1"];
+    let expressions = [
+        ("count!=1", Aggregate::Count, Operator::NotEqual),
+        ("rate>1", Aggregate::PerSecond, Operator::Greater),
+        ("rate<1", Aggregate::Share, Operator::Less),
+        ("value<1", Aggregate::Value, Operator::Less),
+        ("avg<1", Aggregate::Mean, Operator::Less),
+        ("min<1", Aggregate::Min, Operator::Less),
+        ("max<1", Aggregate::Max, Operator::Less),
+        ("p(99.9)<1", Aggregate::Quantile(999_000), Operator::Less),
+    ];
+    let threshold = |(text, aggregate, operator): (&str, _, _)| Threshold {
+        text: format!("m{{a:b}}: {text}").into(),
+        metric: Metric::Script(aggregate),
+        target: Some("m{a:b}".into()),
+        operator,
+        limit: Quantity::decimal(Fixed::whole(1)),
+        judged: Judged::AtEnd,
+        abort: false,
+        after_s: 0,
+    };
     let spec = RunSpec {
-        thresholds: expressions.map(|text| k6::parse("m{a:b}", text, text == "rate>1", None).unwrap()).into(),
+        thresholds: expressions.map(threshold).into(),
         settings: RunSettings::default().with(SEGMENTED, Some(true)),
         ..RunSpec::of_one_class("s.js", "VU", Plan::new(1, SpawnRate::ONE_PER_SECOND, None))
     };

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use akrida_criteria::threshold::quantity::Unit;
 use akrida_criteria::threshold::result::Verdict;
-use akrida_criteria::threshold::{Judged, Metric, Operator, k6};
+use akrida_criteria::threshold::{Judged, Metric, Operator, script};
 use akrida_model::bundle::BundleKind;
 use akrida_model::document::Format;
 use akrida_model::ids::{RunId, Seq, WorkerId};
@@ -71,7 +71,7 @@ fn of_thresholds() -> Vec<Sample> {
         Metric::Sum,
         Metric::Value,
         Metric::Rate,
-        Metric::K6(k6::Aggregate::Count),
+        Metric::Script(script::Aggregate::Count),
     ];
     let operators = [
         Operator::Less,

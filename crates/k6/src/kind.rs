@@ -6,8 +6,7 @@ use std::sync::{Arc, OnceLock};
 use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_api::StartRun;
 use akrida_kind::bundle_file::{Packed, ReadLarge};
-use akrida_kind::options::{K6Options, RunOptions};
-use akrida_kind::requirements::K6;
+use akrida_kind::options::{RunOptions, ScriptOptions};
 use akrida_kind::{Checked, Features, FileKind, Loaded, Purpose, Test, TestKind, UserSource, Users, WorkerRun};
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_results::view::RunView;
@@ -74,7 +73,7 @@ impl FileKind for K6Kind {
     }
 
     fn check(&self, file: &Path, _: Option<&Path>) -> anyhow::Result<Checked> {
-        let options = K6Options { program: std::env::var_os("AKRIDA_K6").map(Into::into), variables: Vec::new() };
+        let options = ScriptOptions { program: std::env::var_os("AKRIDA_K6").map(Into::into), variables: Vec::new() };
         let script = Script::from_file(file, &options, None, None)?;
         let mut scenario = script.outline.to_scenario(&file.display().to_string())?;
         Arc::make_mut(&mut scenario).remarks = script.find_cluster_caveats();
@@ -156,9 +155,9 @@ pub struct WithK6(pub Arc<dyn UserSource>);
 impl UserSource for WithK6 {
     fn describe_support(&self, options: &RunOptions) -> Support {
         let mut support = self.0.describe_support(options);
-        match Program::find(options.k6.program.as_deref()).and_then(|_| check_network(&options.network)) {
-            Ok(()) => support.kinds.push(K6.into()),
-            Err(error) if options.k6.program.is_none() && error.is::<std::io::Error>() => {}
+        match Program::find(options.script.program.as_deref()).and_then(|_| check_network(&options.network)) {
+            Ok(()) => support.kinds.push(BundleKind::K6.name().into()),
+            Err(error) if options.script.program.is_none() && error.is::<std::io::Error>() => {}
             Err(error) => tracing::warn!("this worker declines k6 scripts: {error:#}"),
         }
         support

@@ -16,5 +16,6 @@ mod script;
 mod segment;
 mod setup_secrets;
 mod summary;
+mod threshold;
 
 pub use self::kind::{K6Kind, WithK6, is_script};

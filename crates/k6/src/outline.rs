@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_criteria::threshold::k6;
 use akrida_model::bundle::Bundle;
 use akrida_model::duration::{self, Syntax};
 use akrida_model::hooks::{HookPlan, TIMEOUT_DEFAULT};
 use akrida_model::limits::SPAWN_RATE_MAX_PER_S;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::script_rules::K6;
 use akrida_scenario::model::{Load, LoadModel, Scenario, TaskOrder, UserStage, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
 use akrida_users::session::functions;
@@ -98,7 +98,12 @@ impl Outline {
 
     pub(crate) fn to_scenario(&self, name: &str) -> anyhow::Result<Arc<Scenario>> {
         let parse = |one: &ScriptThreshold| {
-            k6::parse(&one.metric, &one.expression, self.counters.contains(strip_tags(&one.metric)), one.abort_after)
+            crate::threshold::parse(
+                &one.metric,
+                &one.expression,
+                self.counters.contains(strip_tags(&one.metric)),
+                one.abort_after,
+            )
         };
         let thresholds = self
             .thresholds
@@ -108,7 +113,7 @@ impl Outline {
             .map_err(|reason| anyhow!("{name}: {reason}"))?;
         let spawn_rate = SpawnRate::per_second(SPAWN_RATE_MAX_PER_S).context("the highest spawn rate is valid")?;
         let peak = UserStage { users: self.vus_max.max(1), spawn_rate, length: None };
-        let load = Load { model: LoadModel::Users(vec![peak]), is_segmented: true, ..Load::default() };
+        let load = Load { model: LoadModel::Users(vec![peak]), script: Some(&K6), ..Load::default() };
         let class = NativeClass {
             name: "VU".to_owned(),
             weight: 1.0,

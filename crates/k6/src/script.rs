@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use akrida_kind::WorkerRun;
 use akrida_kind::bundle_file::{Files, INLINE_FILES_BYTES_MAX, LargeFile, Packed, file_in};
-use akrida_kind::options::{K6Options, RunOptions};
+use akrida_kind::options::{RunOptions, ScriptOptions};
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::environment::EnvironmentVariable;
@@ -34,12 +34,12 @@ pub(crate) struct Script {
 impl Script {
     pub(crate) fn from_options(options: &RunOptions) -> anyhow::Result<Self> {
         let vus = options.load_flags.contains(&"--users").then_some(options.params.users);
-        Self::from_file(&options.scenario, &options.k6, vus, options.params.run_time)
+        Self::from_file(&options.scenario, &options.script, vus, options.params.run_time)
     }
 
     pub(crate) fn from_file(
         file: &Path,
-        k6: &K6Options,
+        k6: &ScriptOptions,
         vus: Option<u64>,
         duration: Option<Duration>,
     ) -> anyhow::Result<Self> {
@@ -72,7 +72,7 @@ impl Script {
             Some((EnvironmentVariable::parse(name)?.name.to_owned(), String::from_utf8_lossy(&value.0).into_owned()))
         });
         Ok(Self {
-            program: Program::find(run.options.k6.program.as_deref())?,
+            program: Program::find(run.options.script.program.as_deref())?,
             archive: Archive::read(&file_in(run.bundle, ARCHIVE, run.read_large)?)?,
             outline: Outline::from_bundle(run.bundle)?,
             variables: variables.collect(),

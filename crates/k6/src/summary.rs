@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 use std::process::Stdio;
 
-use akrida_criteria::threshold::k6::Aggregate;
 use akrida_kind::options::RunOptions;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_model::stats::script::CHECK_PREFIX;
@@ -117,8 +116,8 @@ fn describe_metric(name: &str, values: &MetricValues, view: &RunView, trend_stat
         }
     };
     let compute = |word| {
-        let (numerator, denominator) =
-            Aggregate::parse(word, kind == MetricKind::Counter)?.compute(values, (view.elapsed_s * 1e6) as u64)?;
+        let (numerator, denominator) = crate::threshold::parse_aggregate(word, kind == MetricKind::Counter)?
+            .compute(values, (view.elapsed_s * 1e6) as u64)?;
         Some(numerator.to_f64() / denominator as f64)
     };
     let mut figures: Value = words.into_iter().map(|word| (word, compute(word).unwrap_or(0.0))).collect();

@@ -31,8 +31,7 @@ pub struct RunOptions {
     pub scenario: PathBuf,
     /// What only locustfiles take.
     pub locust: LocustOptions,
-    /// For a k6 script.
-    pub k6: K6Options,
+    pub script: ScriptOptions,
     /// What is sent with a locustfile, and what a worker does with it.
     pub project: ProjectOptions,
 
@@ -252,10 +251,10 @@ pub struct Log {
     pub is_for_one_machine: bool,
 }
 
-/// How a k6 script is run.
+/// How a script is run that has a program of its own.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct K6Options {
-    /// The program, instead of `k6` on the search path.
+pub struct ScriptOptions {
+    /// That program, instead of the one on the search path.
     pub program: Option<PathBuf>,
     /// Each is `KEY=VALUE`, or the name of a variable of this process.
     pub variables: Vec<String>,

@@ -11,14 +11,9 @@ use url::Url;
 
 use crate::options::RunOptions;
 
-/// The kind of scenario files.
-pub const SCENARIO: &str = "scenario";
-/// The kind of programs in Rust.
-pub const PROGRAM: &str = "program";
-/// The kind of locustfiles.
-pub const LOCUSTFILE: &str = "locustfile";
-/// A k6 script.
-pub const K6: &str = "k6";
+pub const SCENARIO: &str = BundleKind::Scenario(akrida_scenario::Format::Yaml).name();
+pub const PROGRAM: &str = BundleKind::Program.name();
+pub const LOCUSTFILE: &str = BundleKind::Locustfile.name();
 
 /// More are left out. A worker checks all of them when it prepares a run, and is replaced if that fails.
 const SERVERS_MAX: usize = 32;
@@ -26,12 +21,7 @@ const SERVERS_MAX: usize = 32;
 /// What a test requires.
 #[must_use]
 pub fn describe_test(kind: BundleKind, scenario: &Scenario, observe_url: Option<&str>) -> Requirements {
-    let kind = match kind {
-        BundleKind::Scenario(_) => SCENARIO,
-        BundleKind::Program => PROGRAM,
-        BundleKind::Locustfile => LOCUSTFILE,
-        BundleKind::K6 => K6,
-    };
+    let kind = kind.name();
     let urls = hosts::base_urls(scenario).chain(observe_url).filter_map(|base| Url::parse(base).ok());
     let servers: BTreeSet<_> = urls
         .filter_map(|url| {

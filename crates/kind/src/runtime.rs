@@ -1,4 +1,4 @@
-//! What the programs that run users for Akrida have in common, such as Locust and k6.
+//! What the programs that run users for Akrida have in common.
 
 use std::fmt;
 use std::process::Command;

@@ -43,6 +43,26 @@ pub enum BundleKind {
 }
 
 impl BundleKind {
+    /// Its name among the kinds that a worker supports.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Scenario(_) => "scenario",
+            Self::Program => "program",
+            Self::Locustfile => "locustfile",
+            Self::K6 => "k6",
+        }
+    }
+
+    /// The lowest cluster version whose masters can read it.
+    #[must_use]
+    pub fn first_cluster_version(self) -> u32 {
+        match self {
+            Self::Scenario(_) | Self::Program | Self::Locustfile => 0,
+            Self::K6 => 6,
+        }
+    }
+
     /// Whether a bundle's text is what another runtime has found in its files, with the options of one run.
     #[must_use]
     pub fn has_outline(self) -> bool {

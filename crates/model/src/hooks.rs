@@ -109,7 +109,7 @@ pub struct HookOutcome {
     /// Whether it recorded a custom metric, which is in no statistics.
     #[serde(default)]
     pub has_recorded: bool,
-    /// What it measured, where that counts in the totals: for a k6 script.
+    /// What it measured, where that counts in the totals: for a script.
     #[serde(default)]
     pub measurements: Option<Box<Measurements>>,
 }

@@ -14,6 +14,7 @@
 //! - [`validity_limits`]: how much may disturb a run
 //! - [`http`]: what scenarios and the HTTP client share
 //! - [`bundle`], [`class_change`], [`chunks`]: a scenario as it is stored and sent
+//! - [`script_rules`]: how a script that drives its own load is judged
 //! - [`settings`]: the named settings of a run, and the capabilities of workers
 //! - [`mod@layout`]: how types are written that later versions extend
 //! - [`hooks`], [`masking`]: setup and teardown, and their secret values
@@ -44,6 +45,7 @@ pub mod plan;
 pub mod receiver;
 pub mod rows;
 pub mod samples;
+pub mod script_rules;
 mod secret_forms;
 pub mod secret_names;
 pub mod settings;

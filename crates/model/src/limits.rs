@@ -127,7 +127,7 @@ pub const CLIENT_REASON_CHARS_MAX: usize = 200;
 /// Custom metrics that a scenario declares.
 pub const METRICS_MAX: usize = 100;
 
-/// The most checks of a k6 script that have a rate of their own, and the most metrics with tags.
+/// The most checks of a script that have a rate of their own, and the most metrics with tags.
 pub const SCRIPT_SERIES_MAX: usize = 250;
 
 /// Longest name of one.

@@ -19,8 +19,8 @@ pub const SEED: Setting<u64> = Setting::new("seed");
 /// The queries that observe the target.
 pub const OBSERVE: Setting<ObserveSpec> = Setting::new("observe");
 
-/// Each worker runs one fixed segment of a k6 script, which drives its own load and ends by itself.
-pub const SEGMENTED: Setting<bool> = Setting::new("k6");
+/// Each worker runs one fixed segment of a script, which drives its own load and ends by itself.
+pub const SEGMENTED: Setting<bool> = crate::script_rules::STORED.setting();
 
 /// The large files of the bundle are encrypted. Earlier workers would take the ciphertext for data.
 pub const ENCRYPTED_FILES: Setting<bool> = Setting::new("encrypted data files");
@@ -36,7 +36,7 @@ pub struct Setting<T> {
 }
 
 impl<T> Setting<T> {
-    const fn new(name: &'static str) -> Self {
+    pub(crate) const fn new(name: &'static str) -> Self {
         Self { name, value: PhantomData }
     }
 }

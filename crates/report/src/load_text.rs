@@ -14,7 +14,7 @@ pub const LATENCY_FROM_DUE: &str = "Latency counts from when a request was due";
 pub const SERVICE_TIME: &str = "Service time (from when it was sent)";
 
 /// The model: "closed" when users decide about the next request, "open" when arrivals come at a rate, "mixed"
-/// when a run has loads of both kinds, as a k6 script may.
+/// when a run has loads of both kinds, as a script may.
 #[must_use]
 pub fn model(view: &RunView) -> &'static str {
     match view.arrivals {
@@ -34,8 +34,10 @@ pub fn model_in_words(view: &RunView) -> String {
         None => String::new(),
     };
     let users = format!("{} {}", grouped(run.users_max), if run.users_max == 1 { "user" } else { "users" });
+    if let Some(script) = view.script_rules() {
+        return format!("set by a {} script: up to {users}", script.program);
+    }
     match &view.arrivals {
-        _ if view.script.is_some() => format!("set by a k6 script: up to {users}"),
         _ if !view.loads.is_empty() => format!("{}: up to {users}{limit}", model(view)),
         Some(arrivals) => {
             let peak = arrivals.peak.as_per_second();

@@ -23,7 +23,9 @@ pub(crate) fn load(own: &Load, params: &RunParams) -> anyhow::Result<Load> {
     let rate = arrival_rate(per_s).with_context(|| {
         format!("the arrival rate {per_s} is out of range; allowed: more than 0, up to {ARRIVAL_RATE_MAX_PER_S}/s")
     })?;
-    ensure!(!own.is_segmented, "--arrival-rate is not supported for a k6 script; use an arrival-rate executor");
+    if let Some(script) = own.script {
+        anyhow::bail!("--arrival-rate is not supported for a {} script; use an arrival-rate executor", script.program);
+    }
     ensure!(own.iterations.is_none(), "--arrival-rate conflicts with the iterations under `load`; remove one");
     let (distribution, users_max, late) = match &own.model {
         LoadModel::CommandLine => (Distribution::default(), ARRIVAL_USERS_MAX_DEFAULT, LatePolicy::default()),

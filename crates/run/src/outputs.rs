@@ -73,7 +73,7 @@ impl Outputs {
     /// Writes everything of a finished run. What fails does not keep the rest from being written; the error names all
     /// of it.
     pub fn finish(&mut self, view: &RunView, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
-        // As in k6, a failure of these changes no exit code.
+        // As in the script's own program, a failure of these changes no exit code.
         if let Err(error) = self.test.write_reports(view, options) {
             print_to_stderr(&format!("akrida: {error:#}\n"));
         }

@@ -65,8 +65,10 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         params.arrival_rate_per_s.is_none() || scenario.has_shared_load(),
         "--arrival-rate conflicts with the `load` that every selected class has; remove one"
     );
-    ensure!(!load.is_segmented || !params.reset_stats, "--reset-stats is not supported for a k6 script");
-    let plan = scenario.plan(&load, params.users, rate, params.run_time.filter(|_| !load.is_segmented));
+    if let Some(script) = load.script {
+        ensure!(!params.reset_stats, "--reset-stats is not supported for a {} script", script.program);
+    }
+    let plan = scenario.plan(&load, params.users, rate, params.run_time.filter(|_| load.script.is_none()));
     ensure!(plan.users_max() <= limits::USERS_MAX, "all loads together have more than {} users", limits::USERS_MAX);
     let has_arrivals = plan.distribution().is_some();
     let gate = gate(scenario, params);
@@ -96,7 +98,7 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         provenance: None,
         storage_warning: None,
         gate: Some(gate),
-        settings: params.to_settings().with(OBSERVE, observe).with(SEGMENTED, load.is_segmented.then_some(true)),
+        settings: params.to_settings().with(OBSERVE, observe).with(SEGMENTED, load.script.map(|_| true)),
         baseline: params.parse_baseline().map_err(anyhow::Error::msg)?,
     })
 }

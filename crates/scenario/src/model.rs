@@ -75,8 +75,8 @@ pub struct Load {
     pub start_after: Option<StartAfter>,
     /// The capacity search, of which `model` is the first step.
     pub search: Option<akrida_criteria::search::spec::SearchSpec>,
-    /// A k6 script drives the load, and `model` only holds its peak.
-    pub is_segmented: bool,
+    /// Set if a script drives the load; `model` then only holds its peak.
+    pub script: Option<&'static akrida_model::script_rules::ScriptRules>,
 }
 
 /// What the load is made of.

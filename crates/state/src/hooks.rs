@@ -99,11 +99,11 @@ impl Run {
     #[must_use]
     pub fn next_hook(&self) -> Option<Hook> {
         let hooks = self.hooks().filter(|hooks| hooks.job.is_none() && !hooks.is_over)?;
+        let skips_teardown = self.spec.script_rules().is_some_and(|rules| !rules.runs_teardown_after_failed_setup);
         let next = match self.phase() {
             RunPhase::Preparing => hooks.setup.is_none().then_some(Hook::Setup),
             RunPhase::Active | RunPhase::Stopping => Some(Hook::Refresh),
-            // k6 runs no teardown after a failed setup.
-            RunPhase::Ended if self.spec.is_segmented() && self.awaits_setup() => None,
+            RunPhase::Ended if skips_teardown && self.awaits_setup() => None,
             // A setup that failed half-way may have left fixtures behind.
             RunPhase::Ended => {
                 (hooks.teardown.is_none() && (hooks.setup.is_some() || self.was_launched())).then_some(Hook::Teardown)

@@ -155,8 +155,8 @@ pub enum Refusal {
     /// An edit or a reset of a capacity search.
     #[error("the run is a capacity search, which sets the load and measures each step itself; it can only be stopped")]
     RunIsSearching,
-    /// An edit or a reset of a k6 script.
-    #[error("a k6 script sets its own load, and its thresholds count from the start; it can only be stopped")]
+    /// An edit or a reset of a run that a script drives.
+    #[error("a {} script sets its own load, and its thresholds count from the start; it can only be stopped", akrida_model::script_rules::STORED.program)]
     RunIsSegmented,
     /// Active runs, or queued ones that came first, leave too few workers.
     #[error("not enough free workers: the run needs {needed}, and active and queued runs leave {free}")]

@@ -1,6 +1,7 @@
-//! Runs of k6 scripts: each worker has one segment, which no other can take over after the launch.
+//! Runs whose load is divided into fixed parts: each worker has one segment, which no other can take over after the launch.
 
 use akrida_model::ids::WorkerId;
+use akrida_model::script_rules::{self, ScriptRules};
 use akrida_model::settings::SEGMENTED;
 
 use crate::Run;
@@ -11,7 +12,13 @@ impl RunSpec {
     /// Whether a script drives the load. The plan then only holds its peak, for placement.
     #[must_use]
     pub fn is_segmented(&self) -> bool {
-        self.settings.get(SEGMENTED).unwrap_or(false)
+        self.script_rules().is_some()
+    }
+
+    /// The rules of its kind, if a script drives the load.
+    #[must_use]
+    pub fn script_rules(&self) -> Option<&'static ScriptRules> {
+        self.settings.get(SEGMENTED)?.then_some(script_rules::STORED)
     }
 }
 

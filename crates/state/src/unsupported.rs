@@ -1,6 +1,5 @@
 //! What a command needs that masters of an earlier cluster version lack.
 
-use akrida_model::bundle::BundleKind;
 use akrida_model::layout::Versioned;
 use akrida_model::stop_reason::StopReason;
 
@@ -24,10 +23,8 @@ impl Command {
             Self::Hook { change: HookChange::Finish { outcome, .. }, .. } => outcome.find_newer(version),
             Self::StopRun { reason: StopReason::Interrupted, .. } => since(RELEASE_0_3, "interrupts"),
             Self::SetScenario { bundle, .. }
-            | Self::Library(LibraryChange::Save { scenario: SavedScenario { bundle, .. }, .. })
-                if bundle.kind == BundleKind::K6 =>
-            {
-                since(RELEASE_0_3, "k6")
+            | Self::Library(LibraryChange::Save { scenario: SavedScenario { bundle, .. }, .. }) => {
+                since(bundle.kind.first_cluster_version(), bundle.kind.name())
             }
             Self::ExchangeRows { .. } => since(RELEASE_0_3, "shared rows"),
             Self::SetAvailability(_) => since(RELEASE_0_3, "placement"),
@@ -43,7 +40,6 @@ impl Command {
             Self::RegisterWorker { profile, .. } => profile.find_newer(version),
             Self::LoseWorker { .. }
             | Self::ReadmitWorker { .. }
-            | Self::SetScenario { .. }
             | Self::IntendRun { .. }
             | Self::CancelIntended { .. }
             | Self::StartQueued { .. }

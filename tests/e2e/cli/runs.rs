@@ -19,7 +19,7 @@ use super::surroundings::Surroundings;
 fn defaults_are_those_of_locust() {
     let expected = RunOptions {
         scenario: PathBuf::from("akrida.yml"),
-        k6: Default::default(),
+        script: Default::default(),
         locust: LocustOptions {
             is_drop_in: false,
             is_default_file: true,

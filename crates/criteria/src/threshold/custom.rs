@@ -62,8 +62,8 @@ impl Threshold {
     /// # Errors
     /// If it needs a metric that is not declared, or asks for what its metric does not have.
     pub fn check_metric(&self, declared: &MetricKinds) -> Result<(), String> {
-        // k6 has checked its own.
-        let Some(name) = self.target.as_deref().filter(|_| !self.is_of_k6()) else { return Ok(()) };
+        // A script's program has checked its own.
+        let Some(name) = self.target.as_deref().filter(|_| !self.is_of_script()) else { return Ok(()) };
         self.check_builtin(name)?;
         let known = declared.get(name).copied().or_else(|| Builtin::find(name).map(Builtin::kind));
         let kind = match (StreamMetric::split(name), known) {

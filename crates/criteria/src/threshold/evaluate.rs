@@ -15,7 +15,7 @@ use super::measure::{Found, Fraction};
 use super::quantity::Quantity;
 use super::result::{ThresholdResult, Verdict, Violation};
 use super::seconds::Seconds;
-use super::{Judged, Operator, Threshold, k6};
+use super::{Judged, Operator, Threshold, script};
 
 /// Where the thresholds of a run stand. Statistics that start afresh need a new one: what was measured before no longer
 /// counts.
@@ -113,10 +113,10 @@ impl ThresholdState {
         let first_s = threshold.first_judged_s(stats.since_us).max(judged_s + 1);
         match threshold.judged {
             Judged::AtEnd => {}
-            Judged::Continuously if threshold.is_of_k6() => {
-                let latest_s = due_s - due_s % k6::ABORT_CHECK_EVERY_S;
+            Judged::Continuously if threshold.is_of_script() => {
+                let latest_s = due_s - due_s % script::ABORT_CHECK_EVERY_S;
                 self.judge(threshold, first_s.max(latest_s)..=latest_s, 1, |_| {
-                    k6::measure_so_far(threshold, stats, due_s)
+                    script::measure_so_far(threshold, stats, due_s)
                 });
             }
             Judged::Continuously => {
@@ -173,8 +173,8 @@ impl ThresholdState {
             let verdict = if threshold.abort { Verdict::Aborted } else { Verdict::Failed };
             return result(verdict, Some(observed), Some(violation), None);
         }
-        if threshold.is_of_k6() {
-            return k6::judge(threshold, figures);
+        if threshold.is_of_script() {
+            return script::judge(threshold, figures);
         }
         if let Some((figure, unanswered)) = threshold.broken_by_unanswered(figures.stats) {
             let reason = format!("a lower bound, with the ages of {unanswered} that were cut off");

@@ -275,7 +275,9 @@ impl Sample {
             Metric::FailuresPerS => per_s(self.failures),
             Metric::Requests => Some(Fraction::whole(self.requests)),
             Metric::Failures => Some(Fraction::whole(self.failures)),
-            Metric::MissedArrivals | Metric::Count | Metric::Sum | Metric::Value | Metric::Rate | Metric::K6(_) => None,
+            Metric::MissedArrivals | Metric::Count | Metric::Sum | Metric::Value | Metric::Rate | Metric::Script(_) => {
+                None
+            }
         }
     }
 }

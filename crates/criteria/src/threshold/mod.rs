@@ -8,11 +8,11 @@ mod builtin;
 pub mod coverage;
 pub mod custom;
 pub mod evaluate;
-pub mod k6;
 mod measure;
 pub mod parse;
 pub mod quantity;
 pub mod result;
+pub mod script;
 mod seconds;
 
 use std::fmt;
@@ -91,8 +91,9 @@ pub enum Metric {
     Value,
     /// The share of a rate, or the growth of a counter per second; the unit of the limit tells which.
     Rate,
-    /// A figure of a k6 script's metric, judged by k6's rules.
-    K6(k6::Aggregate),
+    /// A figure of a metric that a script has recorded itself, judged by the rules in [`script`].
+    #[serde(rename = "K6")]
+    Script(script::Aggregate),
 }
 
 /// How a figure has to compare with the limit.
@@ -108,7 +109,7 @@ pub enum Operator {
     GreaterOrEqual,
     /// `==`
     Equal,
-    /// `!=`, which only k6 scripts have.
+    /// `!=`, which only scripts have.
     NotEqual,
 }
 
@@ -131,7 +132,10 @@ impl Threshold {
     fn patience(&self) -> Duration {
         // Over the whole run, counts are judged by what they may still become.
         let adds_up = self.is_per_second()
-            || matches!(self.metric, Metric::Sum | Metric::K6(k6::Aggregate::Count | k6::Aggregate::PerSecond))
+            || matches!(
+                self.metric,
+                Metric::Sum | Metric::Script(script::Aggregate::Count | script::Aggregate::PerSecond)
+            )
             || self.metric.is_count() && self.judged != Judged::Continuously;
         let has_to_be_high = match self.operator {
             Operator::Greater | Operator::GreaterOrEqual => true,
@@ -151,7 +155,7 @@ impl Metric {
             Self::FailRatio | Self::Rate => Unit::PartsPerMillion,
             Self::Rps | Self::FailuresPerS => Unit::MillionthsPerSecond,
             Self::Requests | Self::Failures | Self::MissedArrivals => Unit::Count,
-            Self::Count | Self::Sum | Self::Value | Self::K6(_) => Unit::Decimal { is_negative: false, places: 0 },
+            Self::Count | Self::Sum | Self::Value | Self::Script(_) => Unit::Decimal { is_negative: false, places: 0 },
         }
     }
 

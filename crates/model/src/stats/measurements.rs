@@ -57,7 +57,7 @@ pub struct Measurements {
     pub unfinished_timings: Unanswered,
     /// The series of observed queries. Their values are among the metrics, too.
     pub observed: Observed,
-    /// Of a k6 script.
+    /// Of a script that drives its own load.
     pub script: ScriptReport,
 }
 

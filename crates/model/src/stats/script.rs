@@ -1,4 +1,4 @@
-//! What the processes of a k6 script report beside samples.
+//! What the processes of a script report beside samples.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

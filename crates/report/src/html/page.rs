@@ -20,7 +20,7 @@ pub(super) struct Page {
     /// When it ran.
     during: String,
     unanswered: Vec<String>,
-    /// k6 does not report the sizes of responses.
+    /// Scripts do not report the sizes of responses.
     has_sizes: bool,
     requests: Vec<Row>,
     /// The percentiles from when requests were sent, where they differ from those of `requests`.

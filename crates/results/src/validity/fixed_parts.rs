@@ -8,9 +8,7 @@ use super::Verdict;
 
 /// The script's load that was not generated.
 pub(super) fn find_shortfalls(run: &Run) -> Vec<(Verdict, String)> {
-    if !run.spec().is_segmented() {
-        return Vec::new();
-    }
+    let Some(rules) = run.spec().script_rules() else { return Vec::new() };
     let (total, limits) = (&run.stats().total, run.spec().validity);
     let segments = run.participants().iter().filter(|one| one.replaces.is_none()).count();
     let lost = run.losses().iter().filter(|loss| !run.has_ended_segment(&loss.worker)).map(|loss| {
@@ -18,7 +16,7 @@ pub(super) fn find_shortfalls(run: &Run) -> Vec<(Verdict, String)> {
         format!("1 of {segments} segments of the load is missing from {from_s} s on: that of worker {worker}")
     });
     let failed = total.script.exits.get(&SEGMENT_FAILED).filter(|reason| !reason.is_empty());
-    let [dropped, done] = ["dropped_iterations", "iterations"]
+    let [dropped, done] = [rules.dropped_iterations_metric, rules.iterations_metric]
         .map(|name| total.metrics.0.get(name).map_or(0, |values| values.sum().0 / Fixed::SCALE));
     let due = dropped + done;
     let weight = if dropped * 1_000_000 > due.saturating_mul(limits.invalid_lost_ppm.into()) {
@@ -26,7 +24,7 @@ pub(super) fn find_shortfalls(run: &Run) -> Vec<(Verdict, String)> {
     } else {
         Verdict::Degraded
     };
-    let dropped =
-        (dropped > 0).then(|| (weight, format!("k6 dropped {dropped} of {due} iterations: it lacked VUs or time")));
+    let dropped = (dropped > 0)
+        .then(|| (weight, format!("{} dropped {dropped} of {due} iterations: it lacked VUs or time", rules.program)));
     lost.chain(failed.map(ToString::to_string)).map(|reason| (Verdict::Invalid, reason)).chain(dropped).collect()
 }

@@ -3,7 +3,7 @@
 use akrida_state::gate::{Gate, NOT_JUDGED};
 use akrida_state::run::{Run, RunPhase};
 
-use super::{Defects, INVALID, Verdict, comparison, flaws, gaps, k6, list, stalls};
+use super::{Defects, INVALID, Verdict, comparison, flaws, gaps, list, script, stalls};
 use crate::validity;
 use crate::view::RunView;
 use crate::view::silence::Silence;
@@ -18,8 +18,8 @@ impl Defects {
             return Self::default();
         }
         let mut defects = stalls::find(run);
-        defects.gaps.extend(gaps::find(run).chain(k6::find_uncovered(run)));
-        defects.stalls.extend(k6::find_overflow(run));
+        defects.gaps.extend(gaps::find(run).chain(script::find_uncovered(run)));
+        defects.stalls.extend(script::find_overflow(run));
         defects
     }
 
@@ -56,7 +56,7 @@ impl RunView {
 pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Verdict {
     if let Some(message) = flaws::fatal_failure(view) {
         return Verdict {
-            exit_code: Some(k6::find_process_code(view).unwrap_or(1)),
+            exit_code: Some(script::find_process_code(view).unwrap_or(1)),
             reasons: vec![message.clone()],
             warnings: Vec::new(),
             message,
@@ -64,7 +64,7 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
     }
     let Defects { stalls, gaps } = view.defects.clone().unwrap_or_else(|| Defects::from_older_view(view, gate));
     let mut flaws = [flaws::at_the_end(view, gate, locustfile_code.is_some()), stalls].concat();
-    let mut warnings = [gaps::in_view(view, gate), gaps, k6::find_gaps(view)].concat();
+    let mut warnings = [gaps::in_view(view, gate), gaps, script::find_gaps(view)].concat();
     let compared = comparison::judge(view);
     flaws.extend(compared.flaw);
     warnings.extend(compared.gap.into_iter().chain(find_outages(view, true)));
@@ -84,7 +84,7 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
     match gate.exit_code_on_error {
         0 => warnings.extend(flaws.iter().map(|flaw| format!("allowed by --exit-code-on-error 0: {flaw}"))),
         code => {
-            let code = k6::find_exit_code(view).filter(|_| code == 1).unwrap_or(code);
+            let code = script::find_exit_code(view).filter(|_| code == 1).unwrap_or(code);
             causes.extend(flaws.into_iter().map(|flaw| (code, flaw)));
         }
     }

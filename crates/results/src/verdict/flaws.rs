@@ -9,7 +9,7 @@ use akrida_model::ids::WorkerId;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::gate::Gate;
 
-use super::{is_of_listener, k6, list};
+use super::{is_of_listener, list, script};
 use crate::view::RunView;
 use crate::view::search::{Outcome, SearchView};
 
@@ -20,7 +20,7 @@ pub(crate) fn at_the_end(view: &RunView, gate: &Gate, is_judged_by_code: bool) -
         return search_flaw(view, search, gate.may_be_stopped).into_iter().chain(of_teardown).collect();
     }
     if view.script.is_some() {
-        return k6::find_flaws(view).chain(thresholds(view)).chain(of_teardown).collect();
+        return script::find_flaws(view).chain(thresholds(view)).chain(of_teardown).collect();
     }
     let stopped = time_until_stop(view).filter(|_| !gate.may_be_stopped);
     let of_run = [stopped.map(|time| format!("another client stopped it after {time}")), thresholds(view)];
@@ -38,7 +38,7 @@ pub(crate) fn so_far(view: &RunView) -> Vec<String> {
     }
     let has_failed = view.thresholds.iter().any(|result| !result.verdict.is_kept() && result.observed.is_some());
     if view.script.is_some() {
-        return k6::find_flaws(view).chain(thresholds(view).filter(|_| has_failed)).collect();
+        return script::find_flaws(view).chain(thresholds(view).filter(|_| has_failed)).collect();
     }
     [thresholds(view).filter(|_| has_failed), failures(view), exceptions(view), listeners(view)]
         .into_iter()
@@ -49,7 +49,7 @@ pub(crate) fn so_far(view: &RunView) -> Vec<String> {
 /// Why a run could not start or go on, whatever its figures, and what became of its teardown then.
 pub(crate) fn fatal_failure(view: &RunView) -> Option<String> {
     let of_setup = view.hooks.setup_failure().map(|failure| format!("the run was not started, since {failure}"));
-    let cause = of_setup.or_else(|| k6::find_fatal(view)).or_else(|| without_processes(view))?;
+    let cause = of_setup.or_else(|| script::find_fatal(view)).or_else(|| without_processes(view))?;
     Some(view.hooks.teardown_failure().map_or_else(|| cause.clone(), |failure| format!("{cause}; {failure}")))
 }
 

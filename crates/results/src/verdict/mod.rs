@@ -4,7 +4,7 @@ mod comparison;
 mod evaluate;
 mod flaws;
 pub mod gaps;
-mod k6;
+mod script;
 pub(crate) mod stalls;
 #[cfg(test)]
 mod tests;

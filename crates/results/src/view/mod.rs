@@ -29,6 +29,7 @@ use std::sync::Arc;
 use akrida_criteria::threshold::result::ThresholdResult;
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
+use akrida_model::script_rules::{self, ScriptRules};
 use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
@@ -143,12 +144,20 @@ pub struct RunView {
     /// The queries that observe its target.
     #[serde(default)]
     pub observed: Vec<observed::QueryView>,
-    /// Present for a k6 script, whose verdict follows k6's rules.
+    /// Present if a script drives the load; its verdict then follows [`Self::script_rules`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub script: Option<akrida_model::stats::script::ScriptReport>,
     /// Whether it has passed.
     #[serde(default)]
     pub verdict: Verdict,
+}
+
+impl RunView {
+    /// The rules of its kind, if a script drives the load.
+    #[must_use]
+    pub fn script_rules(&self) -> Option<&'static ScriptRules> {
+        self.script.as_ref().map(|_| script_rules::STORED)
+    }
 }
 
 /// What happened in mid-run to the cluster that generated the load.

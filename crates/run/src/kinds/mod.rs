@@ -6,6 +6,7 @@ pub mod scenario_file;
 use std::path::Path;
 use std::sync::Arc;
 
+pub use akrida_k6::is_script;
 use akrida_k6::{K6Kind, WithK6};
 use akrida_kind::bundle_file::ReadLarge;
 use akrida_kind::{Features, FileKind, TestKind, UserSource};
@@ -22,7 +23,7 @@ use self::scenario_file::ScenarioKind;
 pub fn for_file(file: &Path) -> &'static dyn FileKind {
     if akrida_locustfile::is_one(file) {
         &LocustfileKind
-    } else if akrida_k6::is_script(file) {
+    } else if is_script(file) {
         &K6Kind
     } else {
         &ScenarioKind

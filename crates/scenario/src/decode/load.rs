@@ -50,7 +50,7 @@ impl<'n> Decoder<'n> {
             }
         };
         let load = Load {
-            is_segmented: false,
+            script: None,
             model: model?,
             warm_up: warm_up?.unwrap_or_default(),
             search: None,

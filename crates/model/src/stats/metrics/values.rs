@@ -151,7 +151,7 @@ impl MetricValues {
         self.at_rank(u64::try_from(rank).unwrap_or(u64::MAX).max(1))
     }
 
-    /// A quantile as k6 defines it: linear between the two nearest values. `ppm` is at most a million.
+    /// A quantile that is linear between the two nearest values. `ppm` is at most a million.
     #[must_use]
     pub fn interpolate(&self, ppm: u32) -> Option<Fixed> {
         let position = i128::from(self.count.checked_sub(1)?) * i128::from(ppm);

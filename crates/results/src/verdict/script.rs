@@ -1,6 +1,6 @@
-//! Where the verdict of a k6 script differs: k6's exit codes, and failed requests are no flaw.
+//! Where the verdict of a script differs: it has its program's exit codes, and failed requests are no flaw.
 
-use akrida_criteria::threshold::k6::NO_SAMPLES;
+use akrida_criteria::threshold::script::NO_SAMPLES;
 use akrida_model::limits::METRICS_MAX;
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::script::SEGMENT_FAILED;
@@ -9,9 +9,6 @@ use akrida_state::run::Run;
 
 use super::{flaws, list};
 use crate::view::RunView;
-
-const THRESHOLDS_MISSED: u8 = 99;
-const STOPPED: u8 = 105;
 
 /// What no option lets pass.
 pub(crate) fn find_fatal(view: &RunView) -> Option<String> {
@@ -28,27 +25,29 @@ pub(crate) fn find_process_code(view: &RunView) -> Option<u8> {
 }
 
 pub(crate) fn find_exit_code(view: &RunView) -> Option<u8> {
-    view.script.as_ref()?;
+    let rules = view.script_rules()?;
     let is_missed = view.thresholds.iter().any(|result| !result.verdict.is_kept());
     match view.run.stop_reason {
-        Some(StopReason::Requested) => Some(STOPPED),
-        Some(StopReason::Threshold) => Some(THRESHOLDS_MISSED),
-        _ => find_process_code(view).or(is_missed.then_some(THRESHOLDS_MISSED)),
+        Some(StopReason::Requested) => Some(rules.stopped_code),
+        Some(StopReason::Threshold) => Some(rules.missed_threshold_code),
+        _ => find_process_code(view).or(is_missed.then_some(rules.missed_threshold_code)),
     }
 }
 
 pub(crate) fn find_flaws(view: &RunView) -> impl Iterator<Item = String> {
     let exits = view.script.iter().flat_map(|script| script.exits.values()).filter(|reason| !reason.is_empty());
     let stop = match view.run.stop_reason {
-        Some(StopReason::Requested) => Some("it was stopped before the end of the script"),
+        Some(StopReason::Requested) => Some("it was stopped before the end of the script".to_owned()),
         // The worker may be lost before it reports why.
-        Some(StopReason::Quit) if find_process_code(view).is_none() => Some("k6 has aborted the test"),
+        Some(StopReason::Quit) if find_process_code(view).is_none() => {
+            view.script_rules().map(|rules| format!("{} has aborted the test", rules.program))
+        }
         _ => None,
     };
-    exits.map(|reason| &**reason).chain(stop).map(str::to_owned)
+    exits.map(ToString::to_string).chain(stop)
 }
 
-/// What passes under k6, although the target may be broken.
+/// What passes under the script's own program, although the target may be broken.
 pub(crate) fn find_gaps(view: &RunView) -> Vec<String> {
     if view.script.is_none() {
         return Vec::new();
@@ -63,24 +62,30 @@ pub(crate) fn find_gaps(view: &RunView) -> Vec<String> {
 }
 
 fn find_failed_checks(view: &RunView) -> Option<String> {
-    let checks = view.metrics.0.get("checks")?;
+    let name = view.script_rules()?.checks_metric;
+    let checks = view.metrics.0.get(name)?;
     let failed = checks.count().saturating_sub((checks.sum().0 / Fixed::SCALE) as u64);
     let rest = failed.saturating_sub(view.script.as_ref()?.covered_checks);
-    (rest > 0).then(|| format!("no threshold on checks covers {rest} of the failed checks"))
+    (rest > 0).then(|| format!("no threshold on {name} covers {rest} of the failed checks"))
 }
 
 /// A threshold on a metric that was dropped would pass.
 pub(crate) fn find_overflow(run: &Run) -> Option<String> {
-    (run.spec().is_segmented() && run.stats().total.metrics.is_full())
-        .then(|| format!("a script must have fewer than {METRICS_MAX} metrics, k6's own included"))
+    let program = run.spec().script_rules()?.program;
+    run.stats()
+        .total
+        .metrics
+        .is_full()
+        .then(|| format!("a script must have fewer than {METRICS_MAX} metrics, {program}'s own included"))
 }
 
-/// `http_req_failed` sees no WebSocket or gRPC, and with tags only some requests.
+/// The rate of failed requests sees no WebSocket or gRPC, and with tags only some requests.
 pub(crate) fn find_uncovered(run: &Run) -> Option<String> {
     let (spec, total) = (run.spec(), &run.stats().total);
-    if !spec.is_segmented() || spec.thresholds.iter().any(|one| one.metric.is_of_failures()) {
+    let name = spec.script_rules()?.failures_metric;
+    if spec.thresholds.iter().any(|one| one.metric.is_of_failures()) {
         return None;
     }
     let rest = total.total().failures().saturating_sub(total.script.covered_failures);
-    (rest > 0).then(|| format!("no threshold on http_req_failed covers {rest} of the failed requests"))
+    (rest > 0).then(|| format!("no threshold on {name} covers {rest} of the failed requests"))
 }
