@@ -33,6 +33,7 @@ fn sample(endpoint: EndpointId, random: &mut Rng) -> Sample<'static> {
         endpoint,
         latency_us: first_byte_us + 3,
         failure: None,
+        class: Default::default(),
         content_bytes: 13,
         phases: Phases { first_byte_us: Some(first_byte_us), ..Phases::default() },
         lag_us: None,

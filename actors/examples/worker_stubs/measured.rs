@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use akrida_model::limits::PHASE_DIGITS;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::errors::{ErrorCount, ErrorKey};
 use akrida_model::stats::histogram::Histogram;
-use akrida_model::stats::measurements::{EndpointMeasurements, ErrorCount, ErrorKey, Measurements};
+use akrida_model::stats::measurements::{EndpointMeasurements, Measurements};
 use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, SCHEDULE_LAG};
 use akrida_model::stats::resolution::Resolution;
 use akrida_wire::packed_delta::PackedEndpoints;
@@ -66,7 +67,7 @@ fn draw(endpoints: usize, samples_per_s: u64, seconds: u64) -> Draw {
             }
         }
         if measured.failures() > 0 {
-            let count = ErrorCount { occurrences: measured.failures(), first_seen_us: 0, last_seen_us: 0 };
+            let count = ErrorCount::at(0, measured.failures());
             rest.errors.insert(ErrorKey::bounded(key.clone(), "status was 503"), count);
         }
         measured.round(digits);

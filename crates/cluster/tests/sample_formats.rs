@@ -6,7 +6,8 @@ use akrida_model::samples::{
     CaptureSettings, DELTA_BYTES_MAX, Message, ReceivedResponse, RequestSample, Samples, SentRequest, TraceContext,
 };
 use akrida_model::stats::endpoint::EndpointKey;
-use akrida_model::stats::measurements::{ErrorKey, Measurements};
+use akrida_model::stats::errors::ErrorKey;
+use akrida_model::stats::measurements::Measurements;
 use akrida_wire::FromWorker;
 use akrida_wire::body::unpack;
 

@@ -128,13 +128,14 @@ fn merge_open() -> Command {
                 endpoint,
                 latency_us,
                 failure,
+                class: Default::default(),
                 content_bytes: 64,
                 phases,
                 lag_us: Some(40),
                 ended_us,
             });
         }
-        recorder.count_exchange();
+        recorder.count_exchanges(1);
         recorder.record_schedule_lag(40);
         recorder.record_exception("no token", "shop.yml:3");
         recorder.count_generator_error("out of ports");

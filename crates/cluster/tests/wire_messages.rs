@@ -121,12 +121,13 @@ impl Draw {
                 endpoint,
                 latency_us: *latency_us,
                 failure: (latency_us % 3 == 0).then_some("status 500"),
+                class: Default::default(),
                 content_bytes: self.small.into(),
                 phases: Phases { connect_us: Some(*latency_us), tls_us: None, first_byte_us: Some(1) },
                 lag_us: self.flag.then_some(latency_us / 2),
                 ended_us: 1,
             });
-            recorder.count_exchange();
+            recorder.count_exchanges(1);
             recorder.record_schedule_lag(*latency_us);
         }
         recorder.record_exception(&self.text, "line 1");

@@ -111,6 +111,8 @@ pub struct Outcome {
     pub content_bytes: u64,
     /// How many replies came.
     pub replies: u64,
+    /// Whether the client's deadline passed.
+    pub is_timed_out: bool,
     /// Whether the client had ended its side.
     pub is_closed: bool,
     /// How it began.
@@ -142,6 +144,7 @@ pub struct Call {
     first_message: Option<Bytes>,
     retries: u32,
     is_closed: bool,
+    is_timed_out: bool,
     rules: ReplyRules,
     deframer: Deframer,
     metadata: Metadata,
@@ -174,6 +177,7 @@ impl Call {
             first_message: None,
             retries: 0,
             is_closed: false,
+            is_timed_out: false,
             rules: ReplyRules { are_read: rules.are_read || is_watched, ..rules },
             deframer: Deframer::new(rules.are_read || is_watched),
             metadata: Metadata::default(),
@@ -291,6 +295,7 @@ impl Call {
             exchanges: meter.exchanges_over(),
             content_bytes: self.content_bytes,
             replies: self.replies,
+            is_timed_out: self.is_timed_out,
             is_closed: self.is_closed,
             head: self.head,
             first_message: self.first_message,
@@ -441,10 +446,11 @@ impl Call {
         if let Some(stream) = self.stream.take() {
             stream.release();
         }
-        self.end = Some((Ok(self.deadline_status()), Instant::now()));
+        self.end = Some((Ok(self.miss_deadline()), Instant::now()));
     }
 
-    fn deadline_status(&self) -> Status {
+    fn miss_deadline(&mut self) -> Status {
+        self.is_timed_out = true;
         Status { code: Code::DeadlineExceeded, message: format!("timed out after {:?}", self.head.timeout) }
     }
 
@@ -452,7 +458,7 @@ impl Call {
         if self.end.is_none() {
             // The server has the same deadline; which side notices it first must not change the result.
             let is_late = at >= self.deadline && !matches!(&result, Ok(status) if status.code == Code::Ok);
-            self.end = Some((if is_late { Ok(self.deadline_status()) } else { result }, at));
+            self.end = Some((if is_late { Ok(self.miss_deadline()) } else { result }, at));
         }
     }
 }

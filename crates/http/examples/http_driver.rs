@@ -81,12 +81,13 @@ async fn run(
                         endpoint,
                         latency_us: outcome.latency.as_micros() as u64,
                         failure: text.as_deref(),
+                        class: Default::default(),
                         content_bytes: outcome.result.as_ref().map_or(0, |response| response.content_bytes),
                         phases: outcome.phases,
                         lag_us: None,
                         ended_us: 0,
                     };
-                    recorder.borrow_mut().count_exchange();
+                    recorder.borrow_mut().count_exchanges(1);
                     recorder.borrow_mut().record(&sample);
                     if !pause.is_zero() {
                         actix_rt::time::sleep(pause).await;

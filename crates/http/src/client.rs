@@ -204,7 +204,6 @@ impl<T: Transport> Session<T> {
         redirect: Option<&Hop>,
         cookie: &mut Option<HeaderValue>,
     ) -> Result<Response, HttpError> {
-        self.connector.network.check_allowed(target)?;
         let with_body = redirect.is_none_or(|hop| hop.with_body);
         let with_secrets = request.target.may_share_secrets(target);
         let proxy = self.connector.rules.proxy.as_ref().filter(|_| !target.https() && !self.connector.rules.http2_only);
@@ -240,7 +239,6 @@ impl<T: Transport> Session<T> {
         cookie: &mut Option<HeaderValue>,
     ) -> Result<WebSocket, HttpError> {
         let target = &request.target;
-        self.connector.network.check_allowed(target)?;
         let (method, with_body, keep_body, with_secrets, proxy) = (&Method::GET, false, false, true, None);
         let mut exchange =
             Exchange { method, target, request, with_body, keep_body, with_secrets, proxy, cookie: None };

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use actix_http::Uri;
+use actix_http::uri::Authority;
 use actix_rt::net::TcpStream;
 use actix_service::Service;
 use actix_tls::connect::rustls_0_23::reexports::AsyncTlsStream;
@@ -27,7 +28,6 @@ use crate::meter::Meter;
 use crate::observe::Observer;
 use crate::pinned_addresses::{self, PinnedAddresses};
 use crate::stream::Stream;
-use crate::target::Target;
 use crate::{HttpOptions, counts, proxy, unix_socket};
 
 /// What the connections of an arbiter share.
@@ -73,17 +73,6 @@ impl Network {
         }
     }
 
-    /// Refuses a target that requests may not go to.
-    #[inline]
-    pub(super) fn check_allowed(&self, target: &Target) -> Result<(), HttpError> {
-        match &self.allowed {
-            Some(allowed) if !allowed.iter().any(|host| host.permits(target)) => {
-                Err(HttpError::NotAllowed(target.authority().as_str().into()))
-            }
-            _ => Ok(()),
-        }
-    }
-
     /// The same, with somebody who sees every exchange.
     #[must_use]
     pub fn observed_by(self, observer: Option<Rc<dyn Observer>>) -> Self {
@@ -103,7 +92,13 @@ pub(super) struct UserConnector {
 impl UserConnector {
     /// Opens a connection, encrypted if the [`Meter`] says so. Through a proxy a plain one is one to the proxy; for a
     /// WebSocket it is a tunnel, and never one of HTTP/2.
-    pub(super) async fn connect(&self, host: &str, port: u16, websocket: bool) -> Result<Stream, HttpError> {
+    ///
+    /// Every connection is opened here and is reused only for its own server, so this is where hosts are restricted.
+    pub(super) async fn connect(&self, server: &Authority, port: u16, websocket: bool) -> Result<Stream, HttpError> {
+        let (host, allowed) = (server.host(), self.network.allowed.as_deref());
+        if allowed.is_some_and(|allowed| !allowed.iter().any(|one| one.permits_server(host, Some(port)))) {
+            return Err(HttpError::NotAllowed(server.as_str().into()));
+        }
         self.meter.on_opening();
         let started = Instant::now();
         // A literal IPv6 address stands in brackets in a URL and nowhere else.
@@ -230,7 +225,8 @@ impl Service<ConnectInfo<Uri>> for UserConnector {
         let connector = self.clone();
         Box::pin(async move {
             let meter = Rc::clone(&connector.meter);
-            match connector.connect(info.hostname(), info.port(), false).await {
+            let server = info.request().authority().ok_or(ConnectError::InvalidInput)?;
+            match connector.connect(server, info.port(), false).await {
                 Ok(stream) => Ok(Connection::new(info.request().clone(), MeteredStream::new(stream, meter))),
                 Err(error) => {
                     // The meter carries the real error: awc's own type has no room for it.

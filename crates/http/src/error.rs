@@ -227,6 +227,12 @@ impl HttpError {
         self.generator_fault().is_some()
     }
 
+    /// Whether the target did not answer in time.
+    #[must_use]
+    pub fn is_timeout(&self) -> bool {
+        matches!(self, Self::TimedOut(_) | Self::ConnectionTimedOut | Self::NoPong(_))
+    }
+
     /// Whether the peer ended the connection, as it may do with one that was idle.
     #[must_use]
     pub fn is_hang_up(&self) -> bool {

@@ -85,7 +85,7 @@ impl Http2Transport {
             Ok(lease) => return Ok(Route::Http2(lease)),
             Err(opening) => opening,
         };
-        let stream = self.connector.connect(target.authority().host(), target.port(), false).await?;
+        let stream = self.connector.connect(target.authority(), target.port(), false).await?;
         if target.https() && !stream.is_http2() {
             if self.connector.rules.http2_only {
                 return Err(not_negotiated());

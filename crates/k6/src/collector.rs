@@ -243,6 +243,7 @@ impl Collector {
             endpoint,
             latency_us: time_us,
             failure: None,
+            class: Default::default(),
             content_bytes: 0,
             phases: Phases::default(),
             lag_us: None,
@@ -276,7 +277,7 @@ impl Collector {
         if let Some(done) =
             request.take_if(|_| matches!(name, b"http_req_waiting" | b"grpc_req_duration" | b"ws_connecting"))
         {
-            recorder.count_exchange();
+            recorder.count_exchanges(1);
             recorder.record(&Sample { failure: done.failure.as_deref(), ..done.sample });
         }
         Some(())

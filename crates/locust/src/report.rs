@@ -11,10 +11,9 @@ use std::sync::Arc;
 
 use akrida_model::limits::{LATENCY_DIGITS, USERS_MAX};
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::errors::{ErrorCount, ErrorKey};
 use akrida_model::stats::histogram::{Exact, Histogram};
-use akrida_model::stats::measurements::{
-    EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements, Untimed,
-};
+use akrida_model::stats::measurements::{EndpointMeasurements, ExceptionCount, ExceptionKey, Measurements, Untimed};
 use akrida_model::stats::metrics::builtin::ROUNDED_LATENCIES;
 
 use crate::client_report;
@@ -41,7 +40,7 @@ pub fn measurements(report: &Report, now_us: u64) -> Measurements {
         measured.endpoints.entry(key(&entry.method, &entry.name)).or_default().merge(&endpoint);
     }
     for failure in report.errors.values() {
-        let count = ErrorCount { occurrences: failure.occurrences, first_seen_us: now_us, last_seen_us: now_us };
+        let count = ErrorCount::at(now_us, failure.occurrences);
         measured.errors.entry(error_key(failure)).and_modify(|known| known.merge(count)).or_insert(count);
     }
     client_report::add(report, &mut measured);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use akrida_model::samples::{PPM, RequestSample, Samples, TraceContext};
-use akrida_model::stats::measurements::ErrorKey;
+use akrida_model::stats::errors::ErrorKey;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::exchange::{BodyStart, ExchangeOutline, parse_head, received_response, sent_request};
 use akrida_samples::request_log::{LogEntry, LogSelection};

@@ -8,7 +8,8 @@ use serde_json::Value;
 
 use crate::hooks::HookValues;
 use crate::secret_forms::encode;
-use crate::stats::measurements::{ErrorKey, ExceptionKey, Measurements};
+use crate::stats::errors::ErrorKey;
+use crate::stats::measurements::{ExceptionKey, Measurements};
 
 /// Shorter values stay readable: masking `7` or `true` would garble every text.
 const SECRET_BYTES_MIN: usize = 6;

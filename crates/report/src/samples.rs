@@ -70,7 +70,7 @@ mod tests {
     use std::sync::Arc;
 
     use akrida_model::samples::{Message, ReceivedResponse, SentRequest, TraceContext};
-    use akrida_model::stats::measurements::ErrorKey;
+    use akrida_model::stats::errors::ErrorKey;
     use akrida_results::view::ErrorView;
 
     use super::*;

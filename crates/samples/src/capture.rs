@@ -8,7 +8,8 @@ use akrida_model::hooks::HookValues;
 use akrida_model::ids::RunId;
 use akrida_model::masking::{Secrets, mask_measurements};
 use akrida_model::samples::{CaptureSettings, PPM, RequestSample, Samples, TraceContext};
-use akrida_model::stats::measurements::{ErrorKey, Measurements};
+use akrida_model::stats::errors::ErrorKey;
+use akrida_model::stats::measurements::Measurements;
 
 use crate::exchange::cut;
 use crate::limits::NAME_BYTES_MAX;

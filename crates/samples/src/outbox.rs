@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::samples::{RequestSample, SENT_BYTES_PER_S, SampleKey, SampleList, Samples};
-use akrida_model::stats::measurements::ErrorKey;
+use akrida_model::stats::errors::ErrorKey;
 
 use crate::limits::KINDS_MAX;
 

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 
 use akrida_model::samples::{FIRST_FAILURES_MAX, RequestSample, SLOWEST_MAX, Samples};
 use akrida_model::stats::endpoint::EndpointKey;
-use akrida_model::stats::measurements::ErrorKey;
+use akrida_model::stats::errors::ErrorKey;
 use akrida_model::stats::recorder::Sample;
 
 use crate::capture::RunCapture;
@@ -250,7 +250,16 @@ mod tests {
     fn offer(sampler: &mut Sampler, ended_us: u64, latency_us: u64, failure: Option<&str>) -> bool {
         let key = EndpointKey::request("GET", "/");
         let (endpoint, phases) = (Recorder::default().endpoint(&key), Phases::default());
-        let sample = Sample { endpoint, latency_us, failure, content_bytes: 0, phases, lag_us: None, ended_us };
+        let sample = Sample {
+            endpoint,
+            latency_us,
+            failure,
+            class: Default::default(),
+            content_bytes: 0,
+            phases,
+            lag_us: None,
+            ended_us,
+        };
         let seen = Observation {
             sample: &sample,
             endpoint: &key,

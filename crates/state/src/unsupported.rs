@@ -20,7 +20,9 @@ impl Command {
             Self::MergeDeltas(batch) => batch.intervals.seconds.values().find_map(|second| {
                 second.measurements.find_newer(version).or_else(|| second.load.as_ref()?.find_newer(version))
             }),
-            Self::Hook { change: HookChange::Finish { outcome, .. }, .. } => outcome.find_newer(version),
+            Self::Hook { change: HookChange::Finish { outcome, .. }, .. } => {
+                outcome.find_newer(version).or_else(|| outcome.measurements.as_ref()?.find_newer(version))
+            }
             Self::StopRun { reason: StopReason::Interrupted, .. } => since(RELEASE_0_3, "interrupts"),
             Self::SetScenario { bundle, .. }
             | Self::Library(LibraryChange::Save { scenario: SavedScenario { bundle, .. }, .. }) => {

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use akrida_model::hooks::VALUES_BYTES_MAX;
 use akrida_model::stats::delta::Interval;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::errors::ErrorKey;
 use akrida_model::stats::load_report::LoadReport;
-use akrida_model::stats::measurements::{ErrorKey, ExceptionKey, Measurements};
+use akrida_model::stats::measurements::{ExceptionKey, Measurements};
 use akrida_model::stats::observed;
 use akrida_model::{limits, samples};
 use akrida_state::packed_size::packed_size;
@@ -107,7 +108,8 @@ fn bytes_max(chars_max: usize) -> usize {
 mod tests {
     use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
     use akrida_model::stats::delta::Delta;
-    use akrida_model::stats::measurements::{ErrorCount, ExceptionCount};
+    use akrida_model::stats::errors::ErrorCount;
+    use akrida_model::stats::measurements::ExceptionCount;
     use akrida_model::stats::recorder::{Phases, Recorder, Sample};
 
     use super::*;
@@ -148,6 +150,7 @@ mod tests {
             latency_us: 1,
             lag_us: None,
             ended_us: 1,
+            class: Default::default(),
             content_bytes: 0,
             phases: Phases::default(),
             failure: Some(&text),
@@ -163,11 +166,7 @@ mod tests {
         let long: Arc<str> = endless().into();
         let name = EndpointKey::request("GET", &long);
         let error = |endpoint: &EndpointKey, text: &Arc<str>| Measurements {
-            errors: [(
-                ErrorKey { endpoint: endpoint.clone(), text: Arc::clone(text) },
-                ErrorCount { occurrences: 1, first_seen_us: 0, last_seen_us: 0 },
-            )]
-            .into(),
+            errors: [(ErrorKey { endpoint: endpoint.clone(), text: Arc::clone(text) }, ErrorCount::at(0, 1))].into(),
             ..Measurements::default()
         };
         let exception = |message: &Arc<str>, nodes: &[&str]| Measurements {

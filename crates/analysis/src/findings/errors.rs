@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use akrida_model::stats::breakdown::Counts;
 use akrida_model::stats::endpoint::EndpointKind;
-use akrida_model::stats::measurements::{ErrorKey, Measurements};
+use akrida_model::stats::errors::ErrorKey;
+use akrida_model::stats::measurements::Measurements;
 
 use super::{Evidence, Finding, FindingKind, Point, clock};
 use crate::distributions::deviance;

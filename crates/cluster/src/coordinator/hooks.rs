@@ -167,6 +167,7 @@ impl Coordinator {
                     *reason = one_line(reason);
                 }
                 outcome.downgrade(at.state.cluster_version());
+                outcome.measurements.iter_mut().for_each(|measured| measured.downgrade(at.state.cluster_version()));
                 self.finish_job(id, outcome)
             }
             HookReport::Ended(id, _) => vec![to(worker, ToWorker::Hook(HookMessage::Settled(id)))],

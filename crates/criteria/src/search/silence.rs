@@ -12,9 +12,6 @@ use serde::{Deserialize, Serialize};
 /// Consecutive timeouts that are not taken for chance.
 const TIMEOUTS_MIN: u64 = 3;
 
-/// Part of the error text of a timeout, in HTTP and gRPC.
-const TIMEOUT_TEXT: &str = "timed out";
-
 /// The last response of each endpoint, and the timeouts since.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct SilenceWatch(BTreeMap<EndpointKey, Streak>);
@@ -30,7 +27,7 @@ struct Streak {
 impl SilenceWatch {
     /// Adds the second that ends at `to_us`. Only the endpoints of the trial's `total` are watched, which bounds them.
     pub(super) fn add(&mut self, second: &Measurements, to_us: u64, total: &Measurements) {
-        let timeouts: Vec<_> = second.errors.iter().filter(|(error, _)| error.text.contains(TIMEOUT_TEXT)).collect();
+        let timeouts: Vec<_> = second.errors.iter().filter(|(error, count)| count.is_timeout(&error.text)).collect();
         for (key, measured) in &second.endpoints {
             if key.kind != EndpointKind::Request || !total.endpoints.contains_key(key) {
                 continue;

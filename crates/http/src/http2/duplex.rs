@@ -95,7 +95,6 @@ impl DuplexClient {
     pub async fn open(&self, target: &Target, head: http::Request<()>) -> Result<DuplexStream, HttpError> {
         let meter = self.meter();
         meter.begin_exchange(target.https(), Duration::ZERO);
-        self.transport.connector.network.check_allowed(target)?;
         let lease = match self.transport.pool.lease(target, &self.transport.connector).await {
             Ok(lease) => lease,
             // Boxed: it is large, and rare.
@@ -111,7 +110,7 @@ impl DuplexClient {
     }
 
     async fn connect(&self, target: &Target) -> Result<Lease, HttpError> {
-        let stream = self.transport.connector.connect(target.authority().host(), target.port(), false).await?;
+        let stream = self.transport.connector.connect(target.authority(), target.port(), false).await?;
         if target.https() && !stream.is_http2() {
             return Err(not_negotiated());
         }

@@ -56,7 +56,7 @@ impl LeanTransport {
     }
 
     async fn new_connection(&self, target: &Target) -> Result<Box<Connection>, HttpError> {
-        let stream = self.connector.connect(target.authority().host(), target.port(), false).await?;
+        let stream = self.connector.connect(target.authority(), target.port(), false).await?;
         Ok(Connection::new(target, stream))
     }
 }

@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+pub use settings::{CaptureSettings, PPM, TraceContext, check_trace_url};
 
 use crate::stats::endpoint::EndpointKey;
-use crate::stats::measurements::ErrorKey;
-pub use settings::{CaptureSettings, PPM, TraceContext, check_trace_url};
+use crate::stats::errors::ErrorKey;
 
 /// The first samples that are kept of a kind of failure. The latest is kept beside them.
 pub const FIRST_FAILURES_MAX: usize = 3;

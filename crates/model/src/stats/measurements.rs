@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::client_paths::ClientPaths;
 use super::endpoint::{EndpointKey, EndpointKind};
+use super::errors::{ErrorCount, ErrorKey, FailureClass};
 use super::histogram::Histogram;
 use super::metrics::Metrics;
 use super::observed::Observed;
@@ -129,26 +130,6 @@ impl Untimed {
     pub fn is_empty(&self) -> bool {
         self.count() == 0
     }
-}
-
-/// The identity of a kind of failure.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct ErrorKey {
-    /// Where.
-    pub endpoint: EndpointKey,
-    /// What, at most `limits::ERROR_TEXT_CHARS_MAX` characters.
-    pub text: Arc<str>,
-}
-
-/// How often and when a failure was seen, in microseconds of plan time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ErrorCount {
-    /// How often.
-    pub occurrences: u64,
-    /// First time.
-    pub first_seen_us: u64,
-    /// Last time.
-    pub last_seen_us: u64,
 }
 
 /// The identity of an exception.
@@ -329,7 +310,7 @@ impl Measurements {
         self.endpoints.values_mut().for_each(|measured| measured.round(digits));
     }
 
-    fn merge_error(&mut self, key: &ErrorKey, count: ErrorCount) {
+    fn merge_error(&mut self, key: &ErrorKey, mut count: ErrorCount) {
         let endpoint = if self.endpoints.contains_key(&key.endpoint) {
             key.endpoint.clone()
         } else {
@@ -338,7 +319,7 @@ impl Measurements {
         let mut key = ErrorKey { endpoint, text: Arc::clone(&key.text) };
         if !self.errors.contains_key(&key) && self.errors.len() >= limits::ERRORS_MAX {
             key.endpoint = EndpointKey::other(key.endpoint.kind);
-            key.text = limits::OTHER.into();
+            (key.text, count.class) = (limits::OTHER.into(), FailureClass::Unknown);
         }
         self.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);
     }
@@ -363,23 +344,6 @@ pub fn requests_of(
     endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>,
 ) -> impl Iterator<Item = &EndpointMeasurements> {
     endpoints.iter().filter(|(key, _)| key.kind == EndpointKind::Request).map(|(_, measured)| measured)
-}
-
-impl ErrorCount {
-    /// Adds further occurrences.
-    pub fn merge(&mut self, other: Self) {
-        self.occurrences = self.occurrences.saturating_add(other.occurrences);
-        self.first_seen_us = self.first_seen_us.min(other.first_seen_us);
-        self.last_seen_us = self.last_seen_us.max(other.last_seen_us);
-    }
-}
-
-impl ErrorKey {
-    /// A failure whose text may be too long.
-    #[must_use]
-    pub fn bounded(endpoint: EndpointKey, text: &str) -> Self {
-        Self { endpoint, text: error_text(text) }
-    }
 }
 
 impl ExceptionKey {

@@ -10,6 +10,7 @@ mod buckets;
 pub mod client_paths;
 pub mod delta;
 pub mod endpoint;
+pub mod errors;
 pub mod heat;
 pub mod histogram;
 pub mod load_report;

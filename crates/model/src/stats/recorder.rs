@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::endpoint::{EndpointKey, EndpointKind};
-use super::measurements::{ErrorCount, ErrorKey, ExceptionKey, Measurements};
+use super::errors::{ErrorCount, ErrorKey, FailureClass};
+use super::measurements::{ExceptionKey, Measurements};
 use super::metrics::builtin::{Builtin, INTERRUPTED, SENT_BEFORE_RESET};
 use super::metrics::{Fixed, MetricId, MetricRecorder, StreamMetric};
 use super::recording::{EndpointTimers, Recording};
@@ -35,6 +36,8 @@ pub struct Sample<'a> {
     pub latency_us: u64,
     /// Why it failed; `None` if it passed.
     pub failure: Option<&'a str>,
+    /// The class of that failure; without one it means nothing.
+    pub class: FailureClass,
     /// Bytes of the response body.
     pub content_bytes: u64,
     /// Parts of the latency.
@@ -170,7 +173,7 @@ impl Recorder {
         }
         slot.timers.get_or_insert_default().record(sample);
         if let Some(text) = sample.failure {
-            self.record_error(sample.endpoint, text, sample.ended_us);
+            self.record_error(sample.endpoint, text, sample.class, sample.ended_us);
         }
     }
 
@@ -178,7 +181,7 @@ impl Recorder {
     pub fn record_unsent(&mut self, endpoint: EndpointId, failure: &str, at_us: u64) {
         let Some(slot) = self.endpoints.get_mut(endpoint.index()) else { return };
         slot.timers.get_or_insert_default().untimed.failed += 1;
-        self.record_error(endpoint, failure, at_us);
+        self.record_error(endpoint, failure, FailureClass::Other, at_us);
     }
 
     /// Records a value of a built-in metric.
@@ -186,9 +189,9 @@ impl Recorder {
         self.open.rest.record(metric, value);
     }
 
-    /// Counts a request that was written to the wire in full and is over.
-    pub fn count_exchange(&mut self) {
-        self.open.http_exchanges += 1;
+    /// Counts requests that were written to the wire in full and are over.
+    pub fn count_exchanges(&mut self, count: u32) {
+        self.open.http_exchanges += u64::from(count);
     }
 
     /// Records a request in flight that was cut off because its user was stopped.
@@ -296,12 +299,13 @@ impl Recorder {
         self.take().into_measurements()
     }
 
-    fn record_error(&mut self, endpoint: EndpointId, text: &str, at_us: u64) {
-        let once = ErrorCount { occurrences: 1, first_seen_us: at_us, last_seen_us: at_us };
+    fn record_error(&mut self, endpoint: EndpointId, text: &str, class: FailureClass, at_us: u64) {
+        let mut once = ErrorCount { class, ..ErrorCount::at(at_us, 1) };
         let mut key = (endpoint.0, error_text(text));
         if !self.errors.contains_key(&key) && self.errors.len() >= limits::ERRORS_MAX {
             let kind = self.endpoints[endpoint.0 as usize].key.kind;
             key = (self.endpoint(&EndpointKey::other(kind)).0, limits::OTHER.into());
+            once.class = FailureClass::Unknown;
         }
         self.errors.entry(key).and_modify(|known| known.merge(once)).or_insert(once);
     }
@@ -318,6 +322,7 @@ mod tests {
             endpoint,
             latency_us,
             failure,
+            class: Default::default(),
             content_bytes: 3,
             phases: Phases::default(),
             lag_us: None,

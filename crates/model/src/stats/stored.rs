@@ -11,10 +11,9 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use super::client_paths::ClientPaths;
 use super::endpoint::EndpointKey;
+use super::errors::{ErrorCount, ErrorKey};
 use super::histogram::Histogram;
-use super::measurements::{
-    Arrivals, EndpointMeasurements, ErrorCount, ErrorKey, ExceptionCount, ExceptionKey, Measurements,
-};
+use super::measurements::{Arrivals, EndpointMeasurements, ExceptionCount, ExceptionKey, Measurements};
 use super::metrics::Metrics;
 use super::metrics::builtin::{
     ARRIVALS_DROPPED, ARRIVALS_DUE, ARRIVALS_LATE, ARRIVALS_STARTED, Builtin, HTTP_EXCHANGES, INTERRUPTED,
@@ -161,10 +160,12 @@ impl Serialize for Measurements {
 
 impl Versioned for Measurements {
     fn find_newer(&self, version: u32) -> Option<&'static str> {
-        StoredMeasurements::from(self).find_newer(version)
+        let of_errors = || self.errors.values().find_map(|count| count.find_newer(version));
+        StoredMeasurements::from(self).find_newer(version).or_else(of_errors)
     }
 
     fn downgrade(&mut self, version: u32) {
+        self.errors.values_mut().for_each(|count| count.downgrade(version));
         let mut stored = StoredMeasurements::from(&*self);
         if stored.find_newer(version).is_some() {
             stored.downgrade(version);

@@ -225,17 +225,15 @@ fn endpoint(
 }
 
 fn errors(run: &Run) -> Vec<ErrorView> {
-    let view = |(key, count): (
-        &akrida_model::stats::measurements::ErrorKey,
-        &akrida_model::stats::measurements::ErrorCount,
-    )| ErrorView {
-        method: Arc::clone(&key.endpoint.method),
-        name: Arc::clone(&key.endpoint.name),
-        error: Arc::clone(&key.text),
-        occurrences: count.occurrences,
-        first_seen_unix_ms: unix_ms(run, count.first_seen_us),
-        last_seen_unix_ms: unix_ms(run, count.last_seen_us),
-    };
+    let view =
+        |(key, count): (&akrida_model::stats::errors::ErrorKey, &akrida_model::stats::errors::ErrorCount)| ErrorView {
+            method: Arc::clone(&key.endpoint.method),
+            name: Arc::clone(&key.endpoint.name),
+            error: Arc::clone(&key.text),
+            occurrences: count.occurrences,
+            first_seen_unix_ms: unix_ms(run, count.first_seen_us),
+            last_seen_unix_ms: unix_ms(run, count.last_seen_us),
+        };
     run.stats().total.errors.iter().map(view).collect()
 }
 

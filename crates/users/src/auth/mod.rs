@@ -2,6 +2,7 @@
 
 mod oauth2;
 pub(crate) mod program;
+pub(crate) mod retry;
 pub(crate) mod state;
 
 use std::borrow::Cow;

@@ -6,18 +6,21 @@ use std::future::{Future, pending};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use akrida_http::error::GeneratorFault;
 use akrida_http::observe::Event;
 use akrida_http::target::Target;
 use akrida_model::stats::endpoint::EndpointKey;
-use akrida_model::stats::recorder::{self, EndpointId, Phases};
+use akrida_model::stats::errors::FailureClass;
+use akrida_model::stats::recorder::EndpointId;
 use fastrand::Rng;
 
 use super::UserContext;
-use super::error::{Reason, TaskError, TaskResult};
+use super::error::{AT_LIMIT, Reason, TaskError, TaskResult};
 use super::http::Http;
 use super::names::NativeNames;
-use super::sample::{ClientError, Content, Sample, judged};
+use super::sample::{Content, Sample, classify_error};
 use crate::flow::Flow;
+use crate::protocols::completion::Completion;
 use crate::protocols::in_flight::{InFlight, Start};
 use crate::session::stop::Phase;
 
@@ -48,24 +51,35 @@ impl UserContext {
     {
         self.give_way().await;
         self.may_begin().await;
-        let (endpoint, started) = (self.endpoint_named(method, name), Instant::now());
-        let in_flight = InFlight::new(self, endpoint, Start::At(started));
-        let result = request.await;
-        let ended = Instant::now();
-        in_flight.landed();
-        let sample = Sample::new(method, name, ended - started);
-        match result {
-            Ok(content) => {
-                self.record_at(&sample.content_bytes(content.content_bytes()), ended);
-                Ok(content)
+        let (endpoint, mut fault) = (self.endpoint_named(method, name), None);
+        let run = async |_: &mut Self, in_flight: &mut InFlight| {
+            let result = request.await;
+            let completion = Completion::between(in_flight.began(), Instant::now());
+            Ok(match result {
+                Ok(content) => (Completion { content_bytes: content.content_bytes(), ..completion }, Ok(content)),
+                Err(error) => {
+                    let (completion, text) = classify_error(completion, &*error.into());
+                    fault = completion.fault;
+                    (completion, Err(text))
+                }
+            })
+        };
+        match self.measure_exchange(endpoint, Start::Now, run).await {
+            Ok((completion, result)) => {
+                self.record_exchange(endpoint, &completion, result.as_ref().err().map(String::as_str), None);
+                result.map_err(TaskError::recorded)
             }
-            Err(error) => Err(self.failed(sample, &*error.into(), ended).await),
+            Err(Flow::Cut) => pending().await,
+            Err(_) => Err(TaskError::recorded(fault.map_or(AT_LIMIT, GeneratorFault::as_str))),
         }
     }
 
     /// Records a request that was measured elsewhere and has just ended.
     pub fn record(&mut self, sample: &Sample<'_>) {
-        self.record_at(sample, Instant::now());
+        let Sample { method, name, latency, content_bytes, ref failure } = *sample;
+        let completion =
+            Completion { content_bytes, class: FailureClass::Unknown, ..Completion::new(latency, Instant::now()) };
+        self.record_exchange(self.endpoint_named(method, name), &completion, failure.as_deref(), None);
     }
 
     /// Times what is done as one transaction, pauses included: a line of its own in the statistics, not part of the
@@ -80,11 +94,11 @@ impl UserContext {
         steps: impl AsyncFnOnce(&mut UserContext) -> TaskResult<T>,
     ) -> TaskResult<T> {
         let endpoint = self.context.recorder.borrow_mut().endpoint(&EndpointKey::group(name));
-        let begun = self.begin_group(endpoint);
+        let group = self.begin_group(endpoint);
         let result = steps(self).await;
         let raised = matches!(&result, Err(error) if error.0 != Reason::StopUser);
 
-        self.record_group(begun, raised);
+        self.record_group(group, raised);
         result
     }
 
@@ -154,35 +168,6 @@ impl UserContext {
 
     fn names(&self) -> &NativeNames {
         &self.program.classes[self.spec.class].names
-    }
-
-    fn record_at(&mut self, sample: &Sample<'_>, ended: Instant) {
-        let endpoint = self.endpoint_named(sample.method, sample.name);
-        let lag_us = self.take_lag_us();
-        let sample = recorder::Sample {
-            endpoint,
-            latency_us: sample.latency.as_micros() as u64,
-            failure: sample.failure.as_deref(),
-            content_bytes: sample.content_bytes,
-            phases: Phases::default(),
-            lag_us,
-            ended_us: self.context.clock.at_us(ended),
-        };
-        self.record_sample(&sample, None);
-    }
-
-    /// Records the error of a client, or counts it if it is this machine's.
-    async fn failed(&mut self, sample: Sample<'_>, error: &(dyn Error + 'static), ended: Instant) -> TaskError {
-        match judged(error) {
-            ClientError::Failure(text) => {
-                self.record_at(&sample.failed(text.as_str()), ended);
-                TaskError::recorded(text)
-            }
-            ClientError::Generator(fault) => match self.back_off(fault).await {
-                Flow::Cut => pending().await,
-                _ => TaskError::recorded(fault.as_str()),
-            },
-        }
     }
 }
 

@@ -2,6 +2,12 @@
 
 use std::error::Error;
 use std::fmt;
+use std::future::pending;
+
+use crate::flow::Flow;
+
+/// The error of a request that the generator could not send.
+pub(super) const AT_LIMIT: &str = "this machine is at its limit";
 
 /// What a task gives.
 pub type TaskResult<T = ()> = Result<T, TaskError>;
@@ -74,6 +80,11 @@ impl fmt::Debug for TaskError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }
+}
+
+/// The error after a pause for this machine's limits. A task that is cut off is dropped here.
+pub(super) async fn at_limit(flow: Flow) -> TaskError {
+    if flow == Flow::Cut { pending().await } else { TaskError::recorded(AT_LIMIT) }
 }
 
 #[cfg(test)]

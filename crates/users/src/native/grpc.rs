@@ -3,11 +3,10 @@
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::fmt;
-use std::future::pending;
 use std::rc::Rc;
 use std::time::Duration;
 
-use akrida_grpc::call::{Call, CallError, Interest, Outcome, Progress, ReplyRules};
+use akrida_grpc::call::{Call, Interest, Outcome, Progress, ReplyRules};
 use akrida_grpc::head::{Metadata, RequestHead};
 use akrida_grpc::limits::{MESSAGE_OVERHEAD_BYTES, REPLY_BYTES_MAX};
 use akrida_grpc::protos::MethodName;
@@ -25,10 +24,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::UserContext;
-use super::error::{TaskError, TaskResult};
-use crate::flow::Flow;
+use super::error::{TaskError, TaskResult, at_limit};
+use crate::protocols::completion::ExchangeResult;
 use crate::protocols::exchanges::{CallExchange, add_traceparent};
-use crate::protocols::in_flight::InFlight;
+use crate::protocols::in_flight::{InFlight, Start};
 use crate::steps::request_program::{completed, header_value};
 
 impl UserContext {
@@ -144,7 +143,9 @@ impl<'a> GrpcRequest<'a> {
         let only_message = only_message.map_err(|error| not_sent(user, error.to_string()))?;
         user.may_begin().await;
         let rules = ReplyRules { are_read: true, is_single: !method.is_server_streaming() };
-        let (mut call, mut in_flight) = user.begin_call(endpoint, Rc::new(head), Some(&method), rules);
+        let client = user.session.client.duplex();
+        let mut in_flight = InFlight::begin(user, endpoint, Start::Metered(Rc::clone(client.meter())));
+        let mut call = Call::begin(client, Rc::new(head), Some(&method), rules);
         // The code decides how long a stream lasts.
         if method.is_client_streaming() || method.is_server_streaming() {
             in_flight.mark_waiting();
@@ -166,11 +167,6 @@ impl<'a> GrpcRequest<'a> {
         }
         RequestHead::new(&request, name.path())
     }
-}
-
-/// The error after a pause for this machine's limits. A task that is cut off is dropped here.
-async fn at_limit(flow: Flow) -> TaskError {
-    if flow == Flow::Cut { pending().await } else { TaskError::recorded("this machine is at its limit") }
 }
 
 /// A call under way. [`Self::finish`] or [`Self::cancel`] ends it; dropped, it is cancelled and recorded without its checks.
@@ -279,8 +275,8 @@ impl GrpcStream<'_> {
 
     async fn conclude(&mut self) -> TaskResult<GrpcReply> {
         let (call, in_flight) = self.call.take().ok_or_else(|| TaskError::recorded("the call has failed"))?;
-        let mut outcome = self.user.finish_call(call, in_flight);
-        if let Some(fault) = outcome.result.as_ref().err().and_then(CallError::generator_fault) {
+        let mut outcome = call.finish();
+        if let Some(fault) = in_flight.end(&outcome) {
             return Err(at_limit(self.user.back_off(fault).await).await);
         }
         let reply = self.reply(&mut outcome);
@@ -288,7 +284,7 @@ impl GrpcStream<'_> {
             outcome.failure(&self.expected).or_else(|| self.checks.drain(..).find_map(|check| check(&reply).err()));
         let first_reply = reply.messages.first().map(GrpcMessage::bytes);
         let call = CallExchange { method: &self.method, outcome: &outcome, metadata: &reply.metadata, first_reply };
-        self.user.record_call(self.endpoint, &call, failure.as_deref());
+        self.user.record_exchange(self.endpoint, &outcome.completion(), failure.as_deref(), Some(&call));
         failure.map_or(Ok(reply), |failure| Err(TaskError::recorded(failure)))
     }
 
@@ -305,10 +301,12 @@ impl Drop for GrpcStream<'_> {
     fn drop(&mut self) {
         // That of a user who is cut off counts as interrupted.
         if let Some((call, in_flight)) = self.call.take().filter(|_| !self.user.is_cut() && !std::thread::panicking()) {
-            let outcome = self.user.finish_call(call, in_flight);
+            let outcome = call.finish();
+            in_flight.end(&outcome);
             let (method, metadata) = (&self.method, &outcome.metadata);
             let call = CallExchange { method, outcome: &outcome, metadata, first_reply: self.inbox.front() };
-            self.user.record_call(self.endpoint, &call, outcome.failure(&self.expected).as_deref());
+            let failure = outcome.failure(&self.expected);
+            self.user.record_exchange(self.endpoint, &outcome.completion(), failure.as_deref(), Some(&call));
         }
     }
 }

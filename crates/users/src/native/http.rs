@@ -23,9 +23,9 @@ use url::form_urlencoded;
 use super::UserContext;
 use super::error::{TaskError, TaskResult};
 use super::response::Response;
-use crate::flow::Flow;
+use crate::native::error::at_limit;
+use crate::protocols::completion::ExchangeResult;
 use crate::protocols::exchanges::{HttpExchange, add_traceparent};
-use crate::protocols::recording::Exchanged;
 use crate::steps::request_program::{completed, header_value, with_query};
 
 /// A user's HTTP client: its connections and cookies are its own.
@@ -287,9 +287,7 @@ impl HttpRequest<'_, &mut UserContext> {
         };
         let outcome = match self.user.exchange(endpoint, &outgoing).await {
             Ok(outcome) => outcome,
-            // The task is dropped here.
-            Err(Flow::Cut) => return std::future::pending().await,
-            Err(_) => return Err(TaskError::recorded("this machine is at its limit")),
+            Err(flow) => return Err(at_limit(flow).await),
         };
         if outcome.result.is_err() {
             // It may have failed at once, as to a host that is not allowed.
@@ -331,19 +329,17 @@ impl HttpRequest<'_, &mut UserContext> {
 
     pub(super) fn judge(self, endpoint: EndpointId, request: &Outgoing, outcome: Outcome) -> TaskResult<Response> {
         let Self { user, statuses, checks, keep_body, .. } = self;
-        let Outcome { result, latency, ended, phases, last_hop, .. } = outcome;
+        let completion = outcome.completion();
+        let Outcome { result, latency, last_hop, .. } = outcome;
         let judged = result.map_err(|error| error.to_string()).map(|received| {
             let response = Response { received, elapsed: latency, is_body_read: false.into() };
             let failure = failure_of(&response, &statuses, checks, !keep_body && response.received.content_bytes > 0);
             (response, failure)
         });
-        let (content_bytes, failure) = match &judged {
-            Ok((response, failure)) => (response.received.content_bytes, failure.as_deref()),
-            Err(failure) => (0, Some(failure.as_str())),
-        };
+        let failure = judged.as_ref().map_or_else(|error| Some(error.as_str()), |(_, failure)| failure.as_deref());
         let response = judged.as_ref().ok().map(|(response, _)| &response.received);
         let exchange = HttpExchange { request, last_hop: &last_hop, response };
-        user.record_exchange(endpoint, &Exchanged { latency, ended, phases, failure, content_bytes }, Some(&exchange));
+        user.record_exchange(endpoint, &completion, failure, Some(&exchange));
         match judged {
             Ok((response, None)) => Ok(response),
             Ok((_, Some(failure))) | Err(failure) => Err(TaskError::recorded(failure)),

@@ -7,7 +7,7 @@ use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::limits::CONCURRENCY_MAX;
 
 use super::UserContext;
-use super::error::{TaskError, TaskResult};
+use super::error::{AT_LIMIT, TaskError, TaskResult};
 use super::http::HttpRequest;
 use super::response::Response;
 use crate::flow::Flow;
@@ -32,7 +32,7 @@ impl UserContext {
         }
         // All may have failed at once.
         self.give_way().await;
-        let unsent = || Err(TaskError::recorded("this machine is at its limit"));
+        let unsent = || Err(TaskError::recorded(AT_LIMIT));
         batch.results.into_iter().map(|result| result.unwrap_or_else(unsent)).collect()
     }
 }

@@ -4,10 +4,12 @@ use std::borrow::Cow;
 use std::error::Error;
 use std::time::Duration;
 
-use akrida_http::error::{GeneratorFault, HttpError};
+use akrida_http::error::HttpError;
+use akrida_model::stats::errors::FailureClass;
 use bytes::Bytes;
 
 use super::error::text_of;
+use crate::protocols::completion::Completion;
 
 /// A request that was measured elsewhere, for [`UserContext::record`](super::UserContext::record).
 #[derive(Clone, Debug)]
@@ -85,28 +87,14 @@ impl<T: Content> Content for Option<T> {
     }
 }
 
-/// What an error of a client amounts to.
-pub(super) enum ClientError {
-    /// This machine is at its limit.
-    Generator(GeneratorFault),
-    /// The request failed.
-    Failure(String),
-}
-
-/// Judges an error. Those of sockets get the texts that HTTP requests have.
-pub(super) fn judged(error: &(dyn Error + 'static)) -> ClientError {
-    let mut next = Some(error);
-    while let Some(current) = next {
-        let of_system = current.downcast_ref::<std::io::Error>().filter(|error| error.raw_os_error().is_some());
-        if let Some(found) = of_system.map(HttpError::from_io) {
-            return match found.generator_fault() {
-                Some(fault) => ClientError::Generator(fault),
-                None => ClientError::Failure(found.to_string()),
-            };
-        }
-        next = current.source();
+/// What the error of a user's own client makes of an exchange, and its text. Errors of sockets are those of HTTP requests.
+pub(super) fn classify_error(completion: Completion, error: &(dyn Error + 'static)) -> (Completion, String) {
+    let causes = std::iter::successors(Some(error), |error| (*error).source());
+    let mut of_system = causes.filter_map(|cause| cause.downcast_ref::<std::io::Error>());
+    match of_system.find(|error| error.raw_os_error().is_some()).map(HttpError::from_io) {
+        Some(found) => (completion.with_error(Some(&found)), found.to_string()),
+        None => (Completion { class: FailureClass::Unknown, ..completion }, text_of(error)),
     }
-    ClientError::Failure(text_of(error))
 }
 
 #[cfg(test)]
@@ -118,10 +106,9 @@ mod tests {
     use super::*;
 
     fn text(error: impl Into<Box<dyn Error>>) -> String {
-        match judged(&*error.into()) {
-            ClientError::Generator(fault) => format!("generator: {fault}"),
-            ClientError::Failure(text) => text,
-        }
+        let (completion, text) =
+            classify_error(Completion::new(Duration::ZERO, std::time::Instant::now()), &*error.into());
+        completion.fault.map_or(text, |fault| format!("generator: {fault}"))
     }
 
     #[test]

@@ -3,15 +3,17 @@
 use std::rc::Rc;
 use std::time::Instant;
 
+use akrida_http::error::GeneratorFault;
 use akrida_http::meter::Meter;
 use akrida_model::stats::recorder::EndpointId;
 use akrida_model::stats::unanswered::RequestState;
 
+use super::completion::ExchangeResult;
 use crate::runner::Runner;
 use crate::session::stop::{Phase, StopSignal};
 use crate::shared::context::SharedContext;
 
-/// A request under way, which a cut lets end. Dropped before it has landed, it is unanswered; its HTTP hops that were
+/// A request under way, which a cut lets end. Dropped before it has ended, it is unanswered; its HTTP hops that were
 /// over by then are exchanges.
 pub(crate) struct InFlight {
     context: SharedContext,
@@ -21,21 +23,34 @@ pub(crate) struct InFlight {
     /// Its state while the target is silent.
     silent_state: RequestState,
     last_message: Option<Instant>,
-    landed: bool,
+    has_ended: bool,
 }
 
-/// When a request began.
+/// When a request begins.
 pub(crate) enum Start {
     /// As the meter of its HTTP client has it, which spares reading the clock.
     Metered(Rc<Meter>),
-    At(Instant),
+    /// When it may be sent.
+    Now,
+    /// It only waits for the reply to what was sent then, and so needs no permit.
+    Sent(Instant),
 }
 
 impl InFlight {
-    pub(crate) fn new(runner: &Runner, endpoint: EndpointId, start: Start) -> Self {
+    /// Only for an exchange that outlives the call that starts it; all others use [`Runner::measure_exchange`].
+    pub(crate) fn begin(runner: &Runner, endpoint: EndpointId, start: Start) -> Self {
+        let start = if matches!(start, Start::Now) { Start::Sent(Instant::now()) } else { start };
         runner.stop.set_under_way(true);
         let (context, stop) = (Rc::clone(&runner.context), Rc::clone(&runner.stop));
-        Self { context, stop, endpoint, start, silent_state: RequestState::Pending, last_message: None, landed: false }
+        Self {
+            context,
+            stop,
+            endpoint,
+            start,
+            silent_state: RequestState::Pending,
+            last_message: None,
+            has_ended: false,
+        }
     }
 
     /// It is meant to wait.
@@ -54,19 +69,30 @@ impl InFlight {
         self.last_message = Some(Instant::now());
     }
 
-    /// It ended by itself.
-    pub(crate) fn landed(mut self) {
-        self.landed = true;
+    pub(crate) fn began(&self) -> Instant {
+        match &self.start {
+            Start::Metered(meter) => meter.began(),
+            Start::Sent(began) => *began,
+            Start::Now => Instant::now(),
+        }
+    }
+
+    /// Counts its HTTP exchanges. Returns what this machine ran out of, if that ended it.
+    #[inline]
+    pub(crate) fn end(mut self, result: &impl ExchangeResult) -> Option<GeneratorFault> {
+        let completion = result.completion();
+        self.has_ended = true;
+        self.context.recorder.borrow_mut().count_exchanges(completion.http_exchanges);
+        completion.fault
     }
 
     #[cold]
     fn record_unanswered(&self) {
         let Ok(mut recorder) = self.context.recorder.try_borrow_mut() else { return };
-        let (began, exchanges) = match &self.start {
-            Start::Metered(meter) => (meter.began(), meter.exchanges_over()),
-            Start::At(began) => (*began, 0),
-        };
-        (0..exchanges).for_each(|_| recorder.count_exchange());
+        if let Start::Metered(meter) = &self.start {
+            recorder.count_exchanges(meter.exchanges_over());
+        }
+        let began = self.began();
         let state = classify(self.silent_state, began, self.last_message);
         recorder.record_unanswered(self.endpoint, state, began.elapsed().as_micros() as u64);
         if self.stop.phase() < Phase::Cut {
@@ -93,7 +119,7 @@ pub(crate) fn classify(silent_state: RequestState, began: Instant, last_message:
 impl Drop for InFlight {
     fn drop(&mut self) {
         self.stop.set_under_way(false);
-        if !self.landed && !std::thread::panicking() {
+        if !self.has_ended && !std::thread::panicking() {
             self.record_unanswered();
         }
     }

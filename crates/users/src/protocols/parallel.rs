@@ -9,6 +9,7 @@ use akrida_http::request::Outgoing;
 use akrida_model::stats::recorder::EndpointId;
 use futures_util::future::LocalBoxFuture;
 
+use super::completion::ExchangeResult;
 use super::in_flight::{InFlight, Start};
 use super::recording::Answer;
 use crate::flow::Flow;
@@ -67,7 +68,7 @@ impl Runner {
                 }
             }
             if let Some((queued, answer)) = next_answer(&mut lanes).await {
-                match self.counted(&answer.outcome) {
+                match answer.outcome.completion().fault {
                     None => self.with_lag(queued, |runner| batch.finish(runner, queued.index, answer)),
                     Some(new) => {
                         if let Some(earlier) = fault.replace(new) {
@@ -111,10 +112,10 @@ impl Runner {
     }
 
     fn launch(&self, mut client: Box<Client>, queued: Queued, (endpoint, outgoing): (EndpointId, Outgoing)) -> Lane {
-        let in_flight = InFlight::new(self, endpoint, Start::Metered(client.meter()));
+        let in_flight = InFlight::begin(self, endpoint, Start::Metered(client.meter()));
         let send = async move {
             let outcome = client.send(&outgoing).await;
-            in_flight.landed();
+            in_flight.end(&outcome);
             (client, Answer { endpoint, request: Cow::Owned(outgoing), outcome })
         };
         Lane::Busy(queued, Box::pin(send))

@@ -8,15 +8,16 @@ use akrida_http::events::{EventReader, StreamEvent};
 use akrida_http::observe::Event;
 use akrida_http::request::Outgoing;
 use akrida_model::http::StreamFormat;
+use akrida_model::stats::errors::FailureClass;
 use akrida_model::stats::metrics::{Fixed, MetricId, StreamMetric};
 use akrida_model::stats::recorder::{EndpointId, Phases};
 use akrida_model::stats::unanswered::RequestState;
 use akrida_scenario::limits::REQUEST_TIMEOUT;
 use serde::de::IgnoredAny;
 
+use super::completion::{Completion, ExchangeResult};
 use super::exchanges::{HttpExchange, OwnedHttpExchange};
-use super::in_flight::{InFlight, Start, classify};
-use super::recording::Exchanged;
+use super::in_flight::classify;
 use super::timing::Timing;
 use crate::flow::Flow;
 use crate::limits;
@@ -51,9 +52,11 @@ pub(crate) struct OpenStream<'u> {
     began: Instant,
     phases: Phases,
     body_bytes: u64,
+    /// Of its failure, should it fail.
+    class: FailureClass,
     lag_us: Option<u64>,
     /// When the last event came, whether it counts or not.
-    heard: Option<Instant>,
+    last_received: Option<Instant>,
     opened: Instant,
     /// The events that count: how many, and when the first and the last came.
     counted: Option<(u64, Instant, Instant)>,
@@ -63,23 +66,20 @@ pub(crate) struct OpenStream<'u> {
 }
 
 impl Runner {
-    /// Opens a stream, as [`Self::exchange`].
+    /// Measures the opening of a stream.
     pub(crate) async fn open_stream(
         &mut self,
         endpoint: EndpointId,
         outgoing: &Outgoing,
         format: StreamFormat,
     ) -> Result<(Outcome, Option<EventReader>), Flow> {
-        self.permitted().await?;
-        let in_flight = InFlight::new(self, endpoint, Start::Metered(self.session.client.meter()));
-        let first_event = Timing::start(&self.context, endpoint, Some(StreamMetric::FirstEvent));
-        let opened = self.session.client.open_stream(outgoing, format).await;
-        first_event.finish();
-        in_flight.landed();
-        match self.counted(&opened.0) {
-            None => Ok(opened),
-            Some(fault) => Err(Box::pin(self.back_off(fault)).await),
-        }
+        self.measure_exchange(endpoint, self.http_start(), async |user, _| {
+            let first_event = Timing::start(&user.context, endpoint, Some(StreamMetric::FirstEvent));
+            let opened = user.session.client.open_stream(outgoing, format).await;
+            first_event.finish();
+            Ok(opened)
+        })
+        .await
     }
 }
 
@@ -105,7 +105,8 @@ impl<'u> OpenStream<'u> {
             began: outcome.ended - outcome.latency,
             phases: outcome.phases,
             body_bytes: outcome.result.as_ref().map_or(0, |response| response.content_bytes),
-            heard: None,
+            class: outcome.completion().class,
+            last_received: None,
             opened: outcome.ended,
             counted: None,
             is_receiving: false,
@@ -136,7 +137,7 @@ impl<'u> OpenStream<'u> {
     pub(crate) async fn receive(&mut self) -> Result<StreamEvent, Ending> {
         let Some(reader) = self.reader.as_mut().filter(|_| !self.is_recorded) else { return Err(Ending::Closed) };
         let length = self.duration.unwrap_or(self.timeout);
-        let quiet_since = self.heard.unwrap_or(self.opened) - self.began;
+        let quiet_since = self.last_received.unwrap_or(self.opened) - self.began;
         let idle = self.idle_timeout.filter(|idle| quiet_since.saturating_add(*idle) < length);
         let left = idle.map_or(length, |idle| quiet_since + idle).saturating_sub(self.began.elapsed());
         self.is_receiving = true;
@@ -153,19 +154,24 @@ impl<'u> OpenStream<'u> {
                 self.user.context.recorder.borrow_mut().note_closing_silence(self.endpoint, silence.as_micros() as u64);
                 return Err(Ending::Closed);
             }
-            (Ok(Err(error)), _) => return Err(Ending::Failed(error.to_string())),
+            (Ok(Err(error)), _) => {
+                self.class = if error.is_timeout() { FailureClass::Timeout } else { FailureClass::Other };
+                return Err(Ending::Failed(error.to_string()));
+            }
             (read, idle) => {
                 if !self.is_left_out(false) {
                     self.record_silence(self.elapsed().min(length));
                 }
-                return Err(match idle.filter(|_| read.is_err()) {
-                    Some(idle) => Ending::Failed(format!("no event for {idle:?}")),
-                    None if self.duration.is_some() => Ending::Elapsed,
-                    None => Ending::Failed(HttpError::TimedOut(length).to_string()),
-                });
+                let reason = match idle.filter(|_| read.is_err()) {
+                    Some(idle) => format!("no event for {idle:?}"),
+                    None if self.duration.is_some() => return Err(Ending::Elapsed),
+                    None => HttpError::TimedOut(length).to_string(),
+                };
+                self.class = FailureClass::Timeout;
+                return Err(Ending::Failed(reason));
             }
         };
-        self.heard = Some(reader.received_at());
+        self.last_received = Some(reader.received_at());
         self.user.context.show(&Event::ReceivesEvent(&event));
         if self.format == StreamFormat::Ndjson && serde_json::from_str::<IgnoredAny>(event.data()).is_err() {
             return Err(Ending::Failed("a line of the stream is not valid JSON".to_owned()));
@@ -175,7 +181,7 @@ impl<'u> OpenStream<'u> {
 
     /// Counts the event that was received last, and returns how many count so far.
     pub(crate) fn count(&mut self) -> u64 {
-        let ([first_event, event_gap, _], at) = (self.metrics, self.heard.unwrap_or(self.opened));
+        let ([first_event, event_gap, _], at) = (self.metrics, self.last_received.unwrap_or(self.opened));
         let (count, first) = match self.counted {
             // In an open model from when the request was due, as its latency is.
             None => {
@@ -222,7 +228,8 @@ impl<'u> OpenStream<'u> {
 
     /// Why a stream fails that ends now, if no event has counted.
     pub(crate) fn emptiness(&self) -> Option<String> {
-        let reason = if self.heard.is_some() { "no event passed the filter" } else { "the stream had no event" };
+        let reason =
+            if self.last_received.is_some() { "no event passed the filter" } else { "the stream had no event" };
         (self.reader.is_some() && self.counted.is_none()).then(|| reason.to_owned())
     }
 
@@ -242,8 +249,13 @@ impl<'u> OpenStream<'u> {
             self.user.context.recorder.borrow_mut().mark_long_lived(self.endpoint);
         }
         self.user.put_lag_back(self.lag_us);
-        let sample = Exchanged { latency: ended - self.began, ended, phases: self.phases, failure, content_bytes };
-        self.user.record_exchange(self.endpoint, &sample, Some(&self.exchange.as_exchange()));
+        let completion = Completion {
+            phases: self.phases,
+            content_bytes,
+            class: self.class,
+            ..Completion::between(self.began, ended)
+        };
+        self.user.record_exchange(self.endpoint, &completion, failure, Some(&self.exchange.as_exchange()));
         if failure.is_some() {
             self.reader = None;
         }

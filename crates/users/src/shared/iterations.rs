@@ -70,7 +70,7 @@ impl SharedIterations {
         turn == Turn::Granted
     }
 
-    /// An iteration that was taken has not begun.
+    /// An iteration that was taken has not group.
     pub(crate) fn put_back(&self, user: UserIndex) {
         self.change(|stock| stock.put_back(user.0));
         self.refilled.notify_one();

@@ -10,6 +10,7 @@ pub(crate) mod request_program;
 pub mod step_kinds;
 pub(crate) mod stream_step;
 pub(crate) mod websocket;
+mod websocket_handshake;
 pub(crate) mod websocket_program;
 
 use std::sync::Arc;
@@ -112,13 +113,13 @@ impl Runner {
 
     /// Times steps as one transaction. One that was cut short by a stop is no transaction and is not recorded.
     async fn group_step(&mut self, endpoint: EndpointId, steps: &[Action]) -> Flow {
-        let begun = self.begin_group(endpoint);
+        let group = self.begin_group(endpoint);
         let flow = self.run_steps(steps).await;
         if flow == Flow::Cut {
             return flow;
         }
         // A task also ends early for a request that this machine could not send, which is no failed sample.
-        self.record_group(begun, flow == Flow::EndTask);
+        self.record_group(group, flow == Flow::EndTask);
         flow
     }
 

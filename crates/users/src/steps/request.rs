@@ -1,7 +1,6 @@
 //! The request step: render, send, check, extract, record.
 
 use std::borrow::Cow;
-use std::rc::Rc;
 
 use akrida_http::client::Outcome;
 use akrida_http::observe::{Event, Observer};
@@ -18,6 +17,7 @@ use minijinja::Value;
 
 use super::request_program::{EndpointSource, OutgoingSource, RequestProgram};
 use crate::auth::explain_digest_failure;
+use crate::auth::retry::Retryable;
 use crate::flow::Flow;
 use crate::protocols::exchanges::add_traceparent;
 use crate::protocols::recording::Answer;
@@ -33,40 +33,38 @@ pub(crate) struct Verdict {
     pub(crate) flow: Flow,
 }
 
-impl Runner {
-    /// Sends a request and records what came of it.
-    pub(crate) async fn request(&mut self, request: &RequestProgram) -> Flow {
-        let answer = match self.send(request).await {
-            Ok(answer) => answer,
-            Err(flow) => return flow,
-        };
-        if self.is_to_authorize(request, &answer) {
-            return Box::pin(self.authorize_and_repeat(request, answer)).await;
-        }
-        self.judge(request, &answer)
+impl<'r> Retryable<'r> for &'r RequestProgram {
+    type Reply = Answer<'r>;
+
+    fn request(self) -> Self {
+        self
     }
 
-    /// Renders a request, sends it and counts its exchanges. Where nothing came of it that says something about the
-    /// target, all is recorded and the task ends.
-    async fn send<'r>(&mut self, request: &'r RequestProgram) -> Result<Answer<'r>, Flow> {
-        if request.auth.is_some() {
-            return Box::pin(self.send_authenticated(request)).await;
-        }
-        let (endpoint, outgoing) = self.ready(request)?;
-        let outcome = self.exchange(endpoint, &outgoing).await?;
+    async fn send_once(self, user: &mut Runner) -> Result<Answer<'r>, Flow> {
+        let (endpoint, outgoing) = user.ready(self)?;
+        let outcome = user.exchange(endpoint, &outgoing).await?;
         Ok(Answer { endpoint, request: outgoing, outcome })
     }
 
-    async fn send_authenticated<'r>(&mut self, request: &'r RequestProgram) -> Result<Answer<'r>, Flow> {
-        self.acquire_token(request).await?;
-        let mut is_retry = false;
-        loop {
-            let (endpoint, outgoing) = self.ready(request)?;
-            let outcome = self.exchange(endpoint, &outgoing).await?;
-            if is_retry || !self.accept_challenge(request, &outgoing, &outcome) {
-                return Ok(Answer { endpoint, request: outgoing, outcome });
-            }
-            is_retry = true;
+    async fn take_challenge(self, user: &mut Runner, answer: &Answer<'r>) -> Result<bool, Flow> {
+        Ok(user.accept_challenge(self, &answer.request, &answer.outcome))
+    }
+
+    fn is_unauthorized(self, answer: &Answer<'r>) -> bool {
+        matches!(&answer.outcome.result, Ok(response) if response.status == UNAUTHORIZED) && !self.expects_unauthorized
+    }
+
+    fn record_rejection(self, user: &mut Runner, answer: &Answer<'r>) {
+        user.judge(self, answer);
+    }
+}
+
+impl Runner {
+    /// Sends a request and records what came of it.
+    pub(crate) async fn request(&mut self, request: &RequestProgram) -> Flow {
+        match self.send_with_retries(request).await {
+            Ok(answer) => self.judge(request, &answer),
+            Err(flow) => flow,
         }
     }
 
@@ -90,43 +88,6 @@ impl Runner {
             Ok(endpoint) => Ok((endpoint, outgoing)),
             Err(reason) => Err(self.record_unsent(request, &reason)),
         }
-    }
-
-    pub(crate) fn is_to_authorize(&self, request: &RequestProgram, answer: &Answer<'_>) -> bool {
-        let refused = matches!(&answer.outcome.result, Ok(response) if response.status == UNAUTHORIZED);
-        refused && !request.expects_unauthorized && self.can_authorize()
-    }
-
-    /// Whether there is an `on_unauthorized` that is not running.
-    pub(crate) fn can_authorize(&self) -> bool {
-        !self.authorizing && !self.program.classes[self.spec.class].on_unauthorized.is_empty()
-    }
-
-    /// Runs `on_unauthorized` and sends the request once more. The sample is the second answer; the first one if the
-    /// steps did not come to their end.
-    async fn authorize_and_repeat(&mut self, request: &RequestProgram, refused: Answer<'_>) -> Flow {
-        let flow = self.authorize().await;
-        if flow != Flow::Continue {
-            self.judge(request, &refused);
-            return flow;
-        }
-        match self.send(request).await {
-            Ok(answer) => self.judge(request, &answer),
-            Err(flow) => flow,
-        }
-    }
-
-    /// Runs `on_unauthorized`.
-    pub(crate) async fn authorize(&mut self) -> Flow {
-        let program = Rc::clone(&self.program);
-        self.context.show(&Event::Begins("on_unauthorized"));
-        // The lag is that of the refused request, not of those that log in.
-        let lag_us = self.take_lag_us();
-        self.authorizing = true;
-        let flow = self.run_steps(&program.classes[self.spec.class].on_unauthorized).await;
-        self.authorizing = false;
-        self.put_lag_back(lag_us);
-        flow
     }
 
     /// The line of the statistics that a name stands for now.

@@ -10,20 +10,45 @@ use akrida_scenario::stream::{EventMatch, Extracted, StreamRules, event_view};
 use super::program::StreamProgram;
 use super::request::first_failure;
 use super::request_program::RequestProgram;
+use crate::auth::retry::Retryable;
 use crate::flow::Flow;
 use crate::protocols::recording::Answer;
 use crate::protocols::stream::{Ending, OpenStream};
 use crate::runner::Runner;
 
-/// The head of a response, and the reader of its events.
-type Opened<'r> = (Answer<'r>, Option<EventReader>);
+impl<'r> Retryable<'r> for &'r StreamProgram {
+    /// The head of a response, and the reader of its events.
+    type Reply = (Answer<'r>, Option<EventReader>);
+
+    fn request(self) -> &'r RequestProgram {
+        &self.request
+    }
+
+    async fn send_once(self, user: &mut Runner) -> Result<Self::Reply, Flow> {
+        let (endpoint, outgoing) = user.ready(&self.request)?;
+        let (outcome, reader) = user.open_stream(endpoint, &outgoing, self.rules.format).await?;
+        Ok((Answer { endpoint, request: outgoing, outcome }, reader))
+    }
+
+    async fn take_challenge(self, user: &mut Runner, (answer, _): &Self::Reply) -> Result<bool, Flow> {
+        self.request.take_challenge(user, answer).await
+    }
+
+    fn is_unauthorized(self, (answer, _): &Self::Reply) -> bool {
+        self.request.is_unauthorized(answer)
+    }
+
+    fn record_rejection(self, user: &mut Runner, (answer, _): &Self::Reply) {
+        self.request.record_rejection(user, answer);
+    }
+}
 
 impl Runner {
     /// Reads a stream, which is one sample from the start of its request to its end.
     pub(crate) async fn stream_step(&mut self, program: &StreamProgram) -> Flow {
-        let StreamProgram { request, rules } = program;
+        let rules = &program.rules;
         // Boxed, so that a stream that stays open does not carry the size of its opening.
-        let mut stream = match Box::pin(self.begin_stream(request, rules)).await {
+        let mut stream = match Box::pin(self.begin_stream(program)).await {
             Ok(stream) => stream,
             Err(flow) => return flow,
         };
@@ -45,20 +70,9 @@ impl Runner {
     }
 
     /// The stream, if there are events to read. Otherwise the request is recorded.
-    async fn begin_stream(&mut self, request: &RequestProgram, rules: &StreamRules) -> Result<OpenStream<'_>, Flow> {
-        let mut opened = self.send_streamed(request, rules).await?;
-        if self.accept_challenge(request, &opened.0.request, &opened.0.outcome) {
-            opened = self.send_streamed(request, rules).await?;
-        }
-        if self.is_to_authorize(request, &opened.0) {
-            let flow = Box::pin(self.authorize()).await;
-            if flow != Flow::Continue {
-                self.judge(request, &opened.0);
-                return Err(flow);
-            }
-            opened = self.send_streamed(request, rules).await?;
-        }
-        let (answer, reader) = opened;
+    async fn begin_stream(&mut self, program: &StreamProgram) -> Result<OpenStream<'_>, Flow> {
+        let StreamProgram { request, rules } = program;
+        let (answer, reader) = self.send_with_retries(program).await?;
         let without_events = |flow| if rules.extracts.is_empty() { flow } else { Flow::EndTask };
         let (Ok(response), Some(_)) = (&answer.outcome.result, &reader) else {
             return Err(without_events(self.judge(request, &answer)));
@@ -72,17 +86,6 @@ impl Runner {
             OpenStream::new(self, answer.endpoint, (&answer.request, &answer.outcome, reader), rules.format);
         (stream.duration, stream.idle_timeout) = (rules.duration, rules.idle_timeout);
         Ok(stream)
-    }
-
-    async fn send_streamed<'r>(
-        &mut self,
-        request: &'r RequestProgram,
-        rules: &StreamRules,
-    ) -> Result<Opened<'r>, Flow> {
-        self.acquire_token(request).await?;
-        let (endpoint, outgoing) = self.ready(request)?;
-        let (outcome, reader) = self.open_stream(endpoint, &outgoing, rules.format).await?;
-        Ok((Answer { endpoint, request: outgoing, outcome }, reader))
     }
 }
 

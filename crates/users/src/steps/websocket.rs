@@ -1,19 +1,15 @@
 //! The WebSocket step: opens one, does what the conversation says, and closes it.
 
-use std::borrow::Cow;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use akrida_http::Method;
-use akrida_http::client::Outcome;
 use akrida_http::error::HttpError;
 use akrida_http::observe::Event;
-use akrida_http::request::Outgoing;
 use akrida_http::websocket::replies::PendingReplies;
 use akrida_http::websocket::{Message, MessageKind, WebSocket};
 use akrida_model::http::headers::Headers;
-use akrida_model::stats::recorder::{EndpointId, Phases};
+use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::limits::REQUEST_TIMEOUT;
 use akrida_scenario::render::Renderer;
@@ -26,11 +22,10 @@ use super::LOOP_INDEX;
 use super::program::Action;
 use super::websocket_program::{ExpectProgram, OutgoingMessage, SocketAction, WebSocketProgram};
 use crate::flow::Flow;
+use crate::protocols::completion::{Completion, ExchangeResult};
 use crate::protocols::exchanges::HttpExchange;
 use crate::protocols::in_flight::{InFlight, Start};
-use crate::protocols::recording::Exchanged;
 use crate::runner::Runner;
-use crate::steps::request_program::RequestProgram;
 
 /// The close code of a connection that has served its purpose (RFC 6455, section 7.4.1).
 const NORMAL_CLOSURE: u16 = 1000;
@@ -47,14 +42,14 @@ struct Conversation {
 
 /// Why a conversation ended before its last step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Ended {
+enum EarlyEnd {
     /// A message did not come, could not be sent, or lacked what was wanted of it.
     Failed,
     /// The task does not go on as usual.
     By(Flow),
 }
 
-impl From<Flow> for Ended {
+impl From<Flow> for EarlyEnd {
     fn from(flow: Flow) -> Self {
         Self::By(flow)
     }
@@ -63,15 +58,13 @@ impl From<Flow> for Ended {
 impl Runner {
     /// Holds a conversation. Its opening and each message that is waited for are samples.
     pub(crate) async fn websocket(&mut self, program: &WebSocketProgram) -> Flow {
-        let (endpoint, outgoing, outcome) = match Box::pin(self.send_handshake(&program.opening)).await {
+        let (endpoint, outgoing, outcome) = match Box::pin(self.send_with_retries(program)).await {
             Ok(opened) => opened,
             Err(flow) => return flow,
         };
         let failure = outcome.result.as_ref().err().map(ToString::to_string);
-        let (latency, ended, phases) = (outcome.latency, outcome.ended, outcome.phases);
-        let opened = Exchanged { latency, ended, phases, failure: failure.as_deref(), content_bytes: 0 };
         let exchange = HttpExchange { request: &outgoing, last_hop: &outcome.last_hop, response: None };
-        self.record_exchange(endpoint, &opened, Some(&exchange));
+        self.record_exchange(endpoint, &outcome.completion(), failure.as_deref(), Some(&exchange));
         let Ok(mut socket) = outcome.result else { return program.after_failure() };
         if let Some(interval) = program.ping_interval {
             socket.ping_every(interval, outgoing.timeout);
@@ -81,8 +74,8 @@ impl Runner {
         let conversed = self.converse(&mut conversation, &program.steps).await;
         let flow = match conversed.and_then(|()| self.check_connection(&conversation)) {
             Ok(()) => Flow::Continue,
-            Err(Ended::Failed) => program.after_failure(),
-            Err(Ended::By(flow)) => flow,
+            Err(EarlyEnd::Failed) => program.after_failure(),
+            Err(EarlyEnd::By(flow)) => flow,
         };
         if flow != Flow::Cut {
             conversation.socket.close().await;
@@ -90,32 +83,13 @@ impl Runner {
         flow
     }
 
-    async fn send_handshake<'r>(
-        &mut self,
-        request: &'r RequestProgram,
-    ) -> Result<(EndpointId, Cow<'r, Outgoing>, Outcome<WebSocket>), Flow> {
-        self.acquire_token(request).await?;
-        let (endpoint, mut outgoing) = self.ready(request)?;
-        let mut outcome = self.open_websocket(endpoint, &outgoing).await?;
-        if request.uses_digest() && matches!(outcome.result, Err(HttpError::NoWebSocket(401))) {
-            // A failed handshake keeps no headers.
-            let plain = Outgoing { method: Method::GET, ..(*outgoing).clone() };
-            let refused = self.exchange(endpoint, &plain).await?;
-            if self.accept_challenge(request, &plain, &refused) {
-                outgoing = self.ready(request)?.1;
-                outcome = self.open_websocket(endpoint, &outgoing).await?;
-            }
-        }
-        Ok((endpoint, outgoing, outcome))
-    }
-
-    async fn converse(&mut self, conversation: &mut Conversation, steps: &[SocketAction]) -> Result<(), Ended> {
+    async fn converse(&mut self, conversation: &mut Conversation, steps: &[SocketAction]) -> Result<(), EarlyEnd> {
         for step in steps {
             if self.is_cut() {
-                return Err(Ended::By(Flow::Cut));
+                return Err(EarlyEnd::By(Flow::Cut));
             }
             match step {
-                SocketAction::Send(said) => self.say(conversation, said).await?,
+                SocketAction::Send(outgoing) => self.send_message(conversation, outgoing).await?,
                 SocketAction::Expect(expected) => self.expect(conversation, expected).await?,
                 SocketAction::If { condition, then, otherwise } => {
                     let steps = if self.holds(condition)? { then } else { otherwise };
@@ -142,7 +116,7 @@ impl Runner {
         times: u64,
         until: Option<&Condition>,
         steps: &[SocketAction],
-    ) -> Result<(), Ended> {
+    ) -> Result<(), EarlyEnd> {
         let name: Arc<str> = LOOP_INDEX.into();
         let outer = self.session.get(&name);
         let done = self.rounds_conversing(conversation, &name, times, until, steps).await;
@@ -157,7 +131,7 @@ impl Runner {
         times: u64,
         until: Option<&Condition>,
         steps: &[SocketAction],
-    ) -> Result<(), Ended> {
+    ) -> Result<(), EarlyEnd> {
         for index in 0..times {
             self.session.set(name, Value::from(index));
             self.converse(conversation, steps).await?;
@@ -174,11 +148,11 @@ impl Runner {
         conversation: &mut Conversation,
         endpoint: EndpointId,
         steps: &[SocketAction],
-    ) -> Result<(), Ended> {
-        let begun = self.begin_group(endpoint);
+    ) -> Result<(), EarlyEnd> {
+        let group = self.begin_group(endpoint);
         let done = self.converse(conversation, steps).await;
-        if done != Err(Ended::By(Flow::Cut)) {
-            self.record_group(begun, done == Err(Ended::By(Flow::EndTask)));
+        if done != Err(EarlyEnd::By(Flow::Cut)) {
+            self.record_group(group, done == Err(EarlyEnd::By(Flow::EndTask)));
         }
         done
     }
@@ -189,7 +163,7 @@ impl Runner {
         conversation: &mut Conversation,
         action: &Action,
         keeps_messages: bool,
-    ) -> Result<(), Ended> {
+    ) -> Result<(), EarlyEnd> {
         if matches!(action, Action::Request(_) | Action::Stream(_) | Action::Parallel(_)) {
             // What it brings about may be told here before it is answered itself.
             conversation.pending.on_request(Instant::now());
@@ -211,13 +185,13 @@ impl Runner {
         };
         match result {
             Ok(Flow::Continue) => Ok(()),
-            Ok(flow) => Err(Ended::By(flow)),
+            Ok(flow) => Err(EarlyEnd::By(flow)),
             Err(error) => Err(self.fail_connection(conversation, &error)),
         }
     }
 
     /// Fails if the connection broke during the last steps. A normal close is no failure there: a logout causes one.
-    fn check_connection(&mut self, conversation: &Conversation) -> Result<(), Ended> {
+    fn check_connection(&mut self, conversation: &Conversation) -> Result<(), EarlyEnd> {
         match conversation.socket.end() {
             None | Some(HttpError::WebSocketClosed(Some(NORMAL_CLOSURE))) => Ok(()),
             Some(error) => Err(self.fail_connection(conversation, error)),
@@ -225,14 +199,18 @@ impl Runner {
     }
 
     /// Records the end of the connection where no message was awaited, as a failure of the opening.
-    fn fail_connection(&mut self, conversation: &Conversation, error: &HttpError) -> Ended {
-        self.record_failed(conversation.opening, Instant::now(), &error.to_string());
-        Ended::Failed
+    fn fail_connection(&mut self, conversation: &Conversation, error: &HttpError) -> EarlyEnd {
+        self.record_error(conversation.opening, Instant::now(), error);
+        EarlyEnd::Failed
     }
 
     /// Sends a message. One that cannot be sent is a failure of the opening, for it is no sample of its own.
-    async fn say(&mut self, conversation: &mut Conversation, said: &OutgoingMessage) -> Result<(), Ended> {
-        let rendered = self.session.render(&self.program.templates, |renderer| message(said, renderer));
+    async fn send_message(
+        &mut self,
+        conversation: &mut Conversation,
+        outgoing: &OutgoingMessage,
+    ) -> Result<(), EarlyEnd> {
+        let rendered = self.session.render(&self.program.templates, |renderer| message(outgoing, renderer));
         let (kind, content) = rendered.map_err(|reason| self.exception(&reason))?;
         self.permitted().await?;
         self.context.show(&Event::SendsMessage(&content));
@@ -240,38 +218,37 @@ impl Runner {
         conversation.pending.on_send(began).map_err(|error| self.exception(&error.to_string()))?;
         let sent = tokio::time::timeout(timeout, conversation.socket.send(kind, &content)).await;
         let Err(error) = sent.unwrap_or(Err(HttpError::TimedOut(timeout))) else { return Ok(()) };
-        self.record_failed(conversation.opening, began, &error.to_string());
-        Err(Ended::Failed)
+        self.record_error(conversation.opening, began, &error);
+        Err(EarlyEnd::Failed)
     }
 
     /// Waits for a message and takes what is asked of it.
-    async fn expect(&mut self, conversation: &mut Conversation, expected: &ExpectProgram) -> Result<(), Ended> {
+    async fn expect(&mut self, conversation: &mut Conversation, expected: &ExpectProgram) -> Result<(), EarlyEnd> {
         let endpoint = self.endpoint_of(&expected.endpoint).map_err(|reason| self.exception(&reason))?;
         let began = Instant::now();
         let asked = conversation.pending.latency_start(began);
         let since = asked.unwrap_or(began);
         let timeout = expected.timeout.unwrap_or(conversation.timeout);
-        let found = {
-            let mut in_flight = InFlight::new(self, endpoint, Start::At(since));
+        let wait = async |user: &mut Self, in_flight: &mut InFlight| {
             if asked.is_none() {
                 in_flight.mark_waiting();
             } else if expected.timeout.is_some() || timeout > REQUEST_TIMEOUT {
                 in_flight.mark_within_timeout();
             }
-            let matching = pin!(self.matching(&mut conversation.socket, expected, since));
+            let matching = pin!(user.matching(&mut conversation.socket, expected, since));
             let found = tokio::time::timeout(timeout, matching).await;
-            in_flight.landed();
-            found
+            let waited = Completion::between(since, Instant::now());
+            Ok(match found {
+                Ok(Ok(message)) => (waited, Ok(message)),
+                Ok(Err(error)) => (waited.with_error(Some(&error)), Err(error.to_string())),
+                Err(_) => (waited.timed_out(), Err(format!("no expected message within {timeout:?}"))),
+            })
         };
-        let message = match found {
-            Ok(Ok(message)) => message,
-            Ok(Err(error)) => {
-                self.record_failed(endpoint, since, &error.to_string());
-                return Err(Ended::Failed);
-            }
-            Err(_) => {
-                self.record_failed(endpoint, since, &format!("no expected message within {timeout:?}"));
-                return Err(Ended::Failed);
+        let message = match self.measure_exchange(endpoint, Start::Sent(since), wait).await? {
+            (_, Ok(message)) => message,
+            (waited, Err(failure)) => {
+                self.record_exchange(endpoint, &waited, Some(&failure), None);
+                return Err(EarlyEnd::Failed);
             }
         };
         let since = conversation.pending.latency_start(message.at).unwrap_or(began);
@@ -279,17 +256,15 @@ impl Runner {
         let latency = message.at.saturating_duration_since(since);
         let view = view_of(&message, latency);
         let failure = self.extract_all(&expected.extracts, &view, &ParsedBody::new(&view));
-        self.record_exchanged(
-            endpoint,
-            &Exchanged {
-                latency,
-                ended: since + latency,
-                phases: Phases::default(),
-                failure: failure.as_deref(),
-                content_bytes: message.content.len() as u64,
-            },
-        );
-        if failure.is_none() { Ok(()) } else { Err(Ended::Failed) }
+        let replied =
+            Completion { content_bytes: message.content.len() as u64, ..Completion::new(latency, since + latency) };
+        self.record_exchange(endpoint, &replied, failure.as_deref(), None);
+        if failure.is_none() { Ok(()) } else { Err(EarlyEnd::Failed) }
+    }
+
+    fn record_error(&mut self, endpoint: EndpointId, since: Instant, error: &HttpError) {
+        let completion = Completion::between(since, Instant::now()).with_error(Some(error));
+        self.record_exchange(endpoint, &completion, Some(&error.to_string()), None);
     }
 
     /// The next message of which all that is expected holds.
@@ -312,19 +287,12 @@ impl Runner {
             }
         }
     }
-
-    fn record_failed(&mut self, endpoint: EndpointId, since: Instant, failure: &str) {
-        let ended = Instant::now();
-        let (latency, phases) = (ended.saturating_duration_since(since), Phases::default());
-        let failed = Exchanged { latency, ended, phases, failure: Some(failure), content_bytes: 0 };
-        self.record_exchanged(endpoint, &failed);
-    }
 }
 
 /// What is sent, from the variables of a user.
-fn message(said: &OutgoingMessage, renderer: &Renderer<'_>) -> Result<(MessageKind, Vec<u8>), String> {
+fn message(outgoing: &OutgoingMessage, renderer: &Renderer<'_>) -> Result<(MessageKind, Vec<u8>), String> {
     let text = |template| renderer.text(template).map_err(|error| error.to_string());
-    Ok(match said {
+    Ok(match outgoing {
         OutgoingMessage::Text(template) => (MessageKind::Text, text(template)?.into_owned().into_bytes()),
         OutgoingMessage::Json(value) => {
             (MessageKind::Text, renderer.json(value).map_err(|error| error.to_string())?.into_bytes())

@@ -36,8 +36,8 @@ use super::frame::{Frame, FrameKind};
 /// The version of the frames of a handshake.
 const HANDSHAKE_VERSION: u8 = 1;
 
-/// The protocol versions that this build speaks: its own, and that of the release before.
-pub const PROTOCOL: ProtocolRange = ProtocolRange { min: 5, max: 6 };
+/// The protocol versions that this build speaks: its own, and those of releases 0.2.0 and 0.3.0.
+pub const PROTOCOL: ProtocolRange = ProtocolRange { min: 5, max: 7 };
 
 /// A random number that is used once.
 pub type Nonce = [u8; 32];

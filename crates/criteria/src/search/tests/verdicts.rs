@@ -1,6 +1,6 @@
 //! Whether a single step holds, and what is blamed if not. It runs at 10/s until second 14.
 
-use akrida_model::stats::measurements::{ErrorCount, ErrorKey};
+use akrida_model::stats::errors::{ErrorCount, ErrorKey};
 use akrida_model::stats::metrics::builtin::UNFINISHED_TASKS;
 
 use super::*;
@@ -27,7 +27,7 @@ fn add_rare(now_s: u64, measured: &mut Measurements, is_answered: bool) {
         return latencies.ok_latency.record(1_000);
     }
     latencies.failed_latency.record(2 * SECOND_US);
-    let count = ErrorCount { occurrences: 1, first_seen_us: at_us, last_seen_us: at_us };
+    let count = ErrorCount::at(at_us, 1);
     measured.errors.insert(ErrorKey { endpoint, text: "timed out after 2s".into() }, count);
 }
 

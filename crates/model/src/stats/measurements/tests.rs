@@ -7,7 +7,7 @@ fn one(name: &str) -> Measurements {
     let mut measured = Measurements::default();
     let key = EndpointKey::request("GET", name);
     measured.endpoints.entry(key.clone()).or_default().failed_latency.record(5);
-    let count = ErrorCount { occurrences: 1, first_seen_us: 7, last_seen_us: 7 };
+    let count = ErrorCount::at(7, 1);
     measured.errors.insert(ErrorKey { endpoint: key, text: "boom".into() }, count);
     measured.add(&HTTP_EXCHANGES, 1);
     measured
@@ -51,7 +51,7 @@ fn untimed_requests_count_and_have_no_latency() {
 
 #[test]
 fn errors_keep_their_first_and_last_time() {
-    let mut left = ErrorCount { occurrences: 2, first_seen_us: 10, last_seen_us: 20 };
-    left.merge(ErrorCount { occurrences: 3, first_seen_us: 5, last_seen_us: 15 });
-    assert_eq!(left, ErrorCount { occurrences: 5, first_seen_us: 5, last_seen_us: 20 });
+    let mut left = ErrorCount { last_seen_us: 20, ..ErrorCount::at(10, 2) };
+    left.merge(ErrorCount { last_seen_us: 15, ..ErrorCount::at(5, 3) });
+    assert_eq!(left, ErrorCount { last_seen_us: 20, ..ErrorCount::at(5, 5) });
 }

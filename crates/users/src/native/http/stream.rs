@@ -8,9 +8,8 @@ use akrida_http::events::StreamEvent;
 use akrida_model::http::StreamFormat;
 
 use super::{HttpRequest, failure_of};
-use crate::flow::Flow;
 use crate::native::UserContext;
-use crate::native::error::{TaskError, TaskResult};
+use crate::native::error::{TaskError, TaskResult, at_limit};
 use crate::native::response::Response;
 use crate::protocols::stream::{Ending, OpenStream};
 
@@ -31,9 +30,7 @@ impl<'a> HttpRequest<'a> {
             outgoing.inspect_err(|reason| user.record_not_sent(endpoint, reason)).map_err(TaskError::recorded)?;
         let (outcome, reader) = match Box::pin(user.open_stream(endpoint, &outgoing, format)).await {
             Ok(opened) => opened,
-            // The task is dropped here.
-            Err(Flow::Cut) => return pending().await,
-            Err(_) => return Err(TaskError::recorded("this machine is at its limit")),
+            Err(flow) => return Err(at_limit(flow).await),
         };
         let mut stream = OpenStream::new(user, endpoint, (&outgoing, &outcome, reader), format);
         let response = outcome.result.map_err(|error| error.to_string()).and_then(|received| {

@@ -25,10 +25,11 @@ use minijinja::Value;
 
 use super::StepKind;
 use crate::auth::program::AuthProgram;
+use crate::auth::retry::Retryable;
 use crate::flow::Flow;
+use crate::protocols::completion::ExchangeResult;
 use crate::protocols::exchanges::CallExchange;
 use crate::protocols::in_flight::{InFlight, Start};
-use crate::protocols::recording::Exchanged;
 use crate::protocols::timing::Timing;
 use crate::runner::Runner;
 use crate::steps::LOOP_INDEX;
@@ -57,7 +58,7 @@ struct Binding {
 }
 
 /// A call that is over and not recorded yet.
-struct Attempt<'p> {
+pub(crate) struct Attempt<'p> {
     endpoint: EndpointId,
     method: &'p MethodDescriptor,
     outcome: Outcome,
@@ -95,20 +96,21 @@ impl StepKind for GrpcStep {
     }
 
     async fn run(program: &GrpcProgram, user: &mut Runner) -> Flow {
-        match program.attempt(user).await {
-            Ok(attempt) if program.is_to_authenticate(user, &attempt) => {
-                Box::pin(program.authenticate_and_retry(user, attempt)).await
-            }
+        match user.send_with_retries(program).await {
             Ok(attempt) => program.record(user, &attempt),
             Err(flow) => flow,
         }
     }
 }
 
-impl GrpcProgram {
-    /// Makes the call. One that cannot be made is recorded, and ends the task.
-    async fn attempt(&self, user: &mut Runner) -> Result<Attempt<'_>, Flow> {
-        user.acquire_token(&self.request).await?;
+impl<'p> Retryable<'p> for &'p GrpcProgram {
+    type Reply = Attempt<'p>;
+
+    fn request(self) -> &'p RequestProgram {
+        &self.request
+    }
+
+    async fn send_once(self, user: &mut Runner) -> Result<Attempt<'p>, Flow> {
         let (endpoint, mut head) = self.head(user)?;
         let binding = match self.binding.get() {
             Some(binding) => binding,
@@ -117,23 +119,35 @@ impl GrpcProgram {
         let method = &binding.method;
         let only_message = (!method.is_client_streaming()).then(|| self.message(user, binding, 0)).transpose();
         let only_message = only_message.map_err(|reason| not_sent(user, endpoint, &reason))?;
-        user.permitted().await?;
         let rules = ReplyRules { are_read: self.reads_replies, is_single: !method.is_server_streaming() };
-        let (mut call, mut in_flight) = user.begin_call(endpoint, head, Some(method), rules);
-        if self.step.duration.is_some() {
-            in_flight.mark_waiting();
-        }
-        if let Some(message) = only_message {
-            call.send(message, true);
-        }
-        let replies = self.converse(user, endpoint, binding, &mut call, &mut in_flight).await?;
-        let outcome = user.finish_call(call, in_flight);
-        match outcome.result.as_ref().err().and_then(CallError::generator_fault) {
-            None => Ok(Attempt { endpoint, method, outcome, replies }),
-            Some(fault) => Err(Box::pin(user.back_off(fault)).await),
-        }
+        let client = user.session.client.duplex();
+        let start = Start::Metered(Rc::clone(client.meter()));
+        let call = async |user: &mut Runner, in_flight: &mut InFlight| {
+            let mut call = Call::begin(client, head, Some(method), rules);
+            if self.step.duration.is_some() {
+                in_flight.mark_waiting();
+            }
+            if let Some(message) = only_message {
+                call.send(message, true);
+            }
+            let replies = self.converse(user, endpoint, binding, &mut call, in_flight).await?;
+            Ok((call.finish(), replies))
+        };
+        let (outcome, replies) = user.measure_exchange(endpoint, start, call).await?;
+        Ok(Attempt { endpoint, method, outcome, replies })
     }
 
+    fn is_unauthorized(self, attempt: &Attempt<'p>) -> bool {
+        matches!(&attempt.outcome.result, Ok(status) if status.code == Code::Unauthenticated)
+            && !self.step.expected.contains(&Code::Unauthenticated)
+    }
+
+    fn record_rejection(self, user: &mut Runner, attempt: &Attempt<'p>) {
+        self.record(user, attempt);
+    }
+}
+
+impl GrpcProgram {
     fn head(&self, user: &mut Runner) -> Result<(EndpointId, Rc<RequestHead>), Flow> {
         let (endpoint, outgoing) = user.ready(&self.request)?;
         if let Some(head) = self.fixed_head.get() {
@@ -268,25 +282,6 @@ impl GrpcProgram {
         }
     }
 
-    fn is_to_authenticate(&self, user: &Runner, attempt: &Attempt<'_>) -> bool {
-        matches!(&attempt.outcome.result, Ok(status) if status.code == Code::Unauthenticated)
-            && !self.step.expected.contains(&Code::Unauthenticated)
-            && user.can_authorize()
-    }
-
-    /// As after status 401: the sample is the second call, or the first if `on_unauthorized` did not come to its end.
-    async fn authenticate_and_retry(&self, user: &mut Runner, refused: Attempt<'_>) -> Flow {
-        let flow = user.authorize().await;
-        if flow != Flow::Continue {
-            self.record(user, &refused);
-            return flow;
-        }
-        match self.attempt(user).await {
-            Ok(attempt) => self.record(user, &attempt),
-            Err(flow) => flow,
-        }
-    }
-
     /// Checks, extracts and records. Replies are decoded only here, so that it is no part of the latency.
     fn record(&self, user: &mut Runner, Attempt { endpoint, method, outcome, replies }: &Attempt<'_>) -> Flow {
         let (checks, extracts) = (&self.request.checks, &self.request.extracts);
@@ -313,7 +308,7 @@ impl GrpcProgram {
             }
         }
         let call = CallExchange { method, outcome, metadata: &outcome.metadata, first_reply: replies.first() };
-        user.record_call(*endpoint, &call, failure.as_deref());
+        user.record_exchange(*endpoint, &outcome.completion(), failure.as_deref(), Some(&call));
         if has_variables { Flow::Continue } else { Flow::EndTask }
     }
 }
@@ -348,29 +343,5 @@ impl Runner {
             let waited_us = began.elapsed().as_micros() as u64 + self.lag_us().unwrap_or(0);
             recorder.metrics.record(first_event, Fixed(waited_us.into()), clock.now_us());
         }
-    }
-
-    pub(crate) fn begin_call(
-        &mut self,
-        endpoint: EndpointId,
-        head: Rc<RequestHead>,
-        method: Option<&MethodDescriptor>,
-        rules: ReplyRules,
-    ) -> (Call, InFlight) {
-        let client = self.session.client.duplex();
-        let in_flight = InFlight::new(self, endpoint, Start::Metered(Rc::clone(client.meter())));
-        (Call::begin(client, head, method, rules), in_flight)
-    }
-
-    pub(crate) fn finish_call(&mut self, call: Call, in_flight: InFlight) -> Outcome {
-        let outcome = call.finish();
-        in_flight.landed();
-        self.count_exchanges(outcome.exchanges);
-        outcome
-    }
-
-    pub(crate) fn record_call(&mut self, endpoint: EndpointId, call: &CallExchange<'_>, failure: Option<&str>) {
-        let Outcome { latency, ended, phases, content_bytes, .. } = *call.outcome;
-        self.record_exchange(endpoint, &Exchanged { latency, ended, phases, failure, content_bytes }, Some(call));
     }
 }

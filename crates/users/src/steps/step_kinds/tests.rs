@@ -18,10 +18,10 @@ use crate::shared::context::ArbiterContext;
 
 /// A whole kind of step: `{ shout: text, into: variable }` records a sample, and sets the variable to the text in capitals.
 mod shout {
-    use akrida_model::stats::recorder::{EndpointId, Phases};
+    use akrida_model::stats::recorder::EndpointId;
 
     use super::*;
-    use crate::protocols::recording::Exchanged;
+    use crate::protocols::completion::Completion;
 
     #[derive(Clone, Debug)]
     pub(super) struct Shout {
@@ -53,9 +53,8 @@ mod shout {
                 Ok(text) => text.to_uppercase(),
                 Err(error) => return user.exception(&error.to_string()),
             };
-            let (latency, ended, phases) = (Duration::ZERO, Instant::now(), Phases::default());
             let failure = text.is_empty().then_some("silence");
-            user.record_exchanged(*endpoint, &Exchanged { latency, ended, phases, failure, content_bytes: 0 });
+            user.record_exchange(*endpoint, &Completion::new(Duration::ZERO, Instant::now()), failure, None);
             if let Some(variable) = &step.into {
                 user.session.set(variable, text.into());
             }

@@ -1,0 +1,86 @@
+//! Sends a step's request with its credentials, and again after a digest challenge or `on_unauthorized`.
+
+use std::rc::Rc;
+
+use akrida_http::observe::Event;
+
+use crate::flow::Flow;
+use crate::runner::Runner;
+use crate::steps::request_program::RequestProgram;
+
+/// The request of a step, in any protocol.
+pub(crate) trait Retryable<'r>: Copy {
+    type Reply;
+
+    fn request(self) -> &'r RequestProgram;
+
+    /// Renders and sends it once. What cannot be sent is recorded, and ends the task.
+    async fn send_once(self, user: &mut Runner) -> Result<Self::Reply, Flow>;
+
+    /// Gives the user the digest challenge of a reply. Returns whether there is one.
+    async fn take_challenge(self, _user: &mut Runner, _reply: &Self::Reply) -> Result<bool, Flow> {
+        Ok(false)
+    }
+
+    /// Whether a reply rejects the credentials, although the step does not expect that.
+    fn is_unauthorized(self, reply: &Self::Reply) -> bool;
+
+    /// Records such a reply as the step's sample, since no retry follows.
+    fn record_rejection(self, user: &mut Runner, reply: &Self::Reply);
+}
+
+impl Runner {
+    /// The reply that is the step's sample: that of the retry, if there was one.
+    pub(crate) async fn send_with_retries<'r, S: Retryable<'r>>(&mut self, step: S) -> Result<S::Reply, Flow> {
+        // All but the plain request is boxed, so that it adds nothing to the size of a user.
+        let reply = match step.request().auth {
+            None => step.send_once(self).await?,
+            Some(_) => Box::pin(self.send_with_credentials(step)).await?,
+        };
+        if step.is_unauthorized(&reply) && self.can_authorize() {
+            return Box::pin(self.authorize_and_retry(step, reply)).await;
+        }
+        Ok(reply)
+    }
+
+    async fn send_with_credentials<'r, S: Retryable<'r>>(&mut self, step: S) -> Result<S::Reply, Flow> {
+        self.acquire_token(step.request()).await?;
+        let reply = step.send_once(self).await?;
+        if step.request().uses_digest() && step.take_challenge(self, &reply).await? {
+            return step.send_once(self).await;
+        }
+        Ok(reply)
+    }
+
+    async fn authorize_and_retry<'r, S: Retryable<'r>>(
+        &mut self,
+        step: S,
+        rejected: S::Reply,
+    ) -> Result<S::Reply, Flow> {
+        match self.authorize().await {
+            Flow::Continue => self.send_with_credentials(step).await,
+            flow => {
+                step.record_rejection(self, &rejected);
+                Err(flow)
+            }
+        }
+    }
+
+    /// Whether there is an `on_unauthorized` that is not running.
+    pub(crate) fn can_authorize(&self) -> bool {
+        !self.authorizing && !self.program.classes[self.spec.class].on_unauthorized.is_empty()
+    }
+
+    /// Runs `on_unauthorized`.
+    pub(crate) async fn authorize(&mut self) -> Flow {
+        let program = Rc::clone(&self.program);
+        self.context.show(&Event::Begins("on_unauthorized"));
+        // The lag is that of the refused request, not of those that log in.
+        let lag_us = self.take_lag_us();
+        self.authorizing = true;
+        let flow = self.run_steps(&program.classes[self.spec.class].on_unauthorized).await;
+        self.authorizing = false;
+        self.put_lag_back(lag_us);
+        flow
+    }
+}
