@@ -18,7 +18,7 @@ fn version(commit: Option<&str>) -> String {
 }
 
 /// What `AKRIDA_COMMIT` says, as in a container without the repository, or cargo wrote into the published crate, or git
-/// knows. Git is asked for optimised builds only: others would have to be built anew after every commit.
+/// knows. Git is asked for optimised builds only: others would have to be built again after every commit.
 fn commit() -> Option<String> {
     println!("cargo::rerun-if-env-changed=AKRIDA_COMMIT");
     if let Some(commit) = env::var("AKRIDA_COMMIT").ok().filter(|commit| !commit.is_empty()) {

@@ -17,7 +17,7 @@ use crate::cli::{self, Environment};
 use crate::program::{concluded_by, refused};
 
 /// A load test whose users are code of the program. It has the command line, the reports and the exit codes of
-/// `akrida`, but for `-f`, which is refused, and for the subcommands, of which it has `run` alone.
+/// `akrida`, except for `-f`, which is refused, and for the subcommands, of which it has `run` alone.
 ///
 /// ```no_run
 /// use akrida::prelude::*;

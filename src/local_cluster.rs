@@ -1,4 +1,4 @@
-//! Masters and workers as processes of this program on loopback, with their files in a temporary folder.
+//! Masters and workers as processes of this program on loopback, with their files in a temporary directory.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -123,12 +123,12 @@ impl LocalCluster {
     /// The address of the web pages of a master that does not lead, with its name.
     pub(crate) async fn pages(&self) -> Option<(String, String)> {
         let leader = self.leader(None).await?;
-        // The last in the list has the lowest priority: the lead is not given back to it meanwhile.
+        // The last in the list has the lowest priority: leadership is not given back to it meanwhile.
         let follower = self.masters.iter().rev().find(|master| master.name != leader)?;
         Some((follower.name.clone(), format!("http://127.0.0.1:{}/", follower.web_port)))
     }
 
-    /// Starts whoever has ended again, as a supervisor does, for as long as the cluster lives.
+    /// Starts each process that has ended again, as a supervisor does, for as long as the cluster lives.
     pub(crate) fn supervise(self: &Rc<Self>) {
         let cluster = Rc::downgrade(self);
         actix_rt::spawn(async move {
@@ -220,10 +220,10 @@ fn spawn(folder: &TempDir, name: &str, arguments: &[String]) -> anyhow::Result<C
     child.with_context(|| format!("{name} does not start"))
 }
 
-/// This program in a folder of its own, without the variables and files of whoever started the first one.
+/// This program in a directory of its own, without the variables and files of the user who started the first one.
 fn command(program: &Path, folder: &Path, arguments: &[String]) -> Command {
     let mut command = Command::new(program);
-    // Without HOME, the home folder is that of the user whose process it is, with the user's `.locust.conf`.
+    // Without HOME, the home directory is that of the user whose process it is, with the user's `.locust.conf`.
     command.current_dir(folder).args(arguments).env_clear().env("HOME", folder);
     if let Some(path) = std::env::var_os("PATH") {
         command.env("PATH", path);

@@ -1,4 +1,4 @@
-//! The life of users: steps, stops, exceptions and panics.
+//! The incarnation of users: steps, stops, exceptions and panics.
 
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use actix::{Actor, Addr, Context, Handler};
-use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::engine::user_pool::{Acknowledgement, ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineOptions, EngineServices, RowOrigin, RunLinks};
 use akrida_actors::observer::ObserverOptions;
 use akrida_actors::worker::{AwaitEnd, Retire, WorkerActor, WorkerEnd};
@@ -186,32 +186,32 @@ impl ExternalRunner for Elsewhere {
 }
 
 impl UserPool for Elsewhere {
-    fn launch(&mut self, _: PlanClock, _: SlotSet, _: u64) -> Taken {
+    fn launch(&mut self, _: PlanClock, _: SlotSet, _: u64) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn start(&self, specs: Vec<UserSpec>) -> Taken {
+    fn start(&self, specs: Vec<UserSpec>) -> Acknowledgement {
         self.started.fetch_add(specs.len() as u64, Ordering::Relaxed);
         Box::pin(ready(()))
     }
 
-    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Taken {
+    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Taken {
+    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn suspend(&self, _: StopMode) -> Taken {
+    fn suspend(&self, _: StopMode) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn resume(&self, _: u64) -> Taken {
+    fn resume(&self, _: u64) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn stop_all(&self, _: StopMode) -> Taken {
+    fn stop_all(&self, _: StopMode) -> Acknowledgement {
         let stay = Arc::clone(&self.stay);
         Box::pin(async move { until(|| !stay.load(Ordering::Relaxed)).await })
     }

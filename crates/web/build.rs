@@ -16,7 +16,7 @@ const SOURCES: [&str; 8] = [
     "vite.config.ts",
 ];
 
-/// The pages as a published crate has them: built, since whoever installs it may have no Node.
+/// The pages as a published crate has them: built, since a user who installs it may have no Node.
 const BUILT: &str = "pages";
 
 /// The sources of the pages, in the repository.

@@ -60,7 +60,7 @@ pub(super) fn check(
     }
     let scenario = or_noted(source.scenario(flags, effective, environment, role), &mut problems);
     problems.extend(request_log_conflict(flags, effective, environment, &scenario));
-    // A program may bear the name of a folder.
+    // A program may bear the name of a directory.
     let is_python = !source.is_program() && is_locustfile(&scenario, &environment.current_dir);
     if !source.is_program() && !is_python {
         let refused = flags.load.host.as_deref().and_then(|host| values::http_host(host).err());
@@ -212,7 +212,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
             ..ProjectOptions::default()
         },
         host: load.host.clone(),
-        // Beside the web UI, whoever looks at it may end the run.
+        // Beside the web UI, the operator who looks at it may end the run.
         params: RunParams {
             may_be_stopped: mode != StartMode::Headless,
             baseline_estimates,

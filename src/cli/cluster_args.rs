@@ -20,7 +20,7 @@ const CA_VARIABLE: &str = "AKRIDA_MASTERS_CA";
 /// The variable with the API token to authenticate with.
 const TOKEN_VARIABLE: &str = "AKRIDA_TOKEN";
 
-/// The variable with the name and the password to sign in with: the one that tells masters whom to let in.
+/// The variable with the name and the password to sign in with: the one that tells masters whom to admit.
 const LOGIN_VARIABLE: &str = "AKRIDA_WEB_AUTH";
 
 /// Which masters to ask.
@@ -108,7 +108,7 @@ pub struct DoctorArgs {
     pub config: Option<PathBuf>,
     /// Which of its masters this host is.
     pub node: Option<String>,
-    /// The folder that holds its data directory, if it is not the one of the configuration.
+    /// The directory that holds its data directory, if it is not the one of the configuration.
     pub data_dir: Option<PathBuf>,
     /// Whether the findings are shown as JSON.
     pub json: bool,

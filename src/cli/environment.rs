@@ -1,4 +1,4 @@
-//! The surroundings that the command line depends on: variables, folders and the machine.
+//! The surroundings that the command line depends on: variables, directories and the machine.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -15,9 +15,10 @@ use nix::unistd::{AccessFlags, access};
 pub struct Environment {
     /// The environment variables.
     pub variables: BTreeMap<OsString, OsString>,
-    /// The home folder, where `.locust.conf` is looked for.
+    /// The home directory, where `.locust.conf` is looked for.
     pub home: Option<PathBuf>,
-    /// The folder that relative paths start from, where `locust.conf`, `pyproject.toml` and `akrida.yml` are looked for.
+    /// The directory that relative paths start from, where `locust.conf`, `pyproject.toml` and `akrida.yml` are looked
+    /// for.
     pub current_dir: PathBuf,
     /// The cores that this process may use.
     pub cores: NonZeroUsize,
@@ -25,7 +26,7 @@ pub struct Environment {
     pub host_name: String,
     /// The number of this process.
     pub process_id: u32,
-    /// The folder in which masters have a folder of their own, unless they are told another one.
+    /// The directory in which masters have a directory of their own, unless they are told another one.
     pub data_root: PathBuf,
     /// Whether the program was started under the name `locust`.
     pub is_named_locust: bool,
@@ -38,8 +39,8 @@ const SYSTEM_DATA: (&str, &str) = ("/var/lib", "/var/lib/akrida");
 const LOCAL_DATA: &str = "./akrida-data";
 
 impl Environment {
-    /// The surroundings of this process. What the system does not tell is left out: no home folder, one core, and
-    /// `.` for the current folder.
+    /// The surroundings of this process. What the system does not tell is left out: no home directory, one core, and
+    /// `.` for the current directory.
     #[must_use]
     pub fn of_process() -> Self {
         Self {
@@ -79,7 +80,7 @@ impl Environment {
     }
 }
 
-/// The system's place for data if this process can write there, or else one in the current folder.
+/// The system's place for data if this process can write there, or else one in the current directory.
 fn data_root() -> PathBuf {
     let (parent, own) = (Path::new(SYSTEM_DATA.0), Path::new(SYSTEM_DATA.1));
     let writable = |folder: &Path| access(folder, AccessFlags::W_OK | AccessFlags::X_OK).is_ok();

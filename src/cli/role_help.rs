@@ -11,7 +11,7 @@ use super::flags::{Flags, command, help_option};
 /// What the help of a command has.
 struct Role {
     name: &'static str,
-    /// Headings with all of their options, but for some.
+    /// Headings with all of their options, except for some.
     headings: &'static [&'static str],
     but_for: &'static [&'static str],
     /// Options under other headings.

@@ -240,7 +240,7 @@ pub(super) fn with_role(
 }
 
 /// The configuration of the only master of a run on one machine: it has nobody to wait for before it leads, and its worker
-/// is silent only while the whole process stands still.
+/// is silent only while the whole process is stalled.
 fn of_one_machine() -> MasterFile {
     let election_timeout = Some(defaults::ELECTION_TIMEOUT_ALONE);
     MasterFile {

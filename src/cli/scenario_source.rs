@@ -71,7 +71,7 @@ pub(super) fn find_default(environment: &Environment) -> Option<&'static str> {
 fn file(flags: &Flags, environment: &Environment, role: Role) -> Result<PathBuf, Problem> {
     let named = flags.scenario.locustfile.clone();
     if role == Role::Worker {
-        // Scenarios come from the masters, but for those that only Locust can run.
+        // Scenarios come from the masters, except for those that only Locust can run.
         let is_for_locust =
             |named: &PathBuf| is_locustfile(named, &environment.current_dir) || named.as_os_str() == SENT_LOCUSTFILE;
         let found = find_default(environment).filter(|_| flags.cluster.listen.is_none());

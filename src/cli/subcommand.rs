@@ -22,7 +22,7 @@ const PYTHON_VARIABLE: &str = "AKRIDA_PYTHON";
 /// Says which master of a configuration this host is.
 const NODE_VARIABLE: &str = "AKRIDA_NODE";
 
-/// Names the folder in which that master has its data directory.
+/// Names the directory in which that master has its data directory.
 const DATA_VARIABLE: &str = "AKRIDA_DATA_DIR";
 
 /// Whether the first argument after the program's name is that of a subcommand.

@@ -87,7 +87,7 @@ pub(crate) fn spawn_rate(text: &str) -> Result<f64, String> {
     }
 }
 
-/// What a run is held to, written as in a scenario.
+/// The thresholds of a run, written as in a scenario.
 pub(crate) fn threshold(text: &str) -> Result<Threshold, String> {
     parse(text, Options::default()).map_err(|error| format!("\"{text}\": {error}"))
 }

@@ -1,4 +1,4 @@
-//! `akrida cluster`: shows a cluster, changes its masters, and lets workers in again.
+//! `akrida cluster`: shows a cluster, changes its masters, and readmits workers.
 
 use akrida_api::{AddMember, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy, limits};

@@ -120,7 +120,8 @@ fn say(name: &str, imported: &Imported) {
     print_to_stderr(&notes.collect::<String>());
 }
 
-/// Holds the scenario by what `akrida check` says. What a source says may be nothing that a scenario can: then people mend it.
+/// Holds the scenario by what `akrida check` says. What a source says may be nothing that a scenario can: then people
+/// fix it.
 fn check(output: Option<&Path>, imported: &Imported) -> Exit {
     let name = output.map_or_else(|| "the scenario".to_owned(), |path| path.display().to_string());
     let source = Source { name: &name, text: &imported.scenario, format: Format::Yaml };

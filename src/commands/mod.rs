@@ -1,4 +1,4 @@
-//! Carries out what the command line asks for, with a file for each subcommand.
+//! Executes what the command line asks for, with a file for each subcommand.
 
 mod attend;
 mod backup;

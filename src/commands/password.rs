@@ -45,7 +45,7 @@ impl Silence {
         let before = tcgetattr(io::stdin())?;
         let mut silent = before.clone();
         silent.local_flags.remove(LocalFlags::ECHO);
-        // Held back until the thread waits for them: not every shell mends a terminal that was left silent.
+        // Held back until the thread waits for them: not every shell repairs a terminal that was left silent.
         let signals: SigSet = OF_THE_END.into_iter().collect();
         signals.thread_block()?;
         tcsetattr(io::stdin(), SetArg::TCSANOW, &silent)?;

@@ -19,7 +19,7 @@ use anyhow::{Context, anyhow, bail};
 use super::backup::warn_of_missing_files;
 use crate::cli::{Environment, RestoreArgs, roles};
 
-/// Fills the empty data folder of a master.
+/// Fills the empty data directory of a master.
 pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
     let config = configuration(arguments)?;
     let (snapshot, origin) = backup::read(&arguments.file)?;

@@ -16,7 +16,7 @@ use super::run::exit_of;
 /// A run that was started, or queued if it is detached.
 pub(super) struct SubmittedRun {
     pub(super) run: RunId,
-    /// Whether the operator has wished it to stop meanwhile.
+    /// Whether the operator has asked it to stop meanwhile.
     pub(super) is_unwanted: bool,
 }
 

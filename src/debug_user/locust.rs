@@ -3,17 +3,17 @@
 use std::time::Duration;
 
 use akrida_http::observe::{Event, Sent};
-use akrida_kind::debug::{DebugEvent, Exchange, Outcome, Times};
+use akrida_kind::debug::{DebugEvent, Exchange, RequestOutcome, Times};
 use akrida_model::http::headers::Headers;
 use akrida_samples::exchange::parse_head;
 use akrida_samples::mask::find_in_message;
 use akrida_scenario::response::ResponseView;
 use bytes::Bytes;
 
-use super::text::{self, Shown};
+use super::text::{self, DisplayOptions};
 
 /// What is written for an event.
-pub(super) fn output(event: DebugEvent, shown: Shown) -> Vec<u8> {
+pub(super) fn output(event: DebugEvent, shown: DisplayOptions) -> Vec<u8> {
     let of = |event| text::format_event(&event, shown);
     let lines = match event {
         DebugEvent::Print(bytes) => return bytes,
@@ -32,12 +32,12 @@ pub(super) fn output(event: DebugEvent, shown: Shown) -> Vec<u8> {
     lines.into_bytes()
 }
 
-fn lines_of(Exchange { request, outcome, times }: Exchange, shown: Shown) -> String {
+fn lines_of(Exchange { request, outcome, times }: Exchange, shown: DisplayOptions) -> String {
     let body = request.body.map(|body| Bytes::from(body.start));
     let sent = Sent { url: request.url.into(), head: request.head, body: body.as_ref() };
     let received = match outcome {
-        Outcome::Error(error) => format!("< no response: {error}\n"),
-        Outcome::Response { status, headers, body } => {
+        RequestOutcome::Error(error) => format!("< no response: {error}\n"),
+        RequestOutcome::Response { status, headers, body } => {
             let (headers, body) = (HeaderList(headers), body.unwrap_or_default());
             let (body, body_cut) = (&body.start, body.is_truncated);
             let view = ResponseView { status, headers: &headers, body, body_cut, elapsed: Duration::ZERO };
@@ -72,7 +72,7 @@ pub(super) fn find_secrets(event: &DebugEvent) -> Vec<String> {
         &parse_head(request.head.as_bytes()),
         request.body.as_ref().map_or(&[], |body| &body.start),
     ));
-    if let Outcome::Response { headers, body, .. } = &exchange.outcome {
+    if let RequestOutcome::Response { headers, body, .. } = &exchange.outcome {
         found.extend(find_in_message(headers, body.as_ref().map_or(&[], |body| &body.start)));
     }
     found

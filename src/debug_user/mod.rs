@@ -17,7 +17,7 @@ use akrida_samples::mask::Masker;
 use akrida_scenario::secrets::SecretRules;
 use akrida_users::lifecycle::watched::find_secrets;
 use akrida_users::shared::setup_values::SetupValues;
-use text::Shown;
+use text::DisplayOptions;
 
 /// Output of one hook that is kept for printing; the rest is left out.
 const WITHHELD_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -25,7 +25,7 @@ const WITHHELD_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Writes what the observed user does to standard output.
 #[derive(Debug, Default)]
 pub struct DebugPrinter {
-    shown: Shown,
+    shown: DisplayOptions,
     /// The variables as they were shown last.
     variables: RefCell<BTreeMap<String, String>>,
     failures: Cell<u64>,
@@ -42,10 +42,10 @@ impl DebugPrinter {
     /// A printer, which shows secrets or masks them, and so many bytes of each body, or 16 KiB.
     #[must_use]
     pub fn new(shows_secrets: bool, body_bytes: Option<u64>) -> Self {
-        let usual = Shown::default();
+        let usual = DisplayOptions::default();
         let body_bytes = body_bytes.map_or(usual.body_bytes, |bytes| usize::try_from(bytes).unwrap_or(usize::MAX));
         Self {
-            shown: Shown { secrets: shows_secrets, body_bytes },
+            shown: DisplayOptions { secrets: shows_secrets, body_bytes },
             masker: Masker::from_environment([]).into(),
             ..Self::default()
         }

@@ -21,21 +21,21 @@ const VALUE_SHOWN_CHARS_MAX: usize = 1_000;
 
 /// What is shown of a request and its response.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Shown {
+pub(super) struct DisplayOptions {
     /// Whether values of `Authorization`, `Cookie` and the like are.
     pub(super) secrets: bool,
     /// Bytes of each body.
     pub(super) body_bytes: usize,
 }
 
-impl Default for Shown {
+impl Default for DisplayOptions {
     fn default() -> Self {
         Self { secrets: false, body_bytes: BODY_SHOWN_BYTES }
     }
 }
 
 /// The lines of an event that needs no memory of the ones before.
-pub(super) fn format_event(event: &Event<'_>, shown: Shown) -> String {
+pub(super) fn format_event(event: &Event<'_>, shown: DisplayOptions) -> String {
     match event {
         Event::Begins(name) => format!("\n== {name}\n"),
         Event::Sends(sent) => request(sent, shown),
@@ -96,7 +96,7 @@ pub(super) fn changes(shown: &mut BTreeMap<String, String>, variables: &[(Arc<st
     lines
 }
 
-fn request(sent: &Sent<'_>, shown: Shown) -> String {
+fn request(sent: &Sent<'_>, shown: DisplayOptions) -> String {
     let mut lines = format!("\n> {}\n", sent.url);
     for line in sent.head.trim_end().lines() {
         match line.split_once(": ") {
@@ -114,7 +114,7 @@ fn request(sent: &Sent<'_>, shown: Shown) -> String {
     lines
 }
 
-fn reply_with_times(reply: &Response, took: Took, shown: Shown) -> String {
+fn reply_with_times(reply: &Response, took: Took, shown: DisplayOptions) -> String {
     let view = ResponseView {
         status: reply.status,
         headers: &reply.headers,
@@ -128,7 +128,7 @@ fn reply_with_times(reply: &Response, took: Took, shown: Shown) -> String {
 pub(super) fn response(
     view: &ResponseView<'_>,
     headers: impl IntoIterator<Item = (impl AsRef<str>, impl AsRef<str>)>,
-    shown: Shown,
+    shown: DisplayOptions,
 ) -> String {
     let mut lines = format!("< {}\n", view.status);
     for (name, value) in headers {
@@ -140,7 +140,7 @@ pub(super) fn response(
 }
 
 /// A body with a mark before each line, cut where it is long, and its size alone where it is no text.
-fn body(content: &[u8], longer: bool, mark: char, shown: Shown) -> String {
+fn body(content: &[u8], longer: bool, mark: char, shown: DisplayOptions) -> String {
     if content.is_empty() {
         return String::new();
     }
@@ -214,7 +214,7 @@ mod tests {
 
     #[test]
     fn bodies_are_cut_and_what_is_no_text_is_counted() {
-        let usual = Shown::default();
+        let usual = DisplayOptions::default();
         assert_eq!(body(b"a\nb", false, '<', usual), "<\n< a\n< b\n");
         assert_eq!(body(&[0xff, 0xfe], false, '<', usual), "<\n< (2 bytes of binary data)\n");
         let form = b"--x\r\nA: b\r\n\r\ntext\r\n--x\r\nC: d\r\n\r\nP\0\xff\r\n--x--\r\n";
@@ -223,7 +223,7 @@ mod tests {
         let long = "ä".repeat(BODY_SHOWN_BYTES);
         let lines = body(long.as_bytes(), false, '>', usual);
         assert!(lines.ends_with(&format!("> ({BODY_SHOWN_BYTES} bytes of {} are shown)\n", long.len())), "{lines}");
-        let all = Shown { body_bytes: long.len(), ..usual };
+        let all = DisplayOptions { body_bytes: long.len(), ..usual };
         assert_eq!(body(long.as_bytes(), false, '>', all), format!(">\n> {long}\n"));
     }
 }

@@ -23,10 +23,11 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// The time from which on a disk is slow for a log: statistics and actions wait for it.
 const SLOW: Duration = Duration::from_millis(20);
 
-/// Checks the data folder of a master and the disk under it. The folder may not be there yet, unless the master runs.
+/// Checks the data directory of a master and the disk under it. The directory may not be there yet, unless the master
+/// runs.
 #[must_use]
 pub fn check(folder: &Path, election_timeout: Duration, runs: bool) -> Vec<Finding> {
-    // Whoever may not look does not know.
+    // A user who may not look does not know.
     if runs && matches!(folder.try_exists(), Ok(false)) {
         return vec![lost(folder)];
     }
@@ -57,8 +58,8 @@ fn scarce(folder: &str, free_bytes: u64, size_bytes: u64) -> Option<Finding> {
     })
 }
 
-/// Writes to `there`, which is on the disk of the folder, and says how long that takes. Beyond the election time-out the
-/// masters could not keep a leader.
+/// Writes to `there`, which is on the disk of the directory, and says how long that takes. Beyond the election timeout
+/// the masters could not keep a leader.
 fn fsync(folder: &Path, there: &Path, election_timeout: Duration) -> Finding {
     let shown = folder.display();
     let folder_there = there.to_owned();

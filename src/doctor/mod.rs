@@ -19,7 +19,7 @@ pub mod network;
 pub enum Verdict {
     /// As it should be.
     Ok,
-    /// It works, but somebody should look at it.
+    /// It works, but an operator should look at it.
     Warn,
     /// It does not work.
     Fail,
@@ -56,7 +56,7 @@ impl Finding {
         Self { check, verdict: Verdict::Ok, found: found.into(), advice: String::new() }
     }
 
-    /// It works, but somebody should look at it.
+    /// It works, but an operator should look at it.
     pub fn warn(check: &'static str, found: impl Into<String>, advice: impl Into<String>) -> Self {
         Self { check, verdict: Verdict::Warn, found: found.into(), advice: advice.into() }
     }

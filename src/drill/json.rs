@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::outcome::Outcome;
+use super::outcome::DrillOutcome;
 use super::verdict::Goals;
 
 /// The version of the form; it changes when a key changes its meaning or goes.
@@ -12,7 +12,7 @@ const SCHEMA_VERSION: u32 = 1;
 
 /// All outcomes, and whether all of them were good enough. `error` is why the drills after them were not done.
 #[must_use]
-pub fn report(outcomes: &[Outcome], goals: &Goals, error: Option<&str>) -> Value {
+pub fn report(outcomes: &[DrillOutcome], goals: &Goals, error: Option<&str>) -> Value {
     let passed = error.is_none() && outcomes.iter().all(|outcome| goals.missed_by(outcome).is_empty());
     json!({
         "schema_version": SCHEMA_VERSION,
@@ -24,7 +24,7 @@ pub fn report(outcomes: &[Outcome], goals: &Goals, error: Option<&str>) -> Value
     })
 }
 
-fn drill(outcome: &Outcome, goals: &Goals) -> Value {
+fn drill(outcome: &DrillOutcome, goals: &Goals) -> Value {
     let missed = goals.missed_by(outcome);
     let load = outcome.load.as_ref().map(|load| {
         json!({

@@ -8,5 +8,5 @@ pub mod table;
 pub mod verdict;
 
 pub use load::Load;
-pub use outcome::{Counted, Outcome};
+pub use outcome::{DrillOutcome, RequestCounts};
 pub use verdict::Goals;

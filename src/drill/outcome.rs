@@ -9,7 +9,7 @@ use super::load::Load;
 
 /// What was measured from the outside while one drill was done.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Outcome {
+pub struct DrillOutcome {
     /// Which drill.
     pub drill: Drill,
     /// In which round, from 1.
@@ -29,12 +29,12 @@ pub struct Outcome {
     /// The longest silence of the live feed before and during the drill, for a page on the master that it was done to.
     pub feed_gap: [Duration; 2],
     /// Samples, counted in two ways.
-    pub counted: Counted,
+    pub counted: RequestCounts,
 }
 
 /// Requests as their sender and the result of the run count them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counted {
+pub struct RequestCounts {
     /// Sent, and not in the result.
     pub lost: u64,
     /// In the result more often than they were sent.
@@ -43,7 +43,7 @@ pub struct Counted {
     pub received: Option<u64>,
 }
 
-impl Outcome {
+impl DrillOutcome {
     /// Samples that were lost; `None` if nobody can know. The last count of a worker that dies goes with it, so that only
     /// a target that counts shows what was lost.
     #[must_use]
@@ -80,7 +80,7 @@ mod tests {
 
     #[test]
     fn what_a_dead_worker_took_with_it_is_known_by_the_count_of_the_target_alone() {
-        let without_count = |drill| Outcome { counted: Counted::default(), ..outcome(drill) };
+        let without_count = |drill| DrillOutcome { counted: RequestCounts::default(), ..outcome(drill) };
         assert_eq!(outcome(Drill::KillWorker).lost(), Some(0));
         assert_eq!(without_count(Drill::KillWorker).lost(), None);
         assert_eq!(without_count(Drill::KillLeader).lost(), Some(0));

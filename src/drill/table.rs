@@ -7,7 +7,7 @@ use std::time::Duration;
 use akrida_api::Drill;
 use akrida_report::table::{self, Column};
 
-use super::outcome::Outcome;
+use super::outcome::DrillOutcome;
 use super::verdict::Goals;
 
 /// Rows are printed as they come, so each column has room for its usual cells.
@@ -47,8 +47,8 @@ pub fn head() -> String {
 
 /// The line of an outcome, and below it what was not good enough.
 #[must_use]
-pub fn row(outcome: &Outcome, goals: &Goals) -> String {
-    let Outcome { drill, node, leaderless, attached, load, feed_gap, counted, .. } = outcome;
+pub fn row(outcome: &DrillOutcome, goals: &Goals) -> String {
+    let DrillOutcome { drill, node, leaderless, attached, load, feed_gap, counted, .. } = outcome;
     let missed = goals.missed_by(outcome);
     let none = || "-".to_owned();
     let rates = |load: &super::Load| {
@@ -78,9 +78,9 @@ pub fn row(outcome: &Outcome, goals: &Goals) -> String {
 
 /// What all rounds came to: a line for each drill that was done more than once, and the verdict.
 #[must_use]
-pub fn summary(outcomes: &[Outcome], goals: &Goals) -> String {
+pub fn summary(outcomes: &[DrillOutcome], goals: &Goals) -> String {
     let mut text = String::from("\n");
-    let mut by_drill: BTreeMap<Drill, Vec<&Outcome>> = BTreeMap::new();
+    let mut by_drill: BTreeMap<Drill, Vec<&DrillOutcome>> = BTreeMap::new();
     outcomes.iter().for_each(|outcome| by_drill.entry(outcome.drill).or_default().push(outcome));
     for (drill, of_it) in by_drill.iter().filter(|(_, of_it)| of_it.len() > 1) {
         let mut leaderless: Vec<Duration> = of_it.iter().map(|outcome| outcome.leaderless).collect();
@@ -119,11 +119,11 @@ fn line(cells: [&str; COLUMNS.len()]) -> String {
 
 #[cfg(test)]
 pub(super) mod tests {
-    use super::super::{Counted, Load};
+    use super::super::{Load, RequestCounts};
     use super::*;
 
-    pub(in crate::drill) fn outcome(drill: Drill) -> Outcome {
-        Outcome {
+    pub(in crate::drill) fn outcome(drill: Drill) -> DrillOutcome {
+        DrillOutcome {
             drill,
             round: 1,
             node: "master-1".to_owned(),
@@ -138,7 +138,7 @@ pub(super) mod tests {
                 lag_p99_us: [Some(1_240), Some(2_020)],
             }),
             feed_gap: [Duration::from_secs(1), Duration::from_millis(1_210)],
-            counted: Counted { received: Some(3_000), ..Counted::default() },
+            counted: RequestCounts { received: Some(3_000), ..RequestCounts::default() },
         }
     }
 
@@ -146,7 +146,7 @@ pub(super) mod tests {
 
     #[test]
     fn a_drill_is_a_line_below_the_heads() {
-        let slow = Outcome { leaderless: Duration::from_secs(3), load: None, ..outcome(Drill::PartitionLeader) };
+        let slow = DrillOutcome { leaderless: Duration::from_secs(3), load: None, ..outcome(Drill::PartitionLeader) };
         let shown = head() + &row(&outcome(Drill::KillLeader), &GOALS) + &row(&slow, &GOALS);
         let expected = "
                                WITHOUT  WORKERS                       LOAD   WORST        LAG P99    FEED
@@ -160,7 +160,7 @@ partition-leader master-1       3.00 s   0.15 s                          -      
 
     #[test]
     fn rounds_are_summed_up() {
-        let slow = Outcome { leaderless: Duration::from_secs(3), ..outcome(Drill::KillLeader) };
+        let slow = DrillOutcome { leaderless: Duration::from_secs(3), ..outcome(Drill::KillLeader) };
         let shown = summary(&[outcome(Drill::KillLeader), slow, outcome(Drill::Transfer)], &GOALS);
         let expected = "
 kill-leader      2 times: without a leader 3.00 s (median), 3.00 s (worst), load at least 99.8 %, 0 lost, 0 doubled

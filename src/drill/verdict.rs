@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use akrida_api::Drill;
 
-use super::outcome::Outcome;
+use super::outcome::DrillOutcome;
 
 /// All workers are attached again within this time.
 pub const ATTACHED_WITHIN: Duration = Duration::from_secs(15);
@@ -33,11 +33,11 @@ pub struct Goals {
 impl Goals {
     /// Why an outcome is not good enough; nothing if it is.
     #[must_use]
-    pub fn missed_by(&self, outcome: &Outcome) -> Vec<String> {
+    pub fn missed_by(&self, outcome: &DrillOutcome) -> Vec<String> {
         let mut missed = Vec::new();
         let mut unless = |is_good: bool, reason: String| missed.extend((!is_good).then_some(reason));
         let seconds = |span: Duration| format!("{:.2} s", span.as_secs_f64());
-        let Outcome { leaderless, attached, counted, feed_gap: [_, feed_gap], .. } = outcome;
+        let DrillOutcome { leaderless, attached, counted, feed_gap: [_, feed_gap], .. } = outcome;
         let kills_worker = outcome.drill == Drill::KillWorker;
         unless(
             *leaderless <= self.leader_within,
@@ -65,7 +65,7 @@ impl Goals {
 #[cfg(test)]
 mod tests {
     use super::super::table::tests::outcome;
-    use super::super::{Counted, Load};
+    use super::super::{Load, RequestCounts};
     use super::*;
 
     const GOALS: Goals = Goals { leader_within: Duration::from_secs(2), load_at_least: 0.98 };
@@ -79,12 +79,12 @@ mod tests {
     fn each_goal_can_be_missed() {
         let good = outcome(Drill::KillLeader);
         let load = good.load.clone().expect("load");
-        let bad = Outcome {
+        let bad = DrillOutcome {
             leaderless: Duration::from_millis(2_350),
             attached: None,
             feed_gap: [Duration::from_secs(1), Duration::from_secs(9)],
             load: Some(Load { during_per_s: 150.0, lag_p99_us: [None, Some(250_000)], ..load }),
-            counted: Counted { lost: 3, doubled: 4, received: None },
+            counted: RequestCounts { lost: 3, doubled: 4, received: None },
             ..good
         };
         assert_eq!(
@@ -103,7 +103,8 @@ mod tests {
 
     #[test]
     fn a_killed_worker_may_take_its_last_samples_along_and_no_other_drill_may() {
-        let lossy = |drill| Outcome { counted: Counted { lost: 90, ..Counted::default() }, ..outcome(drill) };
+        let lossy =
+            |drill| DrillOutcome { counted: RequestCounts { lost: 90, ..RequestCounts::default() }, ..outcome(drill) };
         assert_eq!(GOALS.missed_by(&lossy(Drill::KillWorker)), Vec::<String>::new());
         assert_eq!(GOALS.missed_by(&lossy(Drill::KillFollower)), ["90 samples were lost"]);
     }

@@ -1,4 +1,4 @@
-//! Masters as real processes that are added, removed and given the lead, also in mid-run.
+//! Masters as real processes that are added, removed and given leadership, also in mid-run.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,7 +12,7 @@ use crate::support::target::Target;
 
 const LOAD: [&str; 4] = ["-u", "20", "-r", "50"];
 
-/// A fourth master that is let in.
+/// A fourth master that is admitted.
 fn add_a_fourth(cluster: &mut Cluster) -> usize {
     let new = cluster.new_master();
     cluster.start_master(new.number);

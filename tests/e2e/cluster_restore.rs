@@ -83,7 +83,7 @@ fn two_of_three_masters_lost_in_mid_run_leave_all_runs_and_a_cluster_that_works(
     assert!(known.iter().all(|(_, status, _)| status == "stopped"), "{known:?}");
     assert_eq!(known[1].2, first.exchanges(), "{known:?}");
 
-    // The others are let in, and everything works as before.
+    // The others are admitted, and everything works as before.
     for master in lost {
         cluster.start_master(master);
         cluster.await_log(master, "akrida cluster replace");

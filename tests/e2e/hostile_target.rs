@@ -1,4 +1,4 @@
-//! Misbehaving targets: each request fails clearly or is counted, without a panic or a hang beyond the time-out.
+//! Misbehaving targets: each request fails clearly or is counted, without a panic or a hang beyond the timeout.
 
 use crate::support::akrida::{Akrida, Ended};
 use crate::support::bad_server::{BadServer, HUGE_BODY_BYTES, Misbehaviour};
@@ -8,7 +8,7 @@ use crate::support::cluster::free_ports;
 const SCENARIO: &str =
     "users: { Visitor: { timeout: 60s, wait_time: 20ms, tasks: { home: { steps: [ { get: / } ] } } } }";
 
-/// The same with a time-out that is short, for targets that let it pass.
+/// The same with a timeout that is short, for targets that let it pass.
 fn impatient() -> String {
     SCENARIO.replace("60s", "500ms")
 }

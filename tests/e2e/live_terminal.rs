@@ -1,8 +1,8 @@
 //! The live view on a real pseudo-terminal: keys and signals arrive, and the terminal is as before in every way of
 //! ending.
 //!
-//! Each test runs itself a second time as the process on the terminal, but for those of the program, with `--autostart` and
-//! with `hash-password`.
+//! Each test runs itself a second time as the process on the terminal, except for those of the program, with
+//! `--autostart` and with `hash-password`.
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
@@ -219,7 +219,7 @@ fn a_signal_stops_the_run_while_its_terminal_takes_nothing() {
     let log = folder.path().join("run.log");
     let mut terminal = autostarted(folder.path(), slow, &target, &["--logfile", log.to_str().unwrap()]);
     terminal.fill();
-    // Two users need longer for them than it takes until the view is drawn anew.
+    // Two users need longer for them than it takes until the view is drawn again.
     await_requests(&target, 40);
     terminal.signal(Signal::SIGTERM);
     let has_heard = || std::fs::read_to_string(&log).is_ok_and(|log| log.contains("stopping the run"));

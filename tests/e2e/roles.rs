@@ -20,7 +20,7 @@ use crate::support::target::Target;
 /// No test waits longer for a process to get somewhere.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A folder, and the ports of one master that is configured by flags alone.
+/// A directory, and the ports of one master that is configured by flags alone.
 struct Flags {
     folder: TempDir,
     link_port: String,
@@ -383,7 +383,7 @@ fn a_program_with_users_of_its_own_is_master_and_workers() {
     }
 }
 
-/// The report of 12 users of the shop is what the target counted, but for what was under way at the end.
+/// The report of 12 users of the shop is what the target counted, except for what was under way at the end.
 fn assert_shop_is_counted(summary: &Value, target: &Target) {
     let (reported, interrupted) = (exchanges(summary), summary["totals"]["interrupted"].as_u64().expect("a number"));
     // The setup and the teardown have sent one request each.

@@ -1,4 +1,4 @@
-//! What a run is held to by its command line.
+//! The thresholds of a run by its command line.
 
 use serde_json::json;
 

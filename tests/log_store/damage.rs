@@ -8,7 +8,7 @@ use akrida::raft::store::{LogStore, RedbStore, StoreError, Stored};
 
 use super::{copy_folder, entries, entry, hard_state, open, reload, snapshot};
 
-/// A folder with two snapshots and a log that begins before the older one.
+/// A directory with two snapshots and a log that begins before the older one.
 fn sample(folder: &Path) -> Stored {
     let mut store = open(folder);
     store.append(&entries(1..=9, 1), Some(hard_state(1, 1, 8))).unwrap();

@@ -1,4 +1,4 @@
-//! A data folder and a backup as an earlier build left them.
+//! A data directory and a backup as an earlier build left them.
 
 use std::path::Path;
 use std::process::Command;

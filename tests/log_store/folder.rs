@@ -1,4 +1,4 @@
-//! The data folder: whose it is, which format it has, and what a first start leaves when it is interrupted.
+//! The data directory: whose it is, which format it has, and what a first start leaves when it is interrupted.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;

@@ -12,7 +12,7 @@ use akrida::raft::store::{LogStore, RedbStore, StoreError};
 use super::{copy_folder, entries, entry, hard_state, open, reload, snapshot};
 use crate::support::relaunch::exact;
 
-/// Tells the other process what to do, in which folder.
+/// Tells the other process what to do, in which directory.
 const TASK: &str = "AKRIDA_TEST_STORE_TASK";
 const FOLDER: &str = "AKRIDA_TEST_STORE_FOLDER";
 

@@ -8,8 +8,8 @@ use std::process::Command;
 
 use crate::system::documentation::{PROGRAM, blocks, sources};
 
-/// Types what a page says, in a folder with the files that it names and where they are in the sources, on a host of its own.
-/// Runs are shorter than there, and what serves until it is ended goes to the background.
+/// Types what a page says, in a directory with the files that it names and where they are in the sources, on a host of
+/// its own. Runs are shorter than there, and what serves until it is ended goes to the background.
 fn follow(page: &str, files: &[(&str, &str)]) {
     let text = fs::read_to_string(sources().join("docs").join(page)).unwrap();
     let lines: Vec<String> = blocks(&text, "console").iter().flat_map(|block| block.lines()).map(typed).collect();

@@ -7,7 +7,7 @@ use std::process::{Child, Command, Output, Stdio};
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// A folder with a scenario, and the program to run in it.
+/// A directory with a scenario, and the program to run in it.
 #[derive(Debug)]
 pub struct Akrida {
     folder: TempDir,
@@ -29,20 +29,20 @@ pub struct Ended {
 }
 
 impl Akrida {
-    /// A folder that holds `scenario.yml`.
+    /// A directory that holds `scenario.yml`.
     pub fn with_scenario(text: &str) -> Self {
         let folder = tempfile::Builder::new().prefix("akrida-").tempdir().expect("a temporary folder");
         fs::write(folder.path().join("scenario.yml"), text).expect("a file");
         Self { folder, program: None }
     }
 
-    /// An empty folder, and a program that brings its own users.
+    /// An empty directory, and a program that brings its own users.
     pub fn of_program(program: PathBuf) -> Self {
         let folder = tempfile::Builder::new().prefix("akrida-").tempdir().expect("a temporary folder");
         Self { folder, program: Some(program) }
     }
 
-    /// The folder.
+    /// The directory.
     pub fn folder(&self) -> &Path {
         self.folder.path()
     }

@@ -119,7 +119,7 @@ impl Kind {
         }
     }
 
-    /// Writes the shipped file for these masters and ports into a folder with certificates.
+    /// Writes the shipped file for these masters and ports into a directory with certificates.
     pub fn configure(self, folder: &Path, masters: &[String; 3], [plain, tls, stats]: [u16; 3]) {
         let root = folder.display();
         let mut elsewhere: Vec<_> =
@@ -205,7 +205,7 @@ pub fn text_of(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
-/// What Debian's nginx.conf has around the shipped file, with everything in one folder.
+/// What Debian's nginx.conf has around the shipped file, with everything in one directory.
 fn nginx_main(folder: &Path) -> String {
     let root = folder.display();
     let user = user_line(folder);

@@ -95,7 +95,7 @@ impl Cluster {
         cluster
     }
 
-    /// The folder of all files.
+    /// The directory of all files.
     pub fn folder(&self) -> &Path {
         self.folder.path()
     }
@@ -298,7 +298,7 @@ impl Cluster {
         addresses.collect::<Vec<_>>().join(",")
     }
 
-    /// The program with these arguments, in the folder of the cluster.
+    /// The program with these arguments, in the directory of the cluster.
     pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = program();
         command.current_dir(self.folder.path()).args(arguments);

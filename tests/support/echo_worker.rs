@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, Arbiter, Context, Handler};
-use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::engine::user_pool::{Acknowledgement, ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineOptions, EngineServices, RowOrigin, RunLinks};
 use akrida_actors::observer::ObserverOptions;
 use akrida_actors::worker::{MasterSideLink, MasterSideSegment, WorkerActor};
@@ -109,31 +109,31 @@ impl ExternalRunner for NoUsers {
 }
 
 impl UserPool for NoUsers {
-    fn launch(&mut self, _: PlanClock, _: SlotSet, _: u64) -> Taken {
+    fn launch(&mut self, _: PlanClock, _: SlotSet, _: u64) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn start(&self, _: Vec<UserSpec>) -> Taken {
+    fn start(&self, _: Vec<UserSpec>) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Taken {
+    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Taken {
+    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn suspend(&self, _: StopMode) -> Taken {
+    fn suspend(&self, _: StopMode) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn resume(&self, _: u64) -> Taken {
+    fn resume(&self, _: u64) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn stop_all(&self, _: StopMode) -> Taken {
+    fn stop_all(&self, _: StopMode) -> Acknowledgement {
         Box::pin(ready(()))
     }
 

@@ -208,12 +208,12 @@ http {{
     )
 }
 
-/// The folder of a test is its owner's alone, so the workers of root's nginx must stay root.
+/// The directory of a test is its owner's alone, so the workers of root's nginx must stay root.
 pub fn user_line(folder: &Path) -> &'static str {
     if is_root(folder) { "user root;" } else { "" }
 }
 
-/// Whether a folder is root's.
+/// Whether a directory is root's.
 pub fn is_root(folder: &Path) -> bool {
     fs::metadata(folder).is_ok_and(|folder| folder.uid() == 0)
 }

@@ -27,7 +27,7 @@ pub struct Scraped {
     pub balancers: Vec<String>,
 }
 
-/// The folder of the shipped files.
+/// The directory of the shipped files.
 pub fn shipped() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("monitoring")
 }

@@ -9,7 +9,7 @@ use nix::fcntl::OFlag;
 
 /// Has the end that is written to take nothing more until somebody reads the other one.
 pub fn fill(end: &impl AsRawFd) {
-    // It is opened anew, so that whoever else writes to it still waits there.
+    // It is opened again, so that whoever else writes to it still waits there.
     let path = format!("/proc/self/fd/{}", end.as_raw_fd());
     let flags = OFlag::O_NONBLOCK | OFlag::O_NOCTTY;
     let opened = OpenOptions::new().write(true).custom_flags(flags.bits()).open(path);

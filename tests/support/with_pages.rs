@@ -15,7 +15,7 @@ use super::waiting::{eventually, gets_to};
 /// What the program says last when its web UI is there.
 const IS_THERE: &str = "Ctrl-C exits.";
 
-/// The program in a folder of its own. It is killed when this is dropped.
+/// The program in a directory of its own. It is killed when this is dropped.
 #[derive(Debug)]
 pub struct WithPages {
     folder: TempDir,
@@ -24,7 +24,7 @@ pub struct WithPages {
 }
 
 impl WithPages {
-    /// Starts it in a folder with this file, and waits until runs can be started.
+    /// Starts it in a directory with this file, and waits until runs can be started.
     pub fn start(mut program: Command, (file, text): (&str, &str), arguments: &[&str]) -> Self {
         let folder = tempfile::Builder::new().prefix("akrida-pages-").tempdir().expect("a temporary folder");
         fs::write(folder.path().join(file), text).expect("a file");
@@ -88,12 +88,12 @@ impl WithPages {
         serde_json::from_str(&self.file("out.json")).expect("JSON")
     }
 
-    /// The text of a file in its folder.
+    /// The text of a file in its directory.
     pub fn file(&self, name: &str) -> String {
         fs::read_to_string(self.folder.path().join(name)).unwrap_or_else(|_| panic!("no {name}: {}", self.log()))
     }
 
-    /// What it has left in the folder for temporary files.
+    /// What it has left in the directory for temporary files.
     pub fn left_behind(&self) -> Vec<PathBuf> {
         let entries = fs::read_dir(self.folder.path().join("tmp")).expect("a folder");
         entries.map(|entry| entry.expect("an entry").path()).collect()

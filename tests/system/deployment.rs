@@ -13,7 +13,7 @@ mod kubernetes;
 mod machine;
 mod systemd;
 
-/// The folder of the sources.
+/// The directory of the sources.
 pub(crate) fn sources() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }

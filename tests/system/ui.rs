@@ -193,7 +193,8 @@ fn write_scenario(browser: &Browser, text: &str) {
     ));
 }
 
-/// Spoils the scenario, mends it, and runs it for a moment with another host, and another class in place of its only one.
+/// Spoils the scenario, repairs it, and runs it for a moment with another host, and another class in place of its only
+/// one.
 fn run_an_edited_scenario(browser: &Browser, text: &str) {
     browser.press("Scenarios");
     browser.await_that("document.querySelector('.editor') !== null");
@@ -274,7 +275,7 @@ fn leads(master: &str) -> String {
     format!("document.querySelector('[data-item=leader] dd')?.innerText.startsWith('{master} ')")
 }
 
-/// Hands the lead to the master that serves the page, and says which it is.
+/// Hands leadership to the master that serves the page, and says which it is.
 fn lead_with_own_master(browser: &Browser) -> String {
     browser.press("Cluster");
     browser.await_that("document.querySelectorAll('[aria-label=Masters] tbody tr').length === 3");

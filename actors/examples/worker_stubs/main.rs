@@ -15,7 +15,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use actix::{Actor, AsyncContext, Context, Handler, Recipient, SpawnHandle};
 use akrida_cluster::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_transport::addresses::MasterAddress;
 use akrida_transport::masters::{MasterLinks, MasterLinksOptions};
 use akrida_transport::{Downlink, LinkEvent, LinkId, LinkMessage, SendToMaster};
@@ -149,7 +149,7 @@ impl Stub {
         match output {
             Output::Send(message) => self.say(message),
             Output::Heartbeat { sent_us, running } => {
-                self.say(FromWorker::Heartbeat { sent_us, running, vitals: Vitals::default() });
+                self.say(FromWorker::Heartbeat { sent_us, running, vitals: WorkerHealth::default() });
             }
             Output::Prepare(assignment) => {
                 (self.run, self.sealed) = (Some(assignment.run), None);

@@ -11,8 +11,8 @@ use akrida_users::shared::context::SharedContext;
 use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use akrida_users::steps::program::Program;
 
-use super::alarm::Alarm;
-use super::waiting::Waiting;
+use super::lazy_timer::LazyTimer;
+use super::waiting::StopWaiters;
 use crate::limits;
 
 /// Knows the users of one arbiter, and in an open model starts them when arrivals need them.
@@ -23,9 +23,9 @@ pub(super) struct UserHost {
     /// Users that were told to stop because there is no room for them.
     leaving: HashSet<UserIndex>,
     pub(super) load: Option<OpenLoad>,
-    /// Whether no arrivals are let in for now.
+    /// Whether no arrivals are admitted for now.
     pub(super) is_suspended: bool,
-    pub(super) alarm: Rc<Alarm>,
+    pub(super) precise_timer: Rc<LazyTimer>,
     /// Waits for the alarm, which goes off when the next arrival is due.
     pub(super) timer: Option<SpawnHandle>,
     /// How busy users stop for which a move of slots or an edit leaves no room.
@@ -33,7 +33,7 @@ pub(super) struct UserHost {
     /// Users that were told to stop and whose place has a new user already. A move of slots does not wait for those of an
     /// open model: while classes take turns there are always some.
     pub(super) replaced: Vec<(UserIndex, Addr<UserActor>)>,
-    pub(super) waiting: Waiting,
+    pub(super) waiting: StopWaiters,
 }
 
 impl UserHost {
@@ -47,11 +47,11 @@ impl UserHost {
             leaving: HashSet::new(),
             load,
             is_suspended: false,
-            alarm: Rc::default(),
+            precise_timer: Rc::default(),
             timer: None,
             trim_mode: StopMode::Now,
             replaced: Vec::new(),
-            waiting: Waiting::default(),
+            waiting: StopWaiters::default(),
         }
     }
 
@@ -149,7 +149,7 @@ impl Handler<UserEnded> for UserHost {
             self.replaced.retain(|(_, user)| *user != ended.user);
         }
         let left_its_place = self.context.dispatcher.as_ref().is_some_and(|dispatcher| dispatcher.ended(ended.index));
-        // Whoever gets a place that was left for it needs no more memory than there was.
+        // A user that gets a place that was left for it needs no more memory than there was.
         self.start_for_waiting(left_its_place || self.context.permit.may_start(), context);
         self.waiting.user_ended(ended.index);
         self.make_users_fit();

@@ -27,8 +27,8 @@ impl UserHost {
         if let Some(next_us) = load.next_due_us().into_iter().chain(look_us).min() {
             // Those that come soon after another are handed out together.
             let due = self.context.clock.instant_of(next_us).max(Instant::now() + limits::ARRIVAL_TURN);
-            let alarm = Rc::clone(&self.alarm);
-            let rings = async move { alarm.wait_until(due).await }.into_actor(self);
+            let precise_timer = Rc::clone(&self.precise_timer);
+            let rings = async move { precise_timer.wait_until(due).await }.into_actor(self);
             self.timer = Some(context.spawn(rings.map(|(), host, context| host.serve_arrivals(context))));
         }
     }

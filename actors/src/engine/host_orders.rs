@@ -1,4 +1,4 @@
-//! The orders to the host of an arbiter's users, and how it carries them out.
+//! The orders to the host of an arbiter's users, and how it executes them.
 
 use std::sync::Arc;
 
@@ -23,7 +23,6 @@ pub(super) struct Launch {
     pub(super) from_us: u64,
 }
 
-/// Starts users.
 #[derive(Debug, Message)]
 #[rtype(result = "()")]
 pub(super) struct StartUsers(pub(super) Vec<UserSpec>);
@@ -32,9 +31,7 @@ pub(super) struct StartUsers(pub(super) Vec<UserSpec>);
 #[derive(Debug, Message)]
 #[rtype(result = "()")]
 pub(super) struct StopUsers {
-    /// Which.
     pub(super) users: Arc<[UserIndex]>,
-    /// How.
     pub(super) mode: StopMode,
 }
 

@@ -18,7 +18,7 @@ use futures_util::FutureExt;
 use futures_util::future::{LocalBoxFuture, join_all};
 
 use super::running::RunningUsers;
-use super::user_pool::{Taken, UserPool};
+use super::user_pool::{Acknowledgement, UserPool};
 use super::{Preparation, RunLinks};
 
 /// What the hosts of one load know of their place among the others.
@@ -82,32 +82,32 @@ impl LoadPools {
     }
 }
 
-fn joined(taken: impl Iterator<Item = Taken>) -> Taken {
+fn joined(taken: impl Iterator<Item = Acknowledgement>) -> Acknowledgement {
     join_all(taken).map(drop).boxed_local()
 }
 
 impl UserPool for LoadPools {
-    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Taken {
+    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Acknowledgement {
         joined(self.each.iter_mut().map(|pool| pool.users.launch(clock, pool.slots(&slots), from_us)))
     }
 
-    fn start(&self, specs: Vec<UserSpec>) -> Taken {
+    fn start(&self, specs: Vec<UserSpec>) -> Acknowledgement {
         joined(self.each.iter().filter_map(|pool| {
             let own: Vec<_> = specs.iter().copied().filter(|spec| pool.load.classes.contains(&spec.class)).collect();
             (!own.is_empty()).then(|| pool.users.start(own))
         }))
     }
 
-    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Taken {
+    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Acknowledgement {
         self.all.stop(users, mode)
     }
 
-    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Taken {
+    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Acknowledgement {
         let moving = self.each.iter_mut().filter(|pool| pool.iterations.is_none());
         joined(moving.map(|pool| pool.users.move_slots(pool.slots(&slots), at_us, mode)))
     }
 
-    fn order_load(&self, load: usize, order: LoadOrder, mode: StopMode) -> Taken {
+    fn order_load(&self, load: usize, order: LoadOrder, mode: StopMode) -> Acknowledgement {
         let pool = &self.each[load];
         match order {
             LoadOrder::Schedule { arrivals, at_us } => pool.users.change_arrivals(arrivals, at_us, mode),
@@ -119,15 +119,15 @@ impl UserPool for LoadPools {
         }
     }
 
-    fn suspend(&self, mode: StopMode) -> Taken {
+    fn suspend(&self, mode: StopMode) -> Acknowledgement {
         self.all.suspend(mode)
     }
 
-    fn resume(&self, from_us: u64) -> Taken {
+    fn resume(&self, from_us: u64) -> Acknowledgement {
         self.all.resume(from_us)
     }
 
-    fn stop_all(&self, mode: StopMode) -> Taken {
+    fn stop_all(&self, mode: StopMode) -> Acknowledgement {
         self.all.stop_all(mode)
     }
 

@@ -10,15 +10,15 @@
 //! - `hooks`: runs a setup, a refresh or a teardown
 //! - `loads`: a plan of several loads has such users for each
 //! - `host`: does so on one arbiter; `host_orders` is what it is told, `host_arrivals` how it serves the arrivals of an
-//!   `OpenLoad` in an open model, `alarm` wakes it for them in time, `waiting` who waits for users to end
+//!   `OpenLoad` in an open model, `timer` wakes it for them in time, `waiting` who waits for users to end
 
-mod alarm;
 mod capture;
 mod cpu;
 mod hooks;
 mod host;
 mod host_arrivals;
 mod host_orders;
+mod lazy_timer;
 mod loads;
 mod options;
 mod running;

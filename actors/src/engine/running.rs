@@ -22,7 +22,7 @@ use super::host_orders::{
     ChangeArrivals, Launch, MoveSlots, Resume, StartUsers, StopAllUsers, StopUsers, SuspendUsers,
 };
 use super::stats_collector::{Drain, Drained, StatsCollector};
-use super::user_pool::{Taken, UserPool};
+use super::user_pool::{Acknowledgement, UserPool};
 
 /// The users of a run, over all arbiters.
 #[derive(Debug)]
@@ -51,12 +51,12 @@ impl RunningUsers {
 }
 
 impl UserPool for RunningUsers {
-    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Taken {
+    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Acknowledgement {
         self.slots = slots.clone();
         to_each(self.hosts(), std::iter::repeat_with(move || Launch { clock, slots: slots.clone(), from_us }))
     }
 
-    fn start(&self, specs: Vec<UserSpec>) -> Taken {
+    fn start(&self, specs: Vec<UserSpec>) -> Acknowledgement {
         let count = self.arbiters.len().max(1) as u64;
         let mut orders: Vec<Vec<UserSpec>> = (0..count).map(|_| Vec::new()).collect();
         for spec in specs {
@@ -67,31 +67,31 @@ impl UserPool for RunningUsers {
         to_each(self.hosts(), orders.into_iter().map(StartUsers))
     }
 
-    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Taken {
+    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Acknowledgement {
         // Slots may have moved since they started: each arbiter knows its own.
         let users: Arc<[UserIndex]> = users.into();
         to_each(self.hosts(), std::iter::repeat_with(move || StopUsers { users: Arc::clone(&users), mode }))
     }
 
-    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Taken {
+    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Acknowledgement {
         self.slots = slots.clone();
         to_each(self.hosts(), std::iter::repeat_with(move || MoveSlots { slots: slots.clone(), at_us, mode }))
     }
 
-    fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Taken {
+    fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Acknowledgement {
         let order = move || ChangeArrivals { arrivals: Arc::clone(&arrivals), at_us, mode };
         to_each(self.hosts(), std::iter::repeat_with(order))
     }
 
-    fn suspend(&self, mode: StopMode) -> Taken {
+    fn suspend(&self, mode: StopMode) -> Acknowledgement {
         to_each(self.hosts(), std::iter::repeat_with(move || SuspendUsers(mode)))
     }
 
-    fn resume(&self, from_us: u64) -> Taken {
+    fn resume(&self, from_us: u64) -> Acknowledgement {
         to_each(self.hosts(), std::iter::repeat_with(move || Resume { from_us }))
     }
 
-    fn stop_all(&self, mode: StopMode) -> Taken {
+    fn stop_all(&self, mode: StopMode) -> Acknowledgement {
         let gone = to_each(self.hosts(), std::iter::repeat_with(move || StopAllUsers(mode)));
         let feeders = Arc::clone(&self.feeders);
         Box::pin(async move {
@@ -139,7 +139,7 @@ fn add_up(arbiters: Vec<Result<Drained, MailboxError>>) -> Sealed {
 }
 
 /// Sends one message to each actor and waits until all are handled.
-fn to_each<'a, A, M>(actors: impl Iterator<Item = &'a Addr<A>>, messages: impl Iterator<Item = M>) -> Taken
+fn to_each<'a, A, M>(actors: impl Iterator<Item = &'a Addr<A>>, messages: impl Iterator<Item = M>) -> Acknowledgement
 where
     A: Actor + Handler<M>,
     A::Context: ToEnvelope<A, M>,

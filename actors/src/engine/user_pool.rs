@@ -1,4 +1,4 @@
-//! The interface between a worker and the users of a run, whoever runs them.
+//! The interface between a worker and the users of a run, whichever process runs them.
 
 use std::fmt;
 use std::future::ready;
@@ -19,46 +19,46 @@ use futures_util::future::LocalBoxFuture;
 
 use super::{EngineServices, RunLinks};
 
-/// Resolves when an order was taken, or carried out where that is said.
-pub type Taken = LocalBoxFuture<'static, ()>;
+/// Resolves when an order was taken, or executed where that is said.
+pub type Acknowledgement = LocalBoxFuture<'static, ()>;
 
 /// The users of a run. They are gone when it is dropped.
 pub trait UserPool: fmt::Debug {
     /// Starts the clock. In an open model the arrivals of these slots are served that are due at an instant of plan time
     /// or later.
-    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Taken;
+    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Acknowledgement;
 
     /// Starts users.
-    fn start(&self, specs: Vec<UserSpec>) -> Taken;
+    fn start(&self, specs: Vec<UserSpec>) -> Acknowledgement;
 
     /// Stops users. Done when the order is taken, not when the users have ended.
-    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Taken;
+    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Acknowledgement;
 
     /// Stops the users of all slots but these; in an open model serves the arrivals of these from an instant of plan
     /// time on. Done when no user is left in other slots.
-    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Taken;
+    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Acknowledgement;
 
     /// In an open model: arrivals come as this plan says from an instant of plan time on; users that are then too many
     /// stop. Who knows no arrivals has nothing to change.
-    fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Taken {
+    fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Acknowledgement {
         drop((arrivals, at_us, mode));
         Box::pin(ready(()))
     }
 
     /// Changes one load of a plan that has several. Only the engine runs such plans.
-    fn order_load(&self, load: usize, order: LoadOrder, mode: StopMode) -> Taken {
+    fn order_load(&self, load: usize, order: LoadOrder, mode: StopMode) -> Acknowledgement {
         drop((load, order, mode));
         Box::pin(ready(()))
     }
 
     /// Stops all users and lets no arrivals in. Done when no user is left.
-    fn suspend(&self, mode: StopMode) -> Taken;
+    fn suspend(&self, mode: StopMode) -> Acknowledgement;
 
     /// After [`Self::suspend`]: serves arrivals again that are due at an instant of plan time or later.
-    fn resume(&self, from_us: u64) -> Taken;
+    fn resume(&self, from_us: u64) -> Acknowledgement;
 
     /// Stops all users for good. Done when the last one has ended, and everything that was measured can be drained.
-    fn stop_all(&self, mode: StopMode) -> Taken;
+    fn stop_all(&self, mode: StopMode) -> Acknowledgement;
 
     /// Gives users the rows of a `unique` feeder that they wait for; none when no row is left.
     fn give_rows(&self, feeder: u32, rows: &[RowRange]);
@@ -80,7 +80,7 @@ pub trait UserPool: fmt::Debug {
 /// Users that another program runs, and not the engine.
 pub trait ExternalRunner: fmt::Debug + Send + Sync {
     /// Runs a setup or a teardown with the setup's values, until `cancelled` completes.
-    fn run_hook(&self, _: Hook, _: HookValues, _cancelled: Taken) -> LocalBoxFuture<'static, HookOutcome> {
+    fn run_hook(&self, _: Hook, _: HookValues, _cancelled: Acknowledgement) -> LocalBoxFuture<'static, HookOutcome> {
         Box::pin(ready(HookEnd::Failed("this kind of test has no hooks".into()).into()))
     }
 

@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 
 /// Those who wait for users of one arbiter to end.
 #[derive(Debug, Default)]
-pub(super) struct Waiting {
+pub(super) struct StopWaiters {
     for_none: Vec<oneshot::Sender<()>>,
     for_others: Vec<ForOthers>,
     for_room: Vec<oneshot::Sender<()>>,
@@ -21,7 +21,7 @@ struct ForOthers {
     sender: oneshot::Sender<()>,
 }
 
-impl Waiting {
+impl StopWaiters {
     /// Waits until there are no users.
     pub(super) fn for_none(&mut self) -> ResponseFuture<()> {
         let (sender, receiver) = oneshot::channel();
@@ -56,7 +56,7 @@ impl Waiting {
         self.for_others.extract_if(.., |waiting| waiting.left == 0).for_each(|waiting| tell(waiting.sender));
     }
 
-    /// Whether somebody waits until there are no users.
+    /// Whether a caller waits until there are no users.
     pub(super) fn is_for_none(&self) -> bool {
         !self.for_none.is_empty()
     }
@@ -74,7 +74,7 @@ impl Waiting {
 }
 
 fn tell(sender: oneshot::Sender<()>) {
-    // Whoever stopped waiting has no use for the answer.
+    // A caller that stopped waiting has no use for the answer.
     let _ = sender.send(());
 }
 

@@ -13,7 +13,7 @@ use akrida_users::shared::user_spec::{StopMode, UserSpec};
 use futures_util::future::LocalBoxFuture;
 
 use super::Observer;
-use crate::engine::user_pool::{Taken, UserPool};
+use crate::engine::user_pool::{Acknowledgement, UserPool};
 
 #[derive(Debug)]
 pub(crate) struct ObservedPool {
@@ -23,28 +23,28 @@ pub(crate) struct ObservedPool {
 }
 
 impl UserPool for ObservedPool {
-    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Taken {
+    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Acknowledgement {
         self.observer.set_slots(&slots);
         self.observer.start(*self.clock.insert(clock));
         self.users.launch(clock, slots, from_us)
     }
 
-    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Taken {
+    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Acknowledgement {
         self.observer.set_slots(&slots);
         self.users.move_slots(slots, at_us, mode)
     }
 
-    fn suspend(&self, mode: StopMode) -> Taken {
+    fn suspend(&self, mode: StopMode) -> Acknowledgement {
         self.observer.stop();
         self.users.suspend(mode)
     }
 
-    fn resume(&self, from_us: u64) -> Taken {
+    fn resume(&self, from_us: u64) -> Acknowledgement {
         self.clock.into_iter().for_each(|clock| self.observer.start(clock));
         self.users.resume(from_us)
     }
 
-    fn stop_all(&self, mode: StopMode) -> Taken {
+    fn stop_all(&self, mode: StopMode) -> Acknowledgement {
         self.observer.stop();
         self.users.stop_all(mode)
     }
@@ -59,19 +59,19 @@ impl UserPool for ObservedPool {
         })
     }
 
-    fn start(&self, specs: Vec<UserSpec>) -> Taken {
+    fn start(&self, specs: Vec<UserSpec>) -> Acknowledgement {
         self.users.start(specs)
     }
 
-    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Taken {
+    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Acknowledgement {
         self.users.stop(users, mode)
     }
 
-    fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Taken {
+    fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Acknowledgement {
         self.users.change_arrivals(arrivals, at_us, mode)
     }
 
-    fn order_load(&self, load: usize, order: LoadOrder, mode: StopMode) -> Taken {
+    fn order_load(&self, load: usize, order: LoadOrder, mode: StopMode) -> Acknowledgement {
         self.users.order_load(load, order, mode)
     }
 

@@ -12,15 +12,15 @@ use akrida_model::assignment::Assignment;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_os::container::cpu::QuotaMeter;
 use akrida_samples::capture::RunCapture;
-use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_users::shared::permit::SendPermit;
 use akrida_wire::{FromWorker, ToWorker};
 use tokio::sync::{oneshot, watch};
 
-use super::load::{Done, Load};
+use super::load::{Completion, Load};
 use super::log_tail::{LogTail, ReadLog};
 use super::masters::Masters;
-use super::measured::Measured;
+use super::measured::WorkerTotals;
 use super::messages::WorkerEnd;
 use super::relay::{self, MasterSideLink, MasterSideSegment};
 use super::snapshot::WorkerSnapshot;
@@ -50,9 +50,9 @@ pub struct WorkerActor {
     hook: Option<oneshot::Sender<()>>,
     /// How many runs that were given up are not gone yet, be it their users or what was got ready for them.
     leaving: watch::Sender<usize>,
-    vitals: Vitals,
+    vitals: WorkerHealth,
     cpu_quota: QuotaMeter,
-    measured: Arc<Measured>,
+    measured: Arc<WorkerTotals>,
     memory_limit_bytes: Option<u64>,
     /// Why the leader did not want this worker, as it said last.
     put_off: Option<Arc<str>>,
@@ -82,7 +82,7 @@ impl WorkerActor {
             preparing: None,
             hook: None,
             leaving: watch::Sender::new(0),
-            vitals: Vitals::default(),
+            vitals: WorkerHealth::default(),
             cpu_quota: QuotaMeter::start(),
             measured: Arc::default(),
             memory_limit_bytes: None,
@@ -129,7 +129,7 @@ impl WorkerActor {
     }
 
     /// How the worker is at this moment.
-    pub(super) fn sight(&self) -> WorkerSnapshot {
+    pub(super) fn snapshot(&self) -> WorkerSnapshot {
         WorkerSnapshot {
             is_welcomed: self.core.is_welcomed(),
             masters_linked: self.masters.linked(),
@@ -283,7 +283,7 @@ impl WorkerActor {
             Output::Seal => self.seal(context),
             Output::GiveRows { feeder, rows } => load.give_rows(feeder, &rows),
             Output::RowReply(reply) => load.receive_row_reply(reply),
-            // What is no matter of users was carried out before.
+            // What is no matter of users was executed before.
             Output::Send(_)
             | Output::Heartbeat { .. }
             | Output::Prepare(_)
@@ -298,14 +298,14 @@ impl WorkerActor {
     }
 
     /// Takes nothing else on before the arbiters have taken an order, so that orders stay in order.
-    fn wait(taken: Done, context: &mut Context<Self>) {
+    fn wait(taken: Completion, context: &mut Context<Self>) {
         context.wait(actix::fut::wrap_future::<_, Self>(taken).map(|(), _, _| ()));
     }
 
     /// Tells the core when something has been done.
     fn then<T: 'static>(
         run: RunId,
-        done: Done<T>,
+        done: Completion<T>,
         event: impl FnOnce(T) -> RunEvent + 'static,
         context: &mut Context<Self>,
     ) {
@@ -400,7 +400,7 @@ impl WorkerActor {
         }
         self.engine.forget_hooks();
         self.capture = None;
-        self.vitals = Vitals { is_draining: self.vitals.is_draining, ..Vitals::default() };
+        self.vitals = WorkerHealth { is_draining: self.vitals.is_draining, ..WorkerHealth::default() };
         self.load.take()
     }
 
@@ -436,7 +436,7 @@ impl WorkerActor {
 /// Waits until all runs that were given up are gone. No two are on at once, and none is prepared beside another one: what
 /// runs the users may be there for one run after the other.
 async fn all_gone(mut leaving: watch::Receiver<usize>) {
-    // An error means that whoever would tell it is gone with them.
+    // An error means that the actor that would tell it is gone with them.
     let _ = leaving.wait_for(|runs| *runs == 0).await;
 }
 

@@ -30,7 +30,7 @@ pub(super) struct Load {
 }
 
 /// What is done once the engine has done something.
-pub(super) type Done<T = ()> = LocalBoxFuture<'static, T>;
+pub(super) type Completion<T = ()> = LocalBoxFuture<'static, T>;
 
 impl Load {
     /// A run that is ready.
@@ -49,12 +49,12 @@ impl Load {
     }
 
     /// Starts its clock: plan time is 0 so long after the origin.
-    pub(super) fn launch(&mut self, origin: Instant, anchor_us: i64, slots: SlotSet) -> Done {
+    pub(super) fn launch(&mut self, origin: Instant, anchor_us: i64, slots: SlotSet) -> Completion {
         self.clock = PlanClock::anchored_after(origin, anchor_us);
         self.users.launch(self.clock, slots, served_from_us(self.clock.now_us()))
     }
 
-    pub(super) fn start(&self, starts: &[UserStart]) -> Done {
+    pub(super) fn start(&self, starts: &[UserStart]) -> Completion {
         let specs = starts.iter().map(|start| UserSpec {
             index: UserIndex(start.index),
             class: start.class,
@@ -63,33 +63,33 @@ impl Load {
         self.users.start(specs.collect())
     }
 
-    pub(super) fn stop(&self, users: Vec<u64>) -> Done {
+    pub(super) fn stop(&self, users: Vec<u64>) -> Completion {
         self.users.stop(users.into_iter().map(UserIndex).collect(), self.stop_mode)
     }
 
-    pub(super) fn move_slots(&mut self, slots: SlotSet) -> Done {
+    pub(super) fn move_slots(&mut self, slots: SlotSet) -> Completion {
         self.users.move_slots(slots, handover_us(self.clock.now_us()), self.stop_mode)
     }
 
-    pub(super) fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64) -> Done {
+    pub(super) fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64) -> Completion {
         self.users.change_arrivals(arrivals, at_us, self.stop_mode)
     }
 
-    pub(super) fn order_load(&self, load: usize, order: LoadOrder) -> Done {
+    pub(super) fn order_load(&self, load: usize, order: LoadOrder) -> Completion {
         self.users.order_load(load, order, self.stop_mode)
     }
 
     /// Stops all users so that none is left within this time.
-    pub(super) fn suspend(&self, within_us: u64) -> Done {
+    pub(super) fn suspend(&self, within_us: u64) -> Completion {
         self.users.suspend(self.stop_mode_within(within_us))
     }
 
-    pub(super) fn resume(&self) -> Done {
+    pub(super) fn resume(&self) -> Completion {
         self.users.resume(self.clock.now_us())
     }
 
     /// Stops all users for good, so that none is left within this time if there is one.
-    pub(super) fn end(&self, within_us: Option<u64>) -> Done {
+    pub(super) fn end(&self, within_us: Option<u64>) -> Completion {
         let gone = self.users.stop_all(within_us.map_or(self.stop_mode, |within_us| self.stop_mode_within(within_us)));
         let capture = Arc::clone(&self.capture);
         Box::pin(async move {
@@ -103,7 +103,7 @@ impl Load {
         })
     }
 
-    pub(super) fn abandon(&self) -> Done {
+    pub(super) fn abandon(&self) -> Completion {
         self.users.stop_all(StopMode::Now)
     }
 
@@ -118,7 +118,7 @@ impl Load {
     }
 
     /// `ends_segment` if the statistics are reset after this interval.
-    pub(super) fn drain(&self, segment: u32, ends_segment: bool) -> Done<Sealed> {
+    pub(super) fn drain(&self, segment: u32, ends_segment: bool) -> Completion<Sealed> {
         if ends_segment {
             self.capture.announce_reset();
         }

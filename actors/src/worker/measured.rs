@@ -8,7 +8,7 @@ use akrida_model::stats::metrics::Metrics;
 
 /// What a worker has measured since it started.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Measured {
+pub struct WorkerTotals {
     /// Requests, failed ones included.
     pub requests: u64,
     /// Failures among them.
@@ -18,13 +18,13 @@ pub struct Measured {
     pub builtins: Metrics,
 }
 
-impl Default for Measured {
+impl Default for WorkerTotals {
     fn default() -> Self {
         Self { requests: 0, failures: 0, latency: Histogram::new(limits::LATENCY_DIGITS), builtins: Metrics::default() }
     }
 }
 
-impl Measured {
+impl WorkerTotals {
     /// Adds what was measured since the last time.
     pub(super) fn add(&mut self, measurements: &Measurements) {
         let requests = measurements.endpoints.iter().filter(|(key, _)| key.kind == EndpointKind::Request);
@@ -52,7 +52,7 @@ mod tests {
         take(EndpointKey::request("GET", "/"), 1_000);
         take(EndpointKey::request("GET", "/slow"), 30_000);
         take(EndpointKey::group("checkout"), 31_000);
-        let mut measured = Measured::default();
+        let mut measured = WorkerTotals::default();
         (0..2).for_each(|_| measured.add(&measurements));
         assert_eq!((measured.requests, measured.latency.count(), measured.latency.sum_us()), (4, 4, 62_000));
     }

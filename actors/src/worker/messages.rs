@@ -17,7 +17,7 @@ use super::warnings::RunWarning;
 #[rtype(result = "()")]
 pub struct Connect(pub Recipient<Uplink>);
 
-/// Asks the worker to leave in good order: it stops its users, waits until its last delta is safe and says goodbye.
+/// Asks the worker to leave gracefully: it stops its users, waits until its last delta is safe and says goodbye.
 /// [`AwaitEnd`] tells when that is done.
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "()")]
@@ -51,10 +51,7 @@ pub enum WorkerEnd {
         lost_deltas: usize,
     },
     /// A master refused it, or none could be reached. The process should end with an error.
-    Rejected {
-        /// Why.
-        reason: Arc<str>,
-    },
+    Rejected { reason: Arc<str> },
 }
 
 impl Handler<Connect> for WorkerActor {
@@ -128,7 +125,7 @@ impl Handler<GiveUp> for WorkerActor {
     type Result = bool;
 
     fn handle(&mut self, GiveUp { reason }: GiveUp, context: &mut Context<Self>) -> bool {
-        let may_give_up = self.sight().may_give_up;
+        let may_give_up = self.snapshot().may_give_up;
         if may_give_up {
             self.step(Input::Unreachable { reason }, context);
         }

@@ -21,7 +21,7 @@ mod warnings;
 
 pub use actor::WorkerActor;
 pub use log_tail::ReadLog;
-pub use measured::Measured;
+pub use measured::WorkerTotals;
 pub use messages::{AwaitEnd, Connect, Drain, GiveUp, Retire, WorkerEnd};
 pub use relay::{MasterSideLink, MasterSideSegment};
 pub use snapshot::{Inspect, WorkerSnapshot};

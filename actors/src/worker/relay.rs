@@ -18,7 +18,6 @@ use crate::limits;
 pub struct MasterSideSegment {
     /// The host's epoch.
     pub epoch: u64,
-    /// The segment.
     pub segment: Segment,
 }
 
@@ -62,8 +61,8 @@ impl MasterSideLink {
     }
 }
 
-/// Sends segments to whoever leads, until their link is dropped. Only one is in the leader's mailbox at a time, which
-/// leaves the rest of it to deltas and heartbeats.
+/// Sends segments to the master that leads, until their link is dropped. Only one is in the leader's mailbox at a time,
+/// which leaves the rest of it to deltas and heartbeats.
 pub(super) async fn forward(
     mut messages: mpsc::Receiver<FromWorker>,
     leader: watch::Receiver<Option<Way>>,

@@ -12,7 +12,6 @@ use akrida_wire::FromWorker;
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
 pub struct RunWarning {
-    /// The run.
     pub run: RunId,
     /// The text, without the worker's name. It is cut to one line.
     pub text: String,

@@ -42,7 +42,7 @@ pub struct Comparison {
     pub regressed: bool,
     /// The result as a whole.
     pub result: Outcome,
-    /// Why, in one line.
+    /// The reason for the result, in one line.
     pub message: String,
     /// A line about each run, the new one last.
     pub runs: Vec<String>,
@@ -67,13 +67,13 @@ pub struct Comparison {
 /// A metric in the baseline and in the new run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ListedMetric {
-    /// Its name.
+    /// The name of the custom or built-in metric.
     pub name: String,
-    /// Which of its figures.
+    /// The aggregate of the metric that is compared.
     pub figure: String,
     /// The mean of the baselines.
     pub base: Option<f64>,
-    /// In the new run.
+    /// The value in the new run.
     pub new: Option<f64>,
 }
 

@@ -22,9 +22,9 @@ pub struct Estimates {
 /// What decides whether a run can be compared.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RunFacts {
-    /// Its id.
+    /// The id of the run, as in `/api/v1/runs/{id}`.
     pub id: String,
-    /// Its scenario.
+    /// The name of the scenario or its file.
     pub scenario: String,
     /// Its planned load.
     pub load: PlannedLoad,
@@ -65,11 +65,11 @@ pub enum SubjectKind {
 /// Something that has figures.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Subject {
-    /// What it is.
+    /// Whether it is the total, an endpoint, a group or a metric.
     pub kind: SubjectKind,
     /// Its name, after its method if it has one.
     pub name: String,
-    /// Its samples.
+    /// How many values were measured.
     pub count: u64,
     /// Whether a threshold says that higher values are better.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -103,11 +103,11 @@ pub enum Figure {
 /// A figure and its interval.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Estimate {
-    /// As measured.
+    /// The measured value.
     pub value: f64,
-    /// Null if unbounded.
+    /// The lower bound of the confidence interval; null if unbounded.
     pub lower: Option<f64>,
-    /// Null if unbounded.
+    /// The upper bound of the confidence interval; null if unbounded.
     pub upper: Option<f64>,
     /// The part of the margins that is due to differences between runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -40,13 +40,13 @@ pub enum Outcome {
 pub struct FigureChange {
     /// The name of a request or transaction with its method, that of a metric, or Aggregated.
     pub endpoint: String,
-    /// Which of these.
+    /// The kind of subject that the figure belongs to.
     pub kind: SubjectKind,
-    /// The figure.
+    /// The statistic that is compared, such as a percentile.
     pub figure: Figure,
     /// The mean of the baselines.
     pub base: Option<f64>,
-    /// In the new run.
+    /// The value in the new run.
     pub new: Option<f64>,
     /// Whether the result is regressed.
     pub regression: bool,

@@ -7,12 +7,12 @@ use utoipa::ToSchema;
 
 use crate::openapi::of_core;
 
-/// Signs somebody in.
+/// Signs a user in.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Login {
-    /// The name.
+    /// An account of the masters' configuration.
     pub user: String,
-    /// The password.
+    /// The password of that account, in plain text.
     pub password: String,
 }
 
@@ -21,7 +21,7 @@ pub struct Login {
 pub struct Identity {
     /// The name of a person, `token:` and that of an API token, or `anonymous` as long as nobody has to sign in.
     pub name: String,
-    /// What they may do.
+    /// The role that limits what the caller may do.
     #[schema(schema_with = of_core::role)]
     pub role: Role,
     /// Whether people have to sign in, and so can sign out.
@@ -35,7 +35,7 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// Somebody who has signed in.
+    /// A user who has signed in.
     #[must_use]
     pub fn new(name: &str, role: Role) -> Self {
         Self { name: name.to_owned(), role, may_sign_out: true, is_read_only: false, address: None }
@@ -53,7 +53,7 @@ impl Identity {
 pub struct MakeToken {
     /// Its name; no other token has it.
     pub name: String,
-    /// What it may do.
+    /// The role of requests that carry the token.
     #[schema(schema_with = of_core::role)]
     pub role: Role,
     /// How many days it lives; for ever if it is left out.
@@ -61,19 +61,19 @@ pub struct MakeToken {
     pub days: Option<u32>,
 }
 
-/// A new API token. It is told this once.
+/// A new API token. This is the only response that has its secret.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MadeToken {
-    /// Its name.
+    /// The name under which the token is listed and revoked.
     pub name: String,
-    /// The token itself.
+    /// The secret, to be sent as `Authorization: Bearer`.
     pub token: String,
 }
 
 /// Names an API token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NamedToken {
-    /// Its name.
+    /// The name under which the token is listed and revoked.
     pub name: String,
 }
 
@@ -87,12 +87,12 @@ pub struct NamedUser {
 /// An API token in a list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokenListed {
-    /// Its name.
+    /// The name under which the token is listed and revoked.
     pub name: String,
-    /// What it may do.
+    /// The role of requests that carry the token.
     #[schema(schema_with = of_core::role)]
     pub role: Role,
-    /// Who made it.
+    /// The account or token that created it.
     pub made_by: String,
     /// When, in milliseconds since the Unix epoch.
     pub made_unix_ms: u64,
@@ -120,12 +120,12 @@ impl TokenListed {
     }
 }
 
-/// Somebody who is signed in.
+/// A user who is signed in.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SessionListed {
-    /// Who.
+    /// The account that signed in.
     pub user: String,
-    /// From which address.
+    /// The address of the client that signed in.
     pub from: String,
     /// Since when, in milliseconds since the Unix epoch.
     pub since_unix_ms: u64,
@@ -153,11 +153,11 @@ pub struct AuditListed {
     pub number: u64,
     /// When, in milliseconds since the Unix epoch.
     pub unix_ms: u64,
-    /// Who.
+    /// The account or token that made the request.
     pub who: String,
-    /// From which address.
+    /// The address of the client.
     pub from: String,
-    /// What.
+    /// The action that was requested.
     pub what: String,
     /// What exactly, such as the run; may be empty.
     pub detail: String,

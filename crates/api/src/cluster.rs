@@ -13,7 +13,7 @@ pub const HEARS_NO_LEADER: &str = "this master hears no leader";
 /// The state of a cluster as one master knows it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ClusterStatus {
-    /// The cluster's id.
+    /// The id that the cluster got when it was bootstrapped or restored.
     pub cluster_id: String,
     /// The master that tells this.
     pub name: String,
@@ -23,7 +23,7 @@ pub struct ClusterStatus {
     /// Its clock, in milliseconds since the Unix epoch.
     #[serde(default)]
     pub clock_unix_ms: u64,
-    /// What that master is.
+    /// The Raft role of the master that answers.
     pub role: MasterRole,
     /// The term that it knows.
     pub term: u64,
@@ -57,7 +57,7 @@ pub struct ClusterStatus {
     /// What an operator should look at.
     #[serde(default)]
     pub warnings: Vec<String>,
-    /// Who took the lead recently, oldest first.
+    /// Who became leader recently, oldest first.
     #[serde(default)]
     pub elections: Vec<ElectionStatus>,
     /// Whether the configuration of this master enables drills.
@@ -113,12 +113,12 @@ impl Quorum {
     }
 }
 
-/// A master that took the lead.
+/// A master that became leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ElectionStatus {
     /// The term that it won.
     pub term: u64,
-    /// Its name.
+    /// The master's name in `master_cluster.nodes`.
     pub leader: String,
     /// When, milliseconds since the Unix epoch.
     pub at_unix_ms: u64,
@@ -131,14 +131,14 @@ pub struct ElectionStatus {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum MasterRole {
-    /// It leads.
+    /// It is the leader.
     Leader,
     /// It follows a leader, or waits for one.
     #[default]
     Follower,
-    /// It wants to lead.
+    /// It has started an election.
     Candidate,
-    /// Its data folder is empty, and it waits to be let in.
+    /// Its data directory is empty, and it waits to be admitted.
     Waiting,
 }
 
@@ -158,26 +158,26 @@ impl MasterRole {
 /// Where the leader is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeaderAddress {
-    /// Its name.
+    /// The master's name in `master_cluster.nodes`.
     pub name: String,
-    /// Its host.
+    /// The host name or address of the leader.
     pub host: String,
-    /// Its web port.
+    /// The port of its web UI and HTTP API.
     pub web_port: u16,
 }
 
 /// A master.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MemberStatus {
-    /// Its name.
+    /// The master's name in `master_cluster.nodes`.
     pub name: String,
     /// Its id in the group: 16 hexadecimal digits.
     pub raft_id: String,
-    /// Where others reach it.
+    /// The host name or address at which other masters and workers reach it.
     pub host: String,
     /// Its port for masters and workers.
     pub port: u16,
-    /// Its web port.
+    /// The port of its web UI and HTTP API.
     pub web_port: u16,
     /// Of two masters that could lead, the one with the higher priority does.
     pub priority: i64,
@@ -197,7 +197,7 @@ pub struct MemberStatus {
 /// A worker.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct WorkerStatus {
-    /// Its name.
+    /// The worker's id, as given with `--node-id` or generated.
     pub name: String,
     /// Where it stands: `ready`, `running`, `missing`, …
     pub state: String,
@@ -216,7 +216,7 @@ pub struct WorkerStatus {
     /// The memory that it may use, in bytes, if that is limited; not known to followers.
     #[serde(default)]
     pub memory_limit_bytes: Option<u64>,
-    /// Its tags.
+    /// The tags by which runs select the worker.
     #[serde(default)]
     pub tags: Vec<String>,
     /// The version of its program.
@@ -266,39 +266,39 @@ pub struct StateDigest {
     pub digest: String,
 }
 
-/// Hands the lead to this master.
+/// Hands leadership to this master.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Transfer {
-    /// Its name.
+    /// The name of the master that is to become leader.
     pub to: String,
 }
 
-/// A master to add. It waits with an empty data folder, and knows the others.
+/// A master to add. It waits with an empty data directory, and knows the others.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddMember {
-    /// Its name.
+    /// The master's name in `master_cluster.nodes`.
     pub name: String,
-    /// Where others reach it.
+    /// The host name or address at which other masters and workers reach it.
     pub host: String,
     /// Its port for masters and workers.
     pub port: u16,
-    /// Its web port.
+    /// The port of its web UI and HTTP API.
     pub web_port: u16,
     /// Of two masters that could lead, the one with the higher priority does.
     #[serde(default)]
     pub priority: i64,
 }
 
-/// A worker to let in again.
+/// A worker to readmit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NamedWorker {
-    /// Its name.
+    /// The worker's id, as given with `--node-id` or generated.
     pub name: String,
 }
 
 /// A master to remove or to replace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NamedMember {
-    /// Its name.
+    /// The master's name in `master_cluster.nodes`.
     pub name: String,
 }

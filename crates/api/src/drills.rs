@@ -9,11 +9,11 @@ use utoipa::ToSchema;
 /// What can be drilled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Drill {
-    /// The leader hands the lead to another master.
+    /// The leader hands leadership to another master.
     Transfer,
     /// The leader's process dies without a word.
     KillLeader,
-    /// The leader's process stands still for a while.
+    /// The leader's process is stalled for a while.
     PauseLeader,
     /// Nothing reaches or leaves the leader for a while.
     PartitionLeader,
@@ -21,7 +21,7 @@ pub enum Drill {
     KillFollower,
     /// The process of a worker dies.
     KillWorker,
-    /// All masters are started anew, one after the other, the leader last.
+    /// All masters are restarted, one after the other, the leader last.
     RollingRestart,
 }
 
@@ -72,9 +72,9 @@ impl FromStr for Drill {
 /// What one master or worker is to do to itself. The leader passes it on to the one that it concerns.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Fault {
-    /// The master or worker.
+    /// The name of the master or worker that is to fail.
     pub node: String,
-    /// What.
+    /// The fault to inject.
     pub kind: FaultKind,
     /// How long it lasts, of those that end by themselves.
     #[serde(default)]
@@ -88,13 +88,13 @@ pub struct Fault {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FaultKind {
-    /// It dies at once.
+    /// The process exits at once, as if killed.
     Die,
-    /// It stands still.
+    /// The process stalls.
     Freeze,
     /// Nothing reaches or leaves it.
     CutOff,
-    /// It ends in good order, to be started again.
+    /// The process shuts down gracefully, to be restarted by its supervisor.
     Restart,
 }
 
@@ -103,6 +103,6 @@ pub enum FaultKind {
 pub struct FaultBegins {
     /// How long after this answer was written.
     pub in_ms: u64,
-    /// When that is, milliseconds since the Unix epoch, by the clock of whoever answers.
+    /// When that is, milliseconds since the Unix epoch, by the clock of the master that answers.
     pub at_unix_ms: u64,
 }

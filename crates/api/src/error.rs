@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 pub struct ApiError {
     /// A word for programs, such as `no_leader`.
     pub error: String,
-    /// What is wrong, for people.
+    /// A message for the user. Programs should read `error` instead.
     pub reason: String,
 }
 

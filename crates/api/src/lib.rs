@@ -63,7 +63,7 @@ pub const IDEMPOTENCY_KEY: &str = "idempotency-key";
 /// The error of a run whose data files have to be sent first.
 pub const FILES_LACKING: &str = "files_lacking";
 
-/// The word of an answer to somebody who has not signed in, or not with what is right.
+/// The word of an answer to a client that has not signed in, or not with what is right.
 pub const NOT_LET_IN: &str = "not_let_in";
 
 /// The word for a master whose certificate is not trusted, or that speaks no HTTPS where it should.

@@ -27,7 +27,6 @@ pub struct MasterUrl {
 pub struct Endpoint {
     /// Whether it speaks HTTPS.
     pub is_https: bool,
-    /// The port.
     pub port: u16,
 }
 

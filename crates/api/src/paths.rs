@@ -12,7 +12,6 @@ pub const RUN_VIEW: &str = "/api/v1/runs/{id}/view";
 /// The view of the default run as this master knows it; waits for a newer one with `wait_ms`.
 pub const CURRENT_VIEW: &str = "/api/v1/runs/current/view";
 
-/// Stops a run.
 pub const RUN_STOP: &str = "/api/v1/runs/{id}/stop";
 
 /// Changes the users of a run.
@@ -107,13 +106,10 @@ pub const RUN_DELETE: &str = "/api/v1/runs/{id}/delete";
 /// Lists the schedules, or adds one.
 pub const SCHEDULES: &str = "/api/v1/schedules";
 
-/// Pauses a schedule.
 pub const SCHEDULES_PAUSE: &str = "/api/v1/schedules/pause";
 
-/// Resumes a schedule.
 pub const SCHEDULES_RESUME: &str = "/api/v1/schedules/resume";
 
-/// Deletes a schedule.
 pub const SCHEDULES_DELETE: &str = "/api/v1/schedules/delete";
 
 /// The ended runs of one scenario.
@@ -128,7 +124,7 @@ pub const FEED: &str = "/api/v1/feed";
 /// The state of the cluster, as its leader knows it; with `local=true` as the asked master knows it.
 pub const CLUSTER: &str = "/api/v1/cluster";
 
-/// Hands the lead to another master.
+/// Hands leadership to another master.
 pub const CLUSTER_TRANSFER: &str = "/api/v1/cluster/transfer";
 
 /// Adds a master.
@@ -137,7 +133,7 @@ pub const CLUSTER_ADD: &str = "/api/v1/cluster/add";
 /// Removes a master.
 pub const CLUSTER_REMOVE: &str = "/api/v1/cluster/remove";
 
-/// Lets a master with an empty data folder take the place of the one of its name.
+/// Lets a master with an empty data directory take the place of the one of its name.
 pub const CLUSTER_REPLACE: &str = "/api/v1/cluster/replace";
 
 /// The replicated state as bytes, as the asked master has applied it.
@@ -152,10 +148,10 @@ pub const WORKERS_READMIT: &str = "/api/v1/workers/readmit";
 /// Who makes the request.
 pub const SESSION: &str = "/api/v1/session";
 
-/// Signs somebody in.
+/// Signs a user in.
 pub const LOGIN: &str = "/api/v1/login";
 
-/// Signs somebody out.
+/// Signs a user out.
 pub const LOGOUT: &str = "/api/v1/logout";
 
 /// The API tokens.
@@ -167,7 +163,7 @@ pub const TOKENS_REVOKE: &str = "/api/v1/tokens/revoke";
 /// Who is signed in.
 pub const SESSIONS: &str = "/api/v1/sessions";
 
-/// Signs somebody out everywhere.
+/// Signs a user out everywhere.
 pub const SESSIONS_END: &str = "/api/v1/sessions/end";
 
 /// What was done recently, and by whom.

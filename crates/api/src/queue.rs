@@ -27,9 +27,9 @@ pub struct QueueEntry {
     pub position: u64,
     /// The name of its scenario.
     pub scenario: String,
-    /// Its label.
+    /// The label given with `--profile`.
     pub profile: Option<String>,
-    /// Who submitted it.
+    /// The account or token that submitted the run.
     pub owner: Option<String>,
     /// How many workers it needs; all that have its tags if null.
     pub workers: Option<u32>,
@@ -72,7 +72,7 @@ impl QueueEntry {
 /// What has become of a run that was submitted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct QueueStatus {
-    /// Its id.
+    /// The id of the run, as in `/api/v1/runs/{id}`.
     pub id: String,
     /// `queued`, `started`, `cancelled` or `expired`.
     pub status: String,

@@ -31,7 +31,7 @@ impl StartRun {
         }
         let mut bundle = Arc::unwrap_or_clone(given);
         let selection = &mut bundle.selection;
-        // What a page sends back as it was shown is no wish.
+        // What a page sends back as it was shown is no change.
         let is_known = |host: &String| selection.host.as_ref().is_some_and(|own| are_one(&without_login(own), host));
         if let Some(host) = self.host.as_ref().filter(|host| !is_known(host)) {
             (selection.host, selection.host_was_shown) = (Some(host.clone()), true);

@@ -35,7 +35,7 @@ pub struct RunParams {
     #[serde(default, rename = "stop_timeout_ms", with = "millis")]
     #[schema(value_type = u64)]
     pub stop_timeout: Duration,
-    /// Whether the statistics start afresh once all users are spawned.
+    /// Whether the statistics are reset once all users are spawned.
     #[serde(default)]
     pub reset_stats: bool,
     /// The label of the run.

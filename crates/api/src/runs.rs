@@ -15,7 +15,7 @@ use crate::openapi::of_core;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[schema(as = ClassWish)]
 pub struct ClassRequest {
-    /// Its name.
+    /// The name of the user class in the scenario.
     pub name: String,
     /// Its share among the weighted classes; as the scenario says if `None`.
     #[serde(default)]
@@ -64,10 +64,10 @@ pub struct KeepScenario {
     pub text: Option<String>,
 }
 
-/// Chunks of data files, by their hashes: those that somebody wants to know of, or those that are lacking.
+/// Chunks of data files, by their hashes: those that a client wants to know of, or those that are lacking.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Chunks {
-    /// Which.
+    /// The hashes of the chunks, in hexadecimal.
     #[schema(schema_with = of_core::hashes)]
     pub chunks: Vec<ChunkHash>,
 }
@@ -75,7 +75,7 @@ pub struct Chunks {
 /// A run that was started or queued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Started {
-    /// Its id.
+    /// The id of the run, as in `/api/v1/runs/{id}`.
     pub run: String,
     /// Its position if it waits in the queue; 1 for the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -85,7 +85,7 @@ pub struct Started {
 /// A change of the users of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct EditRun {
-    /// New target.
+    /// The number of users to ramp to.
     pub users: u64,
     /// Users started or stopped per second to get there.
     pub spawn_rate_per_s: f64,
@@ -101,14 +101,14 @@ pub struct Done {
 /// A run in a list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RunListed {
-    /// Its id.
+    /// The id of the run, as in `/api/v1/runs/{id}`.
     pub id: String,
     /// The name of the scenario file, or of the named scenario.
     pub scenario: String,
-    /// Its label.
+    /// The label given with `--profile`.
     #[serde(default)]
     pub profile: Option<String>,
-    /// What people wrote about it.
+    /// Free text that users have added to the run.
     #[serde(default)]
     pub notes: String,
     /// Where it stands, in Locust's words.
@@ -118,7 +118,7 @@ pub struct RunListed {
     /// End, once it has ended.
     #[serde(default)]
     pub ended_unix_ms: Option<u64>,
-    /// Users that exist.
+    /// The users that are running now.
     #[serde(default)]
     pub users: u64,
     /// Requests, failed ones included.
@@ -133,7 +133,7 @@ pub struct RunListed {
     /// Whether the generator spoiled the measurement.
     #[serde(default)]
     pub validity: String,
-    /// Who started it.
+    /// The account or token that started the run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<String>,
     /// The version of its scenario: the SHA-256 of its text and files.

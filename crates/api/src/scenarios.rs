@@ -42,7 +42,7 @@ pub(crate) fn checked_name(what: &str, text: &str) -> Result<String, String> {
 /// Creates or replaces a named scenario.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct SaveScenario {
-    /// Its name.
+    /// The name under which the scenario is saved.
     #[schema(schema_with = of_core::scenario_name)]
     pub name: String,
     /// The scenario with its files; the current version if there is none.
@@ -64,7 +64,7 @@ pub struct SaveScenario {
 /// Names a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ScenarioName {
-    /// Its name.
+    /// The name under which the scenario is saved.
     #[schema(schema_with = of_core::scenario_name)]
     pub name: String,
 }
@@ -72,7 +72,7 @@ pub struct ScenarioName {
 /// Starts a named scenario. Omitted keys of the load are those that it was saved with.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct StartScenario {
-    /// Its name.
+    /// The name under which the scenario is saved.
     #[schema(schema_with = of_core::scenario_name)]
     pub name: String,
     /// As for any start, but without a `bundle`.
@@ -120,7 +120,7 @@ pub struct StartBasis {
 /// A named scenario in a list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ScenarioListed {
-    /// Its name.
+    /// The name under which the scenario is saved.
     pub name: String,
     /// The SHA-256 of its text and files.
     pub version: String,
@@ -130,9 +130,9 @@ pub struct ScenarioListed {
     pub format: String,
     /// The size of its text and files.
     pub bytes: u64,
-    /// Who created it.
+    /// The account or token that created it.
     pub owner: String,
-    /// Who saved this version.
+    /// The account or token that saved this version.
     pub saved_by: String,
     /// When, in milliseconds since the Unix epoch.
     pub saved_unix_ms: u64,
@@ -186,7 +186,7 @@ pub struct ScenarioDetails {
 /// The ended runs of one scenario.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Trend {
-    /// The scenario.
+    /// The name of the scenario or its file.
     pub scenario: String,
     /// The id of its baseline.
     pub baseline: Option<String>,
@@ -211,9 +211,9 @@ pub struct TrendRun {
     pub fail_ratio: f64,
     /// The median of all requests, in microseconds; `None` without requests.
     pub p50_us: Option<u64>,
-    /// The 95th percentile.
+    /// The 95th percentile of all latencies, in microseconds.
     pub p95_us: Option<u64>,
-    /// The 99th percentile.
+    /// The 99th percentile of all latencies, in microseconds.
     pub p99_us: Option<u64>,
 }
 

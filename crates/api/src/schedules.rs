@@ -33,7 +33,7 @@ const LOAD_KEYS: [&str; 12] = [
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AddSchedule {
-    /// Its name.
+    /// The name under which the schedule is listed, paused and removed.
     #[schema(schema_with = of_core::scenario_name)]
     pub name: String,
     /// The named scenario. Each occurrence runs its current version.
@@ -56,7 +56,7 @@ pub struct AddSchedule {
 /// Names a schedule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ScheduleName {
-    /// Its name.
+    /// The name under which the schedule is listed, paused and removed.
     #[schema(schema_with = of_core::scenario_name)]
     pub name: String,
 }
@@ -64,20 +64,20 @@ pub struct ScheduleName {
 /// A schedule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ScheduleListed {
-    /// Its name.
+    /// The name under which the schedule is listed, paused and removed.
     pub name: String,
-    /// The named scenario.
+    /// The saved scenario that it starts.
     pub scenario: String,
-    /// Its cron expression.
+    /// The cron expression that says when it starts a run.
     pub cron: String,
-    /// Its time zone.
+    /// The time zone in which the expression is read.
     pub timezone: String,
     /// Keys of a start that differ from the saved load.
     #[schema(schema_with = of_core::anything)]
     pub load: Map<String, Value>,
-    /// Who added it.
+    /// The account or token that added it.
     pub owner: String,
-    /// Whether it is paused.
+    /// Whether it starts no runs until it is resumed.
     pub is_paused: bool,
     /// When it is due next, in milliseconds since the Unix epoch; null while it is paused.
     pub next_unix_ms: Option<u64>,
@@ -150,7 +150,7 @@ pub fn start_of(schedule: &ScheduleSpec, saved: SavedScenario) -> Result<StartRu
 /// Passes a run that ends by itself.
 ///
 /// # Errors
-/// If it would go on until somebody stops it.
+/// If it would go on until an operator stops it.
 pub fn check_end(spec: RunSpec) -> Result<RunSpec, String> {
     let loads = spec.plan.loads();
     let all_loads_end = !loads.is_empty()

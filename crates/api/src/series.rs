@@ -69,11 +69,11 @@ pub struct WorkerRanking {
 /// A worker in a ranking.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct RankedWorker {
-    /// Its name.
+    /// The worker's id, as given with `--node-id` or generated.
     pub name: String,
-    /// Its tags.
+    /// The tags by which runs select the worker.
     pub tags: Vec<String>,
-    /// Its figures.
+    /// The worker's share of the run's totals.
     #[serde(flatten)]
     #[schema(inline)]
     pub totals: WorkerTotals,
@@ -82,11 +82,11 @@ pub struct RankedWorker {
 /// The workers with a tag.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct RankedTag {
-    /// The tag.
+    /// The tag that these workers share.
     pub name: String,
     /// How many workers have it.
     pub worker_count: u64,
-    /// Their figures together.
+    /// Their share of the run's totals.
     #[serde(flatten)]
     #[schema(inline)]
     pub totals: WorkerTotals,

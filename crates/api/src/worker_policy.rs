@@ -20,7 +20,7 @@ pub enum OnLoss {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Strategy {
-    /// To each as many.
+    /// Each worker gets the same number of users.
     RoundRobin,
     /// To each as many, and fewer to one that is busier than the others.
     LeastLoaded,

@@ -19,7 +19,6 @@ pub type Credentials<'a> = [&'a str; 5];
 
 /// What a signature covers.
 pub struct Request<'a> {
-    /// The method.
     pub method: &'a str,
     /// The path as it is sent.
     pub path: &'a str,
@@ -27,7 +26,6 @@ pub struct Request<'a> {
     pub query: &'a str,
     /// The headers, with `Host`.
     pub headers: Vec<(&'a str, &'a str)>,
-    /// The body.
     pub body: &'a [u8],
 }
 

@@ -54,8 +54,8 @@ pub enum Detail {
 impl ClusterClient {
     /// A client of these masters; at least one.
     #[must_use]
-    pub fn new(masters: Vec<MasterUrl>, patience: RetryPolicy) -> Self {
-        Self { masters: Masters::new(masters, patience) }
+    pub fn new(masters: Vec<MasterUrl>, retry_policy: RetryPolicy) -> Self {
+        Self { masters: Masters::new(masters, retry_policy) }
     }
 
     /// Its masters, beginning with the one that answered last.
@@ -193,8 +193,8 @@ impl ClusterClient {
         self.change(paths::of_run(paths::RUN_EDIT, &run.to_string()), edit).await
     }
 
-    /// The state of the cluster. All masters are asked: one that waits to be let in knows nothing of the cluster, and
-    /// whoever asks wants to know most of all which of them does not answer.
+    /// The state of the cluster. All masters are asked: one that waits to be admitted knows nothing of the cluster, and
+    /// the client that asks wants to know most of all which of them does not answer.
     ///
     /// # Errors
     /// When no master answers.
@@ -238,7 +238,7 @@ impl ClusterClient {
         self.masters.addresses().zip(answers.into_iter().map(|answer| answer.and_then(read))).collect()
     }
 
-    /// Hands the lead to another master.
+    /// Hands leadership to another master.
     ///
     /// # Errors
     /// When it cannot be done, or the cluster cannot act.
@@ -283,7 +283,7 @@ impl ClusterClient {
         self.change(paths::CLUSTER_REMOVE.to_owned(), &NamedMember { name: name.to_owned() }).await
     }
 
-    /// Lets a master with an empty data folder take the place of the one of its name.
+    /// Lets a master with an empty data directory take the place of the one of its name.
     ///
     /// # Errors
     /// As [`ClusterClient::transfer`].
@@ -328,8 +328,8 @@ impl ClusterClient {
     }
 }
 
-/// Which of these is shown: of the cluster that most of the masters belong to, what the leader says, or else whoever knows
-/// the latest term. A master with the disk of another cluster may lead that one, in any term.
+/// Which of these is shown: of the cluster that most of the masters belong to, what the leader says, or else the master
+/// that knows the latest term. A master with the disk of another cluster may lead that one, in any term.
 fn best_of(statuses: &[ClusterStatus]) -> Option<usize> {
     let of_cluster = |id: &str| statuses.iter().filter(|other| !id.is_empty() && other.cluster_id == id).count();
     (0..statuses.len()).max_by_key(|at| {

@@ -19,7 +19,7 @@ pub enum ClientError {
         /// What the last one said, or why it said nothing.
         last: String,
     },
-    /// No master can be spoken with until somebody changes an address or a certificate. Nothing was asked.
+    /// No master can be spoken with until the operator changes an address or a certificate. Nothing was asked.
     #[error("{0}")]
     Insecure(String),
     /// The cluster refuses.
@@ -27,7 +27,6 @@ pub enum ClientError {
     Refused {
         /// The status of the answer.
         status: u16,
-        /// Why.
         error: ApiError,
     },
     /// A data file that the cluster needs cannot be sent.

@@ -19,7 +19,6 @@ use crate::retry::{self, RetryPolicy};
 /// The word for a master that has given no answer, or none that can be used.
 pub(super) const NO_ANSWER: &str = "no_answer";
 
-/// A request.
 #[derive(Clone, Debug)]
 pub(super) struct Request {
     pub(super) method: Method,
@@ -48,12 +47,12 @@ pub(super) struct Masters {
     preferred: Cell<usize>,
     /// Whether any has ever answered.
     answered: Cell<bool>,
-    patience: RetryPolicy,
+    retry_policy: RetryPolicy,
     http: awc::Client,
 }
 
 /// What one master made of a request.
-enum Outcome {
+enum MasterResponse {
     Answered(Answer),
     /// No master will do better.
     Refused(ClientError),
@@ -62,13 +61,13 @@ enum Outcome {
 }
 
 impl Masters {
-    pub(super) fn new(all: Vec<MasterUrl>, patience: RetryPolicy) -> Self {
+    pub(super) fn new(all: Vec<MasterUrl>, retry_policy: RetryPolicy) -> Self {
         let http = http_client(all.iter().find_map(MasterUrl::trust), None, None);
-        Self { all, preferred: Cell::new(0), answered: Cell::new(false), patience, http }
+        Self { all, preferred: Cell::new(0), answered: Cell::new(false), retry_policy, http }
     }
 
-    /// Makes a request with one key, until a master answers it or patience ends. There is none with masters that have never
-    /// answered and cannot without a change of options or certificates.
+    /// Makes a request with one key, until a master answers it or timeout ends. There is none with masters that have
+    /// never answered and cannot without a change of options or certificates.
     pub(super) async fn send(&self, request: &Request) -> Result<Answer, ClientError> {
         let started = Instant::now();
         let key = (request.method != Method::GET).then(|| format!("{:032x}", fastrand::u128(..)));
@@ -78,9 +77,9 @@ impl Masters {
             let mut may_pass = self.answered.get();
             for (place, master) in self.in_turn() {
                 match self.ask_one(master, request, key.as_deref()).await {
-                    Outcome::Answered(answer) => return Ok(answer),
-                    Outcome::Refused(error) => return Err(error),
-                    Outcome::MayPass(fault) => {
+                    MasterResponse::Answered(answer) => return Ok(answer),
+                    MasterResponse::Refused(error) => return Err(error),
+                    MasterResponse::MayPass(fault) => {
                         may_pass |= !fault.is_lasting;
                         last = fault;
                         self.pass_over(place);
@@ -92,12 +91,12 @@ impl Masters {
                 return Err(ClientError::Insecure(last));
             }
             rounds += 1;
-            let pause = self.patience.pause(rounds, fastrand::f64());
-            if started.elapsed() + pause > self.patience.total {
+            let pause = self.retry_policy.pause(rounds, fastrand::f64());
+            if started.elapsed() + pause > self.retry_policy.total {
                 return Err(ClientError::Unreachable { masters: self.names(), waited: started.elapsed(), last });
             }
             if rounds == 1 {
-                let total_s = self.patience.total.as_secs();
+                let total_s = self.retry_policy.total.as_secs();
                 tracing::warn!(
                     "no master is available ({last}); retrying for {total_s} s (--masters or AKRIDA_MASTERS \
                      names others)"
@@ -133,20 +132,21 @@ impl Masters {
     /// none.
     pub(super) async fn send_to_each(&self, request: &Request) -> Vec<Result<Answer, ApiError>> {
         let ask = async |master: &MasterUrl| match self.ask_one(master, request, None).await {
-            Outcome::Answered(answer) => Ok(answer),
-            Outcome::Refused(ClientError::Refused { error, .. }) => {
+            MasterResponse::Answered(answer) => Ok(answer),
+            MasterResponse::Refused(ClientError::Refused { error, .. }) => {
                 Err(ApiError { reason: format!("{master}: {error}"), ..error })
             }
-            Outcome::Refused(error) => Err(ApiError::new(NO_ANSWER, format!("{master}: {error}"))),
-            Outcome::MayPass(Fault { reason, is_lasting }) => {
+            MasterResponse::Refused(error) => Err(ApiError::new(NO_ANSWER, format!("{master}: {error}"))),
+            MasterResponse::MayPass(Fault { reason, is_lasting }) => {
                 Err(ApiError::new(if is_lasting { INSECURE } else { NO_ANSWER }, reason))
             }
         };
         join_all(self.all.iter().map(ask)).await
     }
 
-    async fn ask_one(&self, master: &MasterUrl, request: &Request, key: Option<&str>) -> Outcome {
-        let failed = |fault: Fault| Outcome::MayPass(Fault { reason: format!("{master}: {}", fault.reason), ..fault });
+    async fn ask_one(&self, master: &MasterUrl, request: &Request, key: Option<&str>) -> MasterResponse {
+        let failed =
+            |fault: Fault| MasterResponse::MayPass(Fault { reason: format!("{master}: {}", fault.reason), ..fault });
         if let Err(fault) = locate(&self.http, master).await {
             return failed(fault);
         }
@@ -170,7 +170,7 @@ impl Masters {
             Ok::<_, Fault>((status, body.map_err(|error| Fault::passing(error.to_string()))?))
         };
         match tokio::time::timeout(request.answer_wait, exchange).await {
-            Err(_) => Outcome::MayPass(Fault::passing(format!("{master} does not answer"))),
+            Err(_) => MasterResponse::MayPass(Fault::passing(format!("{master} does not answer"))),
             Ok(Err(fault)) => failed(fault),
             Ok(Ok((status, body))) => {
                 self.answered.set(true);
@@ -184,16 +184,16 @@ impl Masters {
     }
 }
 
-fn judged(master: &MasterUrl, status: u16, body: Bytes, took: Duration) -> Outcome {
+fn judged(master: &MasterUrl, status: u16, body: Bytes, took: Duration) -> MasterResponse {
     if (200..300).contains(&status) {
-        return Outcome::Answered(Answer { master: master.to_string(), body, took });
+        return MasterResponse::Answered(Answer { master: master.to_string(), body, took });
     }
     let error = serde_json::from_slice::<ApiError>(&body).ok();
     if retry::may_pass(status) {
         let reason = error.map_or_else(|| format!("status {status}"), |error| error.reason);
-        return Outcome::MayPass(Fault::passing(format!("{master}: {reason}")));
+        return MasterResponse::MayPass(Fault::passing(format!("{master}: {reason}")));
     }
-    Outcome::Refused(match error {
+    MasterResponse::Refused(match error {
         Some(error) => ClientError::Refused { status, error },
         None => ClientError::Malformed { master: master.to_string(), reason: format!("status {status}") },
     })

@@ -8,7 +8,7 @@ use rustls::{CertificateError, Error};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Fault {
     pub(super) reason: String,
-    /// Whether waiting does not mend it: somebody has to change an address, a certificate or whom to trust.
+    /// Whether waiting does not fix it: the operator has to change an address, a certificate or whom to trust.
     pub(super) is_lasting: bool,
 }
 

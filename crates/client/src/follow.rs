@@ -38,7 +38,7 @@ pub fn follow(client: Rc<ClusterClient>, run: RunId, detail: Detail) -> Followed
             if let Err(reason) = publish(&client, run, detail, &sender).await {
                 *lost.borrow_mut() = Some(reason);
             }
-            // Whoever waits for the next view learns from the end of the sender that there is none.
+            // A caller that waits for the next view learns from the end of the sender that there is none.
         }
     });
     FollowedRun { client, views, orders, is_stopped_from_here: Cell::new(false), lost }
@@ -68,7 +68,7 @@ impl FollowedRun {
         Ok(())
     }
 
-    /// Whether whoever follows it has ordered its end.
+    /// Whether the client that follows it has ordered its end.
     #[must_use]
     pub fn is_stopped_from_here(&self) -> bool {
         self.is_stopped_from_here.get()

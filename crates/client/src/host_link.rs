@@ -45,7 +45,7 @@ struct Link {
 
 /// Why a connection has ended, or was not made.
 #[derive(Debug, thiserror::Error)]
-enum Ended {
+enum Disconnection {
     #[error("the host has dropped the link")]
     Dropped,
     #[error("the master has closed the connection")]
@@ -83,9 +83,9 @@ impl Link {
     }
 
     /// Connects to one master, and carries messages until that ends.
-    async fn connect(&mut self, http: &awc::Client, master: &MasterUrl) -> Ended {
+    async fn connect(&mut self, http: &awc::Client, master: &MasterUrl) -> Disconnection {
         if let Err(fault) = locate(http, master).await {
-            return Ended::NotFound(fault.reason);
+            return Disconnection::NotFound(fault.reason);
         }
         let mut request = http.ws(master.url(&self.path)).max_frame_size(HOST_MESSAGE_BYTES_MAX);
         if let Some(authorization) = master.authorization() {
@@ -94,20 +94,20 @@ impl Link {
         let (sink, stream) = match timeout(HOST_LINK_TIMEOUT, request.connect()).await {
             Ok(Ok((_, socket))) => socket.split(),
             Ok(Err(error)) => return error.into(),
-            Err(_) => return Ended::Timeout,
+            Err(_) => return Disconnection::Timeout,
         };
         let ended = tokio::select! {
             ended = send(sink, &mut self.requests) => ended,
             ended = receive(stream, &self.replies) => ended,
         };
-        ended.err().unwrap_or(Ended::Dropped)
+        ended.err().unwrap_or(Disconnection::Dropped)
     }
 }
 
 async fn send(
     mut sink: impl Sink<Message, Error = WsProtocolError> + Unpin,
     requests: &mut mpsc::Receiver<FromHost>,
-) -> Result<(), Ended> {
+) -> Result<(), Disconnection> {
     while let Some(request) = requests.recv().await {
         sink.feed(Message::Binary(pack(&request))).await?;
         if requests.is_empty() {
@@ -120,11 +120,11 @@ async fn send(
 async fn receive(
     mut stream: impl Stream<Item = Result<Frame, WsProtocolError>> + Unpin,
     replies: &mpsc::Sender<ToHost>,
-) -> Result<(), Ended> {
+) -> Result<(), Disconnection> {
     while !replies.is_closed() {
-        match timeout(HOST_LINK_TIMEOUT, stream.next()).await.map_err(|_| Ended::Timeout)?.transpose()? {
+        match timeout(HOST_LINK_TIMEOUT, stream.next()).await.map_err(|_| Disconnection::Timeout)?.transpose()? {
             Some(Frame::Binary(body)) => drop(replies.try_send(unpack(&body)?)),
-            Some(Frame::Close(_)) | None => return Err(Ended::Closed),
+            Some(Frame::Close(_)) | None => return Err(Disconnection::Closed),
             Some(_) => {}
         }
     }
@@ -132,8 +132,8 @@ async fn receive(
 }
 
 /// Whether a master or a proxy will not change its mind. A master of 0.1.0 answers 404, and hosts no runs.
-fn is_refusal(ended: &Ended) -> bool {
-    matches!(ended, Ended::Connect(WsClientError::InvalidResponseStatus(status))
+fn is_refusal(ended: &Disconnection) -> bool {
+    matches!(ended, Disconnection::Connect(WsClientError::InvalidResponseStatus(status))
         if status.is_client_error() && *status != StatusCode::NOT_FOUND)
 }
 

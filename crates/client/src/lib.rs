@@ -3,7 +3,7 @@
 //! Talks to a cluster over HTTP, through whichever master answers.
 //!
 //! A request is made of one master after the other until one answers it (`exchange`); its key makes that harmless. So
-//! neither a master that is gone nor an election is an error, as long as it ends within the client's patience.
+//! neither a master that is gone nor an election is an error, as long as it ends within the client's timeout.
 
 mod cluster_client;
 pub mod error;

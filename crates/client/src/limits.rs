@@ -5,8 +5,8 @@ use std::time::Duration;
 /// How long a client repeats a request until a master answers it: longer than any election.
 pub const CLIENT_PATIENCE: Duration = Duration::from_secs(60);
 
-/// How long somebody who wants to know how a cluster is waits for a master that answers: any of them does, also without a
-/// leader.
+/// How long an operator who wants to know how a cluster is waits for a master that answers: any of them does, also
+/// without a leader.
 pub const CLIENT_STATUS_PATIENCE: Duration = Duration::from_secs(10);
 
 /// How long a client first waits before it asks all masters again.

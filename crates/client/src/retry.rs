@@ -46,8 +46,8 @@ mod tests {
 
     #[test]
     fn pauses_grow_to_a_bound_and_are_never_less_than_half_of_it() {
-        let patience = RetryPolicy::default();
-        let ms = |rounds, chance| patience.pause(rounds, chance).as_millis();
+        let retry_policy = RetryPolicy::default();
+        let ms = |rounds, chance| retry_policy.pause(rounds, chance).as_millis();
         assert_eq!([1, 2, 3, 4, 5, u32::MAX].map(|rounds| ms(rounds, 1.0)), [200, 400, 800, 1_600, 2_000, 2_000]);
         assert_eq!([ms(1, 0.0), ms(9, 0.0)], [100, 1_000]);
     }

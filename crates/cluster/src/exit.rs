@@ -8,7 +8,7 @@ pub enum Exit {
     /// 0: everything asked for was done, and no request failed.
     Passed,
     /// A run has failed, with the code of its verdict.
-    /// Also 1 when the system refused a port or the data folder to a master or worker: it may do better when it is
+    /// Also 1 when the system refused a port or the data directory to a master or worker: it may do better when it is
     /// started again.
     Failed {
         /// The exit code.

@@ -39,7 +39,7 @@ pub const USERS_CHANGED_PER_TICK_MAX: u64 = 2_000;
 pub const USERS_STARTED_PER_TICK_MAX: usize = 500;
 
 /// How old a launch may be when a worker takes plan time from it. One that may be older, because the worker or the network
-/// stood still, is answered with a heartbeat, whose answer tells plan time anew.
+/// stalled, is answered with a heartbeat, whose answer tells plan time again.
 pub const LAUNCH_AGE_MAX: Duration = Duration::from_millis(500);
 
 /// How long a worker that is to launch asks for plan time until it takes whatever answer comes.
@@ -83,8 +83,8 @@ pub const DELTAS_IN_FLIGHT_OVERLOADED: usize = 2;
 /// How long a worker that leaves waits for its last deltas to be safe.
 pub const RETIRE_WAIT: Duration = Duration::from_secs(30);
 
-/// How long the users of a worker that leaves may take to stop, whatever the run's stop time-out is: what they measure has
-/// to be sealed and safe within [`RETIRE_WAIT`].
+/// How long the users of a worker that leaves may take to stop, whatever the run's stop timeout is: what they measure
+/// has to be sealed and safe within [`RETIRE_WAIT`].
 pub const RETIRE_STOP_MAX: Duration = Duration::from_secs(15);
 
 /// How long a leader waits for participants to get ready for a run.
@@ -205,7 +205,8 @@ pub const REPEAT_PLAN_EVERY: Duration = Duration::from_secs(5);
 /// How soon a worker asks again whose name another process has.
 pub const NOT_NOW_RETRY: Duration = Duration::from_secs(2);
 
-/// How long a leader waits for workers that were there before it led, if no run goes on. Whoever comes later registers again.
+/// How long a leader waits for workers that were there before it led, if no run goes on. A worker that comes later
+/// registers again.
 pub const AWAITED_WORKERS_WAIT: Duration = Duration::from_secs(3);
 
 /// Heartbeats that a worker may miss before another process may take its name.
@@ -229,7 +230,6 @@ pub const HOST_LEADER_PAUSE: Duration = Duration::from_secs(2);
 /// Actions of a host that may wait for the log at once.
 pub const HOST_ACTIONS_IN_FLIGHT_MAX: u64 = 64;
 
-/// Bytes of the name of a host.
 pub const HOST_NAME_BYTES_MAX: usize = 512;
 
 /// Size of a packed message between a host and a master: a message of 8 MiB, and room to spare.

@@ -8,7 +8,7 @@ use akrida_state::owner::Owner;
 use akrida_state::queue::DequeueReason;
 use akrida_state::requirements::{Requirements, Server, Support};
 use akrida_state::schedules::{DueSpan, ScheduleChange, ScheduleSpec};
-use akrida_state::worker::{AvailabilityChange, Unavailability, Vitals, WorkerProfile};
+use akrida_state::worker::{AvailabilityChange, Unavailability, WorkerHealth, WorkerProfile};
 use akrida_wire::FromWorker;
 
 use crate::fixtures::state_after;
@@ -80,7 +80,7 @@ pub(crate) fn commands() -> Vec<Command> {
 fn placement_and_schedules_keep_their_bytes() {
     let state = state_after(commands());
     assert_eq!((state.active_runs().count(), state.queue().count()), (2, 1));
-    let vitals = Vitals { cpu_millis: 700, is_draining: true, ..Vitals::default() };
+    let vitals = WorkerHealth { cpu_millis: 700, is_draining: true, ..WorkerHealth::default() };
     let samples = [
         vec![
             sample_of("commands", &commands()),

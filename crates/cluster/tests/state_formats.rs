@@ -21,7 +21,7 @@ use akrida_model::validity_limits::{Accepted, ValidityLimits};
 use akrida_results::view::RunView;
 use akrida_state::access::{AccessChange, RelayKey, Role, SecretHash};
 use akrida_state::audit::Author;
-use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec, RunWords, UniqueFeeder, WorkerPolicy};
+use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunDescription, RunSpec, UniqueFeeder, WorkerPolicy};
 use akrida_state::drill::DrillNote;
 use akrida_state::master_side::{HostAction, HostId, HostKind};
 use akrida_state::member::Member;
@@ -186,7 +186,7 @@ fn author() -> Author {
     Author { who: "ann".into(), from: "10.0.1.20".into(), what: "POST /api/v1/tokens".into(), is_restricted: false }
 }
 
-/// Every command, in an order in which they can be carried out. New ones go to the end, so that what is before them keeps
+/// Every command, in an order in which they can be executed. New ones go to the end, so that what is before them keeps
 /// its samples; another number in [`STATES`] is for the state after them.
 fn commands() -> Vec<Command> {
     let (run, incarnation) = (RUN, LIFE);
@@ -224,7 +224,10 @@ fn commands() -> Vec<Command> {
         Command::NoteRequest,
         Command::ChangeMembers { seen: vec![member.clone()], wanted: vec![member, second] },
         Command::NoteLeader { term: 2, leader: "master-2".into() },
-        Command::DescribeRun { run, words: RunWords { label: Some("release 7".into()), notes: Some("slow".into()) } },
+        Command::DescribeRun {
+            run,
+            words: RunDescription { label: Some("release 7".into()), notes: Some("slow".into()) },
+        },
         access(AccessChange::SetRelayKey(RelayKey([1; 32]))),
         access(AccessChange::OpenSession { hash: SecretHash([2; 32]) }),
         access(AccessChange::MakeToken { name: "ci".into(), role: Role::Viewer, hash, lives_ms }),

@@ -20,7 +20,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::recorder::{Phases, Recorder, Sample};
 use akrida_model::stop_reason::StopReason;
-use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_wire::body::{pack, pack_named, unpack};
 use akrida_wire::hooks::{HookMessage, HookReport, JobId};
 use akrida_wire::master_side::Segment;
@@ -221,12 +221,12 @@ impl Draw {
             processes: None,
             ..WorkerProfile::default()
         };
-        let vitals = Vitals {
+        let vitals = WorkerHealth {
             users: self.numbers[1],
             cpu_permille: self.small,
             memory_bytes: self.numbers[2],
             memory_limit_bytes: Some(self.numbers[2] / 2),
-            ..Vitals::default()
+            ..WorkerHealth::default()
         };
         vec![
             FromWorker::Hello(Greeting {

@@ -29,12 +29,12 @@ pub struct HashedCredentials {
     pub hash: Secret,
 }
 
-/// Somebody who may log in.
+/// A user who may log in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebUser {
     /// The name; no colon in it.
     pub name: String,
-    /// What it is checked with that somebody is who they say.
+    /// What a user's password is checked against.
     pub proof: Proof,
     /// What they may do.
     pub role: Role,
@@ -69,7 +69,7 @@ impl From<HashedCredentials> for WebUser {
     }
 }
 
-/// The name of somebody who may log in.
+/// The name of a user who may log in.
 ///
 /// # Errors
 /// What is wrong with it.
@@ -118,7 +118,6 @@ fn user_and_rest<'t>(text: &'t str, rest_name: &str) -> Result<(&'t str, &'t str
 pub struct WebTlsFiles {
     /// The certificate and those that lead from it to one that browsers know.
     pub certificate: PathBuf,
-    /// Its key.
     pub key: PathBuf,
 }
 
@@ -129,6 +128,5 @@ pub struct TlsFiles {
     pub ca: PathBuf,
     /// The own certificate chain.
     pub certificate: PathBuf,
-    /// Its key.
     pub key: PathBuf,
 }

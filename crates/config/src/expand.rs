@@ -9,7 +9,7 @@ use akrida_model::line_break::without_line_break;
 use crate::{ConfigContext, keys};
 
 /// Replaces the variables in every text of a document. A text that is a number or a switch afterwards becomes one, so
-/// that `port: ${PORT}` works, but for secrets: nobody could put quotes around one that has only digits. A missing
+/// that `port: ${PORT}` works, except for secrets: nobody could put quotes around one that has only digits. A missing
 /// variable is a problem, and its text stays as it is.
 ///
 /// No message repeats a text: it may be a secret.

@@ -40,16 +40,15 @@ pub struct ConfigContext<'a> {
     /// The value of an environment variable.
     pub variable: &'a dyn Fn(&str) -> Option<String>,
     /// Reads a file that a configuration names, up to [`CONFIG_BYTES_MAX`] bytes. It is given the path as written if
-    /// that is absolute, and one from the folder of the configuration otherwise.
+    /// that is absolute, and one from the directory of the configuration otherwise.
     pub read_file: &'a dyn Fn(&Path) -> io::Result<Vec<u8>>,
     /// The name of this machine.
     pub host_name: &'a str,
-    /// The id of this process.
     pub process_id: u32,
     /// The cores that this process may use.
     pub cores: NonZeroUsize,
-    /// The folder in which masters have a folder of their own, and workers one for data files, unless the configuration
-    /// says otherwise.
+    /// The directory in which masters have a directory of their own, and workers one for data files, unless the
+    /// configuration says otherwise.
     pub data_root: &'a Path,
 }
 
@@ -58,12 +57,11 @@ pub struct ConfigContext<'a> {
 pub enum ConfigFile {
     /// Of masters: of one or of all of a cluster.
     Master(Box<MasterFile>),
-    /// Of workers.
     Worker(Box<WorkerFile>),
 }
 
 /// Reads the text of a configuration file. `file` is its path: messages name it, and files that the configuration
-/// names are looked for in its folder.
+/// names are looked for in its directory.
 ///
 /// # Errors
 /// Every problem of the file, in the order of its lines.

@@ -23,10 +23,10 @@ pub const EXPECTED_WORKERS_MAX: u64 = 100_000;
 /// Connections that a master may be told to accept.
 pub const CONFIGURED_CONNECTIONS_MAX: u64 = 1_000_000;
 
-/// Shortest interval and time-out between masters and workers that can be configured.
+/// Shortest interval and timeout between masters and workers that can be configured.
 pub const TIMER_MIN: Duration = Duration::from_millis(20);
 
-/// Longest interval and time-out between masters and workers that can be configured.
+/// Longest interval and timeout between masters and workers that can be configured.
 pub const TIMER_MAX: Duration = Duration::from_secs(24 * 3_600);
 
 /// How long a request waits for a leader before it is told to come again. Balancers wait longer than this.

@@ -17,7 +17,6 @@ pub struct SocketBind {
     pub port: u16,
 }
 
-/// Where a master is.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct MasterAddress {
     /// A host name, which may have several addresses, or an address.
@@ -38,7 +37,6 @@ impl fmt::Display for MasterAddress {
 /// A host that may have a port: `host`, `host:port`, `::1` or `[::1]:port`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostAndPort {
-    /// The host.
     pub host: String,
     /// The port, if it is given.
     pub port: Option<u16>,

@@ -22,7 +22,7 @@ const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a worker waits after it has tried all masters.
 const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The folder of workers where masters have theirs. Those of one machine may share it.
+/// The directory of workers where masters have theirs. Those of one machine may share it.
 const DATA_FOLDER: &str = "worker-files";
 
 /// The configuration of a worker, with every value filled in.
@@ -38,7 +38,6 @@ pub struct WorkerConfig {
     pub max_reconnect_attempts: Option<u32>,
     /// Its name, the same after a restart only if it is configured.
     pub node_id: String,
-    /// Its tags.
     pub tags: Vec<String>,
     /// The most users that it runs; any number if `None`.
     pub max_users: Option<u64>,
@@ -84,7 +83,6 @@ pub struct WorkerOverrides {
     pub port: Option<u16>,
     /// Its name.
     pub node_id: Option<String>,
-    /// Its tags.
     pub tags: Option<Vec<String>>,
     /// Where it can be observed.
     pub ports: ObservedPorts,
@@ -97,10 +95,7 @@ pub struct WorkerOverrides {
 pub enum WorkerError {
     /// Two things would listen on the same port.
     #[error("port {port} is used twice, by metrics and by health checks")]
-    PortTakenTwice {
-        /// The port.
-        port: u16,
-    },
+    PortTakenTwice { port: u16 },
 }
 
 impl WorkerFile {

@@ -27,7 +27,8 @@ pub struct CoordinatorActor {
 }
 
 impl CoordinatorActor {
-    /// A coordinator that has applied nothing, and what it publishes. `seed` differs with each life of the process.
+    /// A coordinator that has applied nothing, and what it publishes. `seed` differs with each incarnation of the
+    /// process.
     #[must_use]
     pub fn new(settings: Settings, seed: u64, open_log: OpenLog) -> (Self, Published) {
         counters::register();
@@ -49,7 +50,7 @@ impl CoordinatorActor {
         self.wiring.master()
     }
 
-    /// Has the master's part do something, and carries out what it wants.
+    /// Has the master's part do something, and executes what it wants.
     pub(super) fn act(&mut self, act: impl FnOnce(&mut Master<Asker>, Now)) {
         self.wiring.act(&mut self.host, act);
     }

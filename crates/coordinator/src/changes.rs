@@ -1,10 +1,10 @@
-//! Logs which workers are left out, lost or let in again, for operators.
+//! Logs which workers are left out, lost or readmitted, for operators.
 
 use akrida_model::excerpt::summary;
 use akrida_state::command::Command;
 use akrida_state::worker::LossReason;
 
-/// Says it of a command that was carried out.
+/// Says it of a command that was executed.
 pub(super) fn log(command: &Command) {
     match command {
         Command::ExcludeWorker { run, worker, reason } => {

@@ -31,7 +31,7 @@ pub(super) fn applied(took: Duration) {
     APPLIED.observe(took.as_secs_f64());
 }
 
-/// An order was carried out before.
+/// An order was executed before.
 pub(super) fn repeated() {
     REPEATED.inc();
 }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use actix::Recipient;
 use akrida_cluster::coordinator::Now;
-use akrida_cluster::master::{Done, Master, Outcome};
+use akrida_cluster::master::{AppliedCommand, CommandResult, Master};
 use akrida_cluster::wiring::{Downstream, Host, Notice};
 use akrida_model::ids::{LogIndex, ProposalId, WorkerId};
 use akrida_os::wall_clock::now_unix_ms;
@@ -28,7 +28,7 @@ use crate::secrets::WorkerSecrets;
 pub type OpenLog = Box<dyn FnOnce(Recipient<LogMessage>) -> Box<dyn ReplicatedLog> + Send>;
 
 /// Where an answer goes.
-pub(super) type Asker = oneshot::Sender<Outcome>;
+pub(super) type Asker = oneshot::Sender<CommandResult>;
 
 /// The host of the wiring in a real process.
 pub(super) struct ProcessHost {
@@ -81,13 +81,13 @@ impl ProcessHost {
         self.publisher.publish(state, now_us);
     }
 
-    /// Publishes without delay: whoever is answered next is to find the state in the views.
+    /// Publishes without delay: the client that is answered next is to find the state in the views.
     fn publish_at_once(&mut self, state: &ClusterState) {
         self.publisher.hurry(state.applied());
         self.publish(state);
     }
 
-    fn report(&mut self, done: &Done<Asker>, state: &ClusterState) {
+    fn report(&mut self, done: &AppliedCommand<Asker>, state: &ClusterState) {
         if matches!(done.command, Command::Access { .. }) {
             self.publisher.publish_access(state);
         }
@@ -149,8 +149,8 @@ impl Host<Asker, Recipient<Downlink>> for ProcessHost {
         self.host_routes.send(to, message);
     }
 
-    fn answer(&mut self, asker: Asker, outcome: Outcome) {
-        // Whoever stopped waiting has no use for the answer.
+    fn answer(&mut self, asker: Asker, outcome: CommandResult) {
+        // A caller that stopped waiting has no use for the answer.
         let _ = asker.send(outcome);
     }
 

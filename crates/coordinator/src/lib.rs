@@ -26,7 +26,7 @@ mod secrets;
 mod view_maker;
 mod worker_logs;
 
-pub use akrida_cluster::master::{CommandError, Outcome};
+pub use akrida_cluster::master::{CommandError, CommandResult};
 
 pub use actor::CoordinatorActor;
 pub use host::OpenLog;

@@ -2,7 +2,7 @@
 
 use actix::{Context, Handler, Message, MessageResult, ResponseFuture};
 use akrida_cluster::coordinator::{Coordinator, Now, OperatorCommand};
-use akrida_cluster::master::{CommandError, Master, Outcome};
+use akrida_cluster::master::{CommandError, CommandResult, Master};
 use akrida_cluster::wiring::Host;
 use akrida_model::ids::{RaftId, RunId, WorkerId};
 use akrida_state::ClusterState;
@@ -52,9 +52,8 @@ pub struct Dismiss;
 
 /// Has a worker's process die, for a drill.
 #[derive(Clone, Debug, Message)]
-#[rtype(result = "Result<(), Spared>")]
+#[rtype(result = "Result<(), KillRefusal>")]
 pub struct KillWorker {
-    /// Which worker.
     pub worker: WorkerId,
     /// Whether it is only asked if it would be done.
     pub is_question: bool,
@@ -62,7 +61,7 @@ pub struct KillWorker {
 
 /// Why a worker is not killed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Spared {
+pub enum KillRefusal {
     /// This master leads no worker of that name.
     Unknown,
     /// Nothing is known to start it again.
@@ -152,7 +151,7 @@ impl Handler<HostMessage> for CoordinatorActor {
 }
 
 impl Handler<Submit> for CoordinatorActor {
-    type Result = ResponseFuture<Outcome>;
+    type Result = ResponseFuture<CommandResult>;
 
     fn handle(&mut self, Submit { order, request }: Submit, _: &mut Context<Self>) -> Self::Result {
         let master = self.master();
@@ -164,7 +163,7 @@ impl Handler<Submit> for CoordinatorActor {
 }
 
 impl Handler<Propose> for CoordinatorActor {
-    type Result = ResponseFuture<Outcome>;
+    type Result = ResponseFuture<CommandResult>;
 
     fn handle(&mut self, Propose { command, request }: Propose, _: &mut Context<Self>) -> Self::Result {
         self.ask(|master, asker, now| master.command(command, request, asker, now))
@@ -182,7 +181,7 @@ impl Handler<ProveLeadership> for CoordinatorActor {
 
 impl CoordinatorActor {
     /// Has the master's part do something that is answered, now or later.
-    fn ask(&mut self, ask: impl FnOnce(&mut Master<Asker>, Asker, Now)) -> ResponseFuture<Outcome> {
+    fn ask(&mut self, ask: impl FnOnce(&mut Master<Asker>, Asker, Now)) -> ResponseFuture<CommandResult> {
         let (asker, outcome) = oneshot::channel();
         self.act(|master, now| ask(master, asker, now));
         Box::pin(async { outcome.await.unwrap_or(Err(CommandError::Unknown)) })
@@ -206,14 +205,14 @@ impl Handler<Dismiss> for CoordinatorActor {
 }
 
 impl Handler<KillWorker> for CoordinatorActor {
-    type Result = Result<(), Spared>;
+    type Result = Result<(), KillRefusal>;
 
     fn handle(&mut self, KillWorker { worker, is_question }: KillWorker, _: &mut Context<Self>) -> Self::Result {
         let master = self.master();
-        let life = master.coordinator().and_then(|core| core.life_of(&worker)).ok_or(Spared::Unknown)?;
-        let known = master.state().worker(&worker).ok_or(Spared::Unknown)?;
+        let life = master.coordinator().and_then(|core| core.life_of(&worker)).ok_or(KillRefusal::Unknown)?;
+        let known = master.state().worker(&worker).ok_or(KillRefusal::Unknown)?;
         if !known.profile.is_supervised {
-            return Err(Spared::Unsupervised);
+            return Err(KillRefusal::Unsupervised);
         }
         if !is_question {
             self.wiring.send(&mut self.host, &worker, life, ToWorker::Die);

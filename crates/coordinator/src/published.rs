@@ -65,7 +65,7 @@ pub struct Published {
     pub members: watch::Receiver<Vec<Member>>,
     /// Who is signed in, and which API tokens there are.
     pub access: watch::Receiver<Arc<Access>>,
-    /// The entry that whoever was answered finds in the views.
+    /// The entry that a client that was answered finds in the views.
     owed: watch::Receiver<LogIndex>,
 }
 
@@ -85,7 +85,7 @@ impl Published {
 #[derive(Debug)]
 pub(super) struct Publisher {
     maker: ViewMaker,
-    /// The last entry that somebody may look for in the views. Its view may still have to be made.
+    /// The last entry that a client may look for in the views. Its view may still have to be made.
     owed: watch::Sender<LogIndex>,
     current_runs: watch::Sender<CurrentRuns>,
     scenarios: watch::Sender<Scenarios>,
@@ -140,14 +140,14 @@ impl Publisher {
         (publisher, published)
     }
 
-    /// What was applied up to this entry is more than workers tell all the time: no others are waited for, and whoever
-    /// catches up from now on finds it in the views.
+    /// What was applied up to this entry is more than workers tell all the time: no others are waited for, and a client
+    /// that catches up from now on finds it in the views.
     pub(super) fn hurry(&mut self, index: LogIndex) {
         self.hurries = true;
         self.owed.send_replace(index);
     }
 
-    /// Publishes who may do what, if that has changed: at once, because whoever signs in goes on at once.
+    /// Publishes who may do what, if that has changed: at once, because a user who signs in goes on at once.
     pub(super) fn publish_access(&self, state: &ClusterState) {
         self.access.send_if_modified(|known| {
             let has_changed = !Arc::ptr_eq(known, state.access());

@@ -71,7 +71,7 @@ fn make_all(
             (shown, view) = (wanted, run.map(|run| Arc::new(RunView::from_run(&run))));
         }
         views.send_replace(view.clone());
-        // Whoever waits for an entry looks at either.
+        // A client that waits for an entry looks at either.
         placed_views.send_replace(PlacedView { index, view: view.clone() });
     }
 }

@@ -7,12 +7,13 @@ use akrida_cluster::limits;
 use akrida_model::ids::WorkerId;
 
 /// The last lines of the log of each worker, oldest first. They are for people who look on, and are not replicated: a new
-/// leader is told anew.
+/// leader is told again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorkerLogs(BTreeMap<WorkerId, Arc<[Arc<str>]>>);
 
 impl WorkerLogs {
-    /// The lines by worker. They are shared, so that whoever wants all of them does not keep the coordinator busy.
+    /// The lines by worker. They are shared, so that a reader that wants all of them does not keep the coordinator
+    /// busy.
     pub fn iter(&self) -> impl Iterator<Item = (&WorkerId, &Arc<[Arc<str>]>)> {
         self.0.iter()
     }

@@ -8,7 +8,7 @@ use actix::{Actor, Addr, Context, Handler, Recipient};
 use akrida_cluster::coordinator::{OperatorCommand, Settings};
 use akrida_coordinator::log::{Committed, LogEvent, LogMessage, ReplicatedLog};
 use akrida_coordinator::messages::{Inspect, ProveLeadership, Submit};
-use akrida_coordinator::{CommandError, CoordinatorActor, LocalLog, OpenLog, Outcome, Published};
+use akrida_coordinator::{CommandError, CommandResult, CoordinatorActor, LocalLog, OpenLog, Published};
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -16,7 +16,7 @@ use akrida_model::stats::delta::{Delta, Interval};
 use akrida_results::view::Status;
 use akrida_state::command::{RunSpec, UniqueFeeder};
 use akrida_state::request::{Reply, RequestKey};
-use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_transport::{Attach, Downlink, Uplink};
 use akrida_wire::{FromWorker, Greeting, ToWorker};
 use bytes::Bytes;
@@ -134,7 +134,7 @@ impl Masters {
         self.group.lock().unwrap().holds = holds;
     }
 
-    async fn give(&self, master: usize, order: OperatorCommand, key: Option<&str>) -> Outcome {
+    async fn give(&self, master: usize, order: OperatorCommand, key: Option<&str>) -> CommandResult {
         let request = key.map(|key| RequestKey { key: key.into(), fingerprint: 1, author: None });
         in_time(self.masters[master].send(Submit { order, request })).await.unwrap()
     }
@@ -169,7 +169,7 @@ async fn in_time<T>(future: impl Future<Output = T>) -> T {
 }
 
 async fn digest(master: &Addr<CoordinatorActor>) -> Vec<u8> {
-    master.send(Inspect(Box::new(|sight| sight.state.to_bytes()))).await.unwrap()
+    master.send(Inspect(Box::new(|snapshot| snapshot.state.to_bytes()))).await.unwrap()
 }
 
 /// A worker that notes what it hears.
@@ -223,7 +223,7 @@ async fn an_order_whose_leader_is_deposed_is_unknown_and_its_repeat_is_carried_o
     masters.hold(true);
     let held = masters.give(0, start(7), Some("key"));
     let deposed = async {
-        assert_eq!(masters.masters[0].send(Inspect(Box::new(|sight| sight.pending))).await.unwrap(), 1);
+        assert_eq!(masters.masters[0].send(Inspect(Box::new(|snapshot| snapshot.pending))).await.unwrap(), 1);
         masters.elect(1);
     };
     let (outcome, ()) = tokio::join!(held, deposed);
@@ -299,7 +299,7 @@ async fn nobody_waits_for_a_view_of_rows_that_were_leased() {
     );
     say(&master, FromWorker::Ready { run }).await;
     in_time(published.catch_up()).await.unwrap();
-    let applied = async || master.send(Inspect(Box::new(|sight| sight.state.applied().0))).await.unwrap();
+    let applied = async || master.send(Inspect(Box::new(|snapshot| snapshot.state.applied().0))).await.unwrap();
     let before = applied().await;
     for request in 1..=5 {
         say(&master, FromWorker::LeaseRows { run, feeder: 0, request, used: Vec::new(), want: 10 }).await;
@@ -331,7 +331,7 @@ async fn a_leader_that_cannot_prove_that_it_leads_renews_no_lease() {
         let (worker, incarnation) = (WorkerId("w".into()), Incarnation(1));
         masters.masters[0].send(Uplink { worker, incarnation, message })
     };
-    let heartbeat = |sent_us| FromWorker::Heartbeat { sent_us, running: None, vitals: Vitals::default() };
+    let heartbeat = |sent_us| FromWorker::Heartbeat { sent_us, running: None, vitals: WorkerHealth::default() };
     assert!(has_heard(|message| matches!(message, ToWorker::Welcome { .. })).await);
     say(heartbeat(1)).await.unwrap();
     assert!(has_heard(|message| matches!(message, ToWorker::HeartbeatHeard { sent_us: 1, .. })).await);
@@ -353,7 +353,7 @@ async fn a_leader_that_cannot_prove_that_it_leads_renews_no_lease() {
     masters.group.lock().unwrap().is_silent = false;
     assert!(!has_heard(|_| true).await, "{:?}", heard.lock().unwrap());
 
-    // As leader anew it listens again.
+    // As leader again it listens again.
     masters.elect(0);
     say(heartbeat(3)).await.unwrap();
     assert!(has_heard(|message| matches!(message, ToWorker::HeartbeatHeard { sent_us: 3, .. })).await);

@@ -104,7 +104,6 @@ pub struct Class {
     pub tasks: Vec<Task>,
 }
 
-/// A task.
 #[derive(Debug, Default)]
 pub struct Task {
     pub comments: Vec<String>,
@@ -125,7 +124,6 @@ pub struct Set {
     pub tasks: Vec<Task>,
 }
 
-/// A step.
 #[derive(Debug)]
 pub struct Step {
     pub comments: Vec<String>,
@@ -169,7 +167,6 @@ impl Action {
     }
 }
 
-/// A request.
 #[derive(Debug, Default)]
 pub struct Request {
     /// Where the source has it, for notes about its secrets.
@@ -290,7 +287,6 @@ fn visit_tasks(tasks: &mut [Task], visit: &mut dyn FnMut(&mut Task)) {
     }
 }
 
-/// All requests of a task.
 pub fn requests_of_task<'t>(task: &'t mut Task, requests: &mut Vec<&'t mut Request>) {
     requests_of(&mut task.steps, requests);
     task.set.iter_mut().flat_map(|set| &mut set.tasks).for_each(|task| requests_of_task(task, requests));

@@ -14,7 +14,6 @@ use crate::limits::{RECYCLE_ASK_EVERY, ROW_LEASE_MIN, ROW_LEASE_SPAN};
 /// What came of drawing a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Draw {
-    /// A row.
     Row(u64),
     /// There is none here, but the leader or other workers may have some.
     Pending,

@@ -94,14 +94,13 @@ pub enum Progress {
 
 /// A call that is over.
 #[derive(Debug)]
-pub struct Outcome {
+pub struct CallOutcome {
     /// Its status, or why it has none.
     pub result: Result<Status, CallError>,
     /// The headers and trailers of the response.
     pub metadata: Metadata,
     /// From its start to its end.
     pub latency: Duration,
-    /// When it ended.
     pub ended: Instant,
     /// Parts of the latency.
     pub phases: Phases,
@@ -121,7 +120,7 @@ pub struct Outcome {
     pub first_message: Option<Bytes>,
 }
 
-impl Outcome {
+impl CallOutcome {
     /// The text of the failure, unless it ended with an expected status; without any, that is `OK`.
     #[must_use]
     pub fn failure(&self, expected: &[Code]) -> Option<String> {
@@ -190,7 +189,6 @@ impl Call {
         }
     }
 
-    /// When it began.
     #[must_use]
     pub fn began(&self) -> Instant {
         self.began
@@ -279,14 +277,14 @@ impl Call {
 
     /// Ends the call; one that is still under way is cancelled.
     #[must_use]
-    pub fn finish(mut self) -> Outcome {
+    pub fn finish(mut self) -> CallOutcome {
         let (result, ended) = self.end.take().unwrap_or_else(|| (Ok(Status::OK), Instant::now()));
         if let Some(stream) = self.stream.take() {
             stream.release();
         }
         let meter = self.client.meter();
         meter.end_exchange();
-        let outcome = Outcome {
+        let outcome = CallOutcome {
             result,
             metadata: self.metadata,
             latency: ended - self.began,

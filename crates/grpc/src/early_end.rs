@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use prost_reflect::MethodDescriptor;
 
-use crate::call::Outcome;
+use crate::call::CallOutcome;
 use crate::limits::STREAM_DURATION_PERCENT_MIN;
 use crate::status::Code;
 use crate::step::GrpcStep;
@@ -12,7 +12,7 @@ use crate::step::GrpcStep;
 impl GrpcStep {
     /// Why a call fails although its status is `OK`.
     #[must_use]
-    pub fn early_end(&self, method: &MethodDescriptor, outcome: &Outcome) -> Option<String> {
+    pub fn early_end(&self, method: &MethodDescriptor, outcome: &CallOutcome) -> Option<String> {
         let duration = self.duration?;
         let is_ok = outcome.result.as_ref().is_ok_and(|status| status.code == Code::Ok);
         let is_ended_by_client =

@@ -46,7 +46,6 @@ pub struct Response {
     /// The file, often with those that it imports.
     #[prost(message, optional, tag = "4")]
     pub files: Option<Files>,
-    /// All services.
     #[prost(message, optional, tag = "6")]
     pub services: Option<Services>,
     /// Why there is neither.
@@ -70,7 +69,6 @@ pub struct Services {
     pub services: Vec<Service>,
 }
 
-/// One service.
 #[derive(Clone, PartialEq, Message)]
 pub struct Service {
     /// With its package.

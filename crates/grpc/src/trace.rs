@@ -1,4 +1,4 @@
-//! Shows calls to whoever watches the user.
+//! Shows calls to the observer that watches the user.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use akrida_http::observe::{Event, Observer, Sent, Took};
 use bytes::Bytes;
 use prost_reflect::MessageDescriptor;
 
-use crate::call::{CallError, Outcome};
+use crate::call::{CallError, CallOutcome};
 use crate::head::RequestHead;
 use crate::json;
 
@@ -24,7 +24,7 @@ pub(crate) fn readable(descriptor: &MessageDescriptor, message: &Bytes) -> Vec<u
     json::of_message(descriptor, message).unwrap_or_else(|_| message.to_vec())
 }
 
-pub(crate) fn show_end(observer: &dyn Observer, outcome: &Outcome) {
+pub(crate) fn show_end(observer: &dyn Observer, outcome: &CallOutcome) {
     let time = |micros: Option<u64>| micros.map(Duration::from_micros);
     let (phases, metadata) = (outcome.phases, &outcome.metadata);
     let (connect, tls, first_byte) = (time(phases.connect_us), time(phases.tls_us), time(phases.first_byte_us));

@@ -1,4 +1,4 @@
-//! The hosts that a run may send requests to, so that a slip in a scenario does not load somebody else's server.
+//! The hosts that a run may send requests to, so that a slip in a scenario does not load another team's server.
 
 use std::fmt;
 use std::net::Ipv6Addr;

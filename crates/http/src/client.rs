@@ -42,7 +42,6 @@ pub struct Outcome<T = Response> {
     pub result: Result<T, HttpError>,
     /// From the start to the last byte, redirects included.
     pub latency: Duration,
-    /// When it ended.
     pub ended: Instant,
     /// Parts of the latency: connections and handshakes of all hops, and the time to the first byte of the last response.
     pub phases: Phases,
@@ -96,7 +95,7 @@ impl Client {
         Rc::clone(&self.session.connector.meter)
     }
 
-    /// Sends a request and follows its redirects. Ends by the request's time-out at the latest.
+    /// Sends a request and follows its redirects. Ends by the request's timeout at the latest.
     pub async fn send(&mut self, request: &Outgoing) -> Outcome {
         let Self { session, watchdog, .. } = self;
         let meter = Rc::clone(&session.connector.meter);

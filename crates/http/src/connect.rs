@@ -73,14 +73,13 @@ impl Network {
         }
     }
 
-    /// The same, with somebody who sees every exchange.
+    /// The same, with an observer that sees every exchange.
     #[must_use]
     pub fn observed_by(self, observer: Option<Rc<dyn Observer>>) -> Self {
         Self { observer, ..self }
     }
 }
 
-/// The connector of one user.
 #[derive(Clone)]
 pub(super) struct UserConnector {
     pub(super) network: Rc<Network>,

@@ -34,7 +34,6 @@ impl std::fmt::Debug for Destination {
 /// A server's response.
 #[derive(Debug)]
 pub struct Response {
-    /// Its status.
     pub status: StatusCode,
     /// Its `Retry-After`.
     pub retry_after: Option<Duration>,

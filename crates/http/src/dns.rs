@@ -44,7 +44,7 @@ pub struct Resolver {
     policy: Option<DnsPolicy>,
     known: KnownAddresses,
     known_at: Instant,
-    /// Names whose answers are kept; beyond it the caches start anew.
+    /// Names whose answers are kept; beyond it the caches start again.
     names_max: usize,
     /// By policy, so that users who look a name up once stay with its address when others look it up again.
     caches: RefCell<BTreeMap<DnsPolicy, Cache>>,

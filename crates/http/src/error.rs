@@ -62,7 +62,7 @@ pub enum HttpError {
     /// The kernel gave the connection up.
     #[error("connection timed out")]
     ConnectionTimedOut,
-    /// The request's own time-out passed.
+    /// The request's own timeout passed.
     #[error("timed out after {0:?}")]
     TimedOut(Duration),
     /// The TLS handshake failed.

@@ -15,7 +15,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 use crate::connect::UserConnector;
 use crate::counts;
 use crate::lean::Usage;
-use crate::open_connections::Counted;
+use crate::open_connections::ConnectionGuard;
 use crate::target::Target;
 
 #[derive(Default)]
@@ -35,7 +35,7 @@ pub(super) struct Connection {
     driver: JoinHandle<()>,
     usage: Cell<Usage>,
     streams: Cell<usize>,
-    counted: Counted,
+    counted: ConnectionGuard,
     /// When its last request ended.
     last_used: Cell<Instant>,
     round_trip: Duration,
@@ -56,7 +56,7 @@ impl Connection {
             driver,
             usage,
             streams: Cell::new(0),
-            counted: Counted::new(),
+            counted: ConnectionGuard::new(),
             last_used: Cell::new(Instant::now()),
             round_trip,
         }

@@ -19,7 +19,6 @@ pub struct LastHop {
 }
 
 impl LastHop {
-    /// Its method.
     #[must_use]
     pub fn method<'a>(&'a self, request: &'a Outgoing) -> &'a Method {
         self.exchange(request).method

@@ -3,9 +3,9 @@
 //! One HTTP client a user, behind one interface.
 //!
 //! - [`request`] and [`response`]: what goes out and what comes back; [`header_name`]: names as they were written
-//! - [`client`]: what every implementation shares: time-out, redirects, cookies, repeats on a dead connection
-//! - [`transport`]: the interface of an implementation, which does one exchange; there are two, held to the same rules:
-//!   [`lean`] and [`awc_client`]
+//! - [`client`]: what every implementation shares: timeout, redirects, cookies, repeats on a dead connection
+//! - [`transport`]: the interface of an implementation, which does one exchange; there are two, checked against the
+//!   same rules: [`lean`] and [`awc_client`]
 //! - [`last_hop`]: what was sent in the end, for samples
 //! - [`meter`]: phases of connections and what went over the wire
 //! - [`allowed_hosts`]: where requests may go
@@ -24,7 +24,7 @@
 //! An exchange is a request that was **written in full**: its last byte went into the kernel's socket (over TLS: into
 //! the session that was flushed into it), and then it was answered, failed or timed out. So a refused or interrupted
 //! connection attempt, a failed handshake and a write that broke off are no exchanges; a reset after the last byte, an
-//! answer that is no HTTP and a time-out while waiting are. Every redirect is one more.
+//! answer that is no HTTP and a timeout while waiting are. Every redirect is one more.
 //!
 //! A server may answer before it has the whole request, and refuse the rest: with 401, or with 413 for its length. It
 //! logs that, so a request that it began to answer is an exchange, too.

@@ -59,5 +59,5 @@ pub const CHUNK_LINE_BYTES_MAX: usize = 4_096;
 /// Servers to which one user keeps an idle connection unless the configuration says otherwise.
 pub const IDLE_SERVERS_MAX: usize = 8;
 
-/// Names whose addresses an arbiter remembers unless the configuration says otherwise; with one more it starts anew.
+/// Names whose addresses an arbiter remembers unless the configuration says otherwise; with one more it starts again.
 pub const RESOLVED_NAMES_MAX: usize = 1_024;

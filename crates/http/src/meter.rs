@@ -11,7 +11,7 @@ use crate::stream::Stream;
 /// Counts and times of one user's current exchange, and of the request that it is part of.
 ///
 /// Single-threaded; one exchange at a time. What it holds stays valid when the exchange's future is dropped, which is
-/// how a time-out still knows what had happened.
+/// how a timeout still knows what had happened.
 #[derive(Debug, Default)]
 pub struct Meter {
     /// Exchanges of this request that are over.

@@ -50,7 +50,6 @@ pub enum Event<'a> {
     },
     /// A sample was recorded.
     Samples {
-        /// Its latency.
         latency: Duration,
         /// Why it failed, if it did.
         failure: Option<&'a str>,
@@ -69,7 +68,6 @@ pub enum Event<'a> {
     Records {
         /// The name of the metric.
         metric: &'a str,
-        /// The value.
         value: Fixed,
     },
     /// The user pauses.
@@ -91,7 +89,6 @@ pub enum Event<'a> {
 /// A request as it is sent.
 #[derive(Debug)]
 pub struct Sent<'a> {
-    /// The URL.
     pub url: Cow<'a, str>,
     /// Request line and headers, byte for byte but for what is no UTF-8.
     pub head: String,

@@ -46,13 +46,13 @@ impl Connections {
 
 /// A connection, counted for as long as it lives: at first as one on which a request is under way.
 #[derive(Debug)]
-pub(super) struct Counted {
+pub(super) struct ConnectionGuard {
     is_idle: Cell<bool>,
     /// It must end on the thread that counts it.
     stays: PhantomData<Rc<()>>,
 }
 
-impl Counted {
+impl ConnectionGuard {
     pub(super) fn new() -> Self {
         change(|own| &own.open, 1);
         Self { is_idle: Cell::new(false), stays: PhantomData }
@@ -66,7 +66,7 @@ impl Counted {
     }
 }
 
-impl Drop for Counted {
+impl Drop for ConnectionGuard {
     fn drop(&mut self) {
         self.set_idle(false);
         change(|own| &own.open, -1);
@@ -97,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_connection_counts_while_it_lives_and_where_it_stands() {
-        let connections = [Counted::new(), Counted::new()];
+        let connections = [ConnectionGuard::new(), ConnectionGuard::new()];
         assert_eq!(own(), (2, 0));
         connections[0].set_idle(true);
         connections[0].set_idle(true);

@@ -11,7 +11,6 @@ use crate::{HeaderName, HeaderValue, Method};
 /// A request with everything rendered. One without templates is built once and shared by all users of an arbiter.
 #[derive(Clone, Debug)]
 pub struct Outgoing {
-    /// The method.
     pub method: Method,
     /// Where it goes.
     pub target: Rc<Target>,

@@ -17,7 +17,6 @@ use crate::lean::header_block::HeaderBlock;
 pub struct Response {
     /// The status code.
     pub status: u16,
-    /// The headers.
     pub headers: ResponseHeaders,
     /// The body as far as it was kept; decoded, unless one of its codings is not supported.
     pub body: Bytes,
@@ -80,7 +79,6 @@ impl Response {
     }
 }
 
-/// The headers of a response.
 #[derive(Clone, Debug, Default)]
 pub struct ResponseHeaders(Repr);
 

@@ -76,7 +76,7 @@ impl Transport for AnyTransport {
 }
 
 impl Exchange<'_> {
-    /// The headers to send, but for `Host`, `Content-Length` and `Cookie`.
+    /// The headers to send, except for `Host`, `Content-Length` and `Cookie`.
     pub(super) fn headers(&self) -> impl Iterator<Item = &(HeaderName, HeaderValue)> {
         let sends_all = self.with_body && self.with_secrets;
         self.request.headers.iter().filter(move |(name, _)| sends_all || self.sends(name))

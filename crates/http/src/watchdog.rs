@@ -1,4 +1,4 @@
-//! The time-outs of a user's requests: one timer for all of them.
+//! The timeouts of a user's requests: one timer for all of them.
 //!
 //! Arming and disarming a timer for each request costs about a tenth of the request. This one stays armed: it is moved
 //! only to an earlier time, and when it goes off before the deadline of the current request it is armed again for that.

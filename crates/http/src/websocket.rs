@@ -43,7 +43,6 @@ pub struct WebSocket {
     is_closing: bool,
 }
 
-/// A message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
     /// When it was read.

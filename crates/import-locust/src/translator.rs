@@ -20,7 +20,6 @@ const FUEL: usize = 200_000_000;
 /// The size of one value.
 pub(crate) const VALUE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// The depth of one value.
 const VALUE_DEPTH_MAX: usize = 24;
 
 /// The number of the object that is the user.

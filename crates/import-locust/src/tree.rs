@@ -10,7 +10,6 @@ pub(crate) type Node = serde_json::Value;
 pub struct SyntaxProblem {
     /// Where Python found the problem.
     pub at: Position,
-    /// What it is.
     pub message: String,
 }
 

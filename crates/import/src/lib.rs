@@ -4,8 +4,8 @@
 //! Postman, and locustfiles.
 //!
 //! [`import`] is a function of the file's text. What it cannot translate it leaves out, and says so with the place in the
-//! source: as a [`Note`], and as a comment in the scenario. A locustfile is read by Python's own parser, which whoever
-//! calls runs as [`locust::PARSER`] says; no code of the file is run.
+//! source: as a [`Note`], and as a comment in the scenario. A locustfile is read by Python's own parser, which the code
+//! that calls runs as [`locust::PARSER`] says; no code of the file is run.
 
 mod har;
 mod json;

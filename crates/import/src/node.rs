@@ -16,7 +16,6 @@ pub(crate) struct Node {
     is_read: Rc<Cell<bool>>,
 }
 
-/// What a node is.
 #[derive(Clone, Debug)]
 pub(crate) enum NodeValue {
     Null,

@@ -59,7 +59,6 @@ impl Map {
     }
 }
 
-/// The document.
 pub(crate) fn document(value: &Yaml) -> String {
     let mut text = String::new();
     block(value, 0, &mut text);

@@ -1,6 +1,6 @@
 //! `setup()` and `teardown()`, each in a process that stays paused.
 
-use akrida_actors::engine::user_pool::Taken;
+use akrida_actors::engine::user_pool::Acknowledgement;
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::assignment::ProcessNumbers;
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
@@ -12,7 +12,7 @@ use crate::runner::Runner;
 /// So small that k6 initialises hardly a VU for it.
 const SEGMENT: ProcessNumbers = ProcessNumbers { first: 999, total: 1_000 };
 
-pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut cancelled: Taken) -> HookOutcome {
+pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut cancelled: Acknowledgement) -> HookOutcome {
     let started = tokio::select! {
         started = runner.start(SEGMENT, Some(HOOK_NAMES_MAX)) => started,
         () = &mut cancelled => return HookEnd::Interrupted.into(),

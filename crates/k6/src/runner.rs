@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::engine::user_pool::{Acknowledgement, ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
 use akrida_actors::worker::RunWarning;
 use akrida_kind::options::{NetworkOptions, RunOptions};
@@ -81,7 +81,12 @@ impl Runner {
 }
 
 impl ExternalRunner for Runner {
-    fn run_hook(&self, hook: Hook, values: HookValues, cancelled: Taken) -> LocalBoxFuture<'static, HookOutcome> {
+    fn run_hook(
+        &self,
+        hook: Hook,
+        values: HookValues,
+        cancelled: Acknowledgement,
+    ) -> LocalBoxFuture<'static, HookOutcome> {
         Box::pin(crate::hooks::run(self.clone(), hook, values, cancelled))
     }
 

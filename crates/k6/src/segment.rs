@@ -5,7 +5,7 @@ use std::future::ready;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use akrida_actors::engine::user_pool::{Taken, UserPool};
+use akrida_actors::engine::user_pool::{Acknowledgement, UserPool};
 use akrida_cluster::worker::Sealed;
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::hooks::HookValues;
@@ -26,7 +26,7 @@ use crate::limits::{FLUSH_EVERY, OVERRUN_MAX};
 use crate::log::{ABORTED, EXCEPTION, MARKED_AS_FAILED};
 use crate::process::{Process, SharedCollector};
 
-enum Order {
+enum SegmentCommand {
     Launch(PlanClock),
     Stop,
     LeaseExpired,
@@ -35,7 +35,7 @@ enum Order {
 /// k6 starts and stops its VUs itself, so orders about single users do nothing.
 pub(crate) struct Segment {
     /// Closes when the process is gone.
-    orders: mpsc::Sender<Order>,
+    orders: mpsc::Sender<SegmentCommand>,
     collector: SharedCollector,
     process: Pid,
     cores: f64,
@@ -59,7 +59,7 @@ impl Segment {
             cpu_used: Cell::new((Instant::now(), Duration::ZERO)),
         };
         actix_rt::spawn(async move {
-            let Some(Order::Launch(clock)) = orders.recv().await else { return };
+            let Some(SegmentCommand::Launch(clock)) = orders.recv().await else { return };
             let values = values.get().cloned().unwrap_or_default();
             process.collector.lock().add_setup_secrets(&values);
             let given = process.control.put_setup_data(&values).await;
@@ -74,7 +74,7 @@ impl Segment {
         segment
     }
 
-    fn end(&self, order: Order) -> Taken {
+    fn end(&self, order: SegmentCommand) -> Acknowledgement {
         // Only the first order to end counts, and there is room for it.
         let _ = self.orders.try_send(order);
         let orders = self.orders.clone();
@@ -91,7 +91,7 @@ impl Segment {
 async fn supervise(
     process: &mut Process,
     duration_max: Duration,
-    orders: &mut mpsc::Receiver<Order>,
+    orders: &mut mpsc::Receiver<SegmentCommand>,
 ) -> Result<(), RuntimeError> {
     process.control.resume().await?;
     let hung = |_| {
@@ -103,7 +103,7 @@ async fn supervise(
     };
     process.stop().await?;
     match order {
-        Some(Order::LeaseExpired) => {
+        Some(SegmentCommand::LeaseExpired) => {
             Err(RuntimeError::from_cause("a worker lost contact with the masters, and stopped its segment"))
         }
         _ => Ok(()),
@@ -125,35 +125,35 @@ fn conclude(end: Result<(), RuntimeError>, number: usize, collector: &SharedColl
 }
 
 impl UserPool for Segment {
-    fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Taken {
+    fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Acknowledgement {
         // Initialising the VUs is no part of the load.
         self.measure_cpu_permille();
-        let _ = self.orders.try_send(Order::Launch(clock));
+        let _ = self.orders.try_send(SegmentCommand::Launch(clock));
         Box::pin(ready(()))
     }
 
-    fn start(&self, _: Vec<UserSpec>) -> Taken {
+    fn start(&self, _: Vec<UserSpec>) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Taken {
+    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Taken {
+    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn suspend(&self, _: StopMode) -> Taken {
-        self.end(Order::LeaseExpired)
+    fn suspend(&self, _: StopMode) -> Acknowledgement {
+        self.end(SegmentCommand::LeaseExpired)
     }
 
-    fn resume(&self, _: u64) -> Taken {
+    fn resume(&self, _: u64) -> Acknowledgement {
         Box::pin(ready(()))
     }
 
-    fn stop_all(&self, _: StopMode) -> Taken {
-        self.end(Order::Stop)
+    fn stop_all(&self, _: StopMode) -> Acknowledgement {
+        self.end(SegmentCommand::Stop)
     }
 
     fn give_rows(&self, _: u32, _: &[RowRange]) {}

@@ -226,7 +226,6 @@ pub struct Notes {
 }
 
 impl Notes {
-    /// Logs them.
     pub fn log(&self) {
         self.listing.iter().for_each(|line| tracing::info!("{line}"));
         self.details.iter().for_each(|line| tracing::debug!("{line}"));

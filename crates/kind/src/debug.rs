@@ -38,7 +38,7 @@ pub struct Exchange {
     /// What was sent.
     pub request: Request,
     /// What was received.
-    pub outcome: Outcome,
+    pub outcome: RequestOutcome,
     /// How long it took.
     pub times: Times,
 }
@@ -57,12 +57,10 @@ pub struct Request {
 /// What came of a request.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Outcome {
-    /// A response.
+pub enum RequestOutcome {
     Response {
         /// Its status code.
         status: u16,
-        /// Its headers.
         headers: Vec<(String, String)>,
         /// `None` unless the client has read it.
         body: Option<Body>,
@@ -84,12 +82,9 @@ pub struct Body {
 /// The phases of an exchange, as far as they were measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub struct Times {
-    /// To connect.
     pub connect_us: Option<u64>,
     /// For the TLS handshake.
     pub tls_us: Option<u64>,
-    /// To the first byte.
     pub first_byte_us: Option<u64>,
-    /// In total.
     pub total_us: Option<u64>,
 }

@@ -65,7 +65,6 @@ pub trait Host: Send + Sync {
 
 /// A run that a host is offered.
 pub struct HostedRun<'a> {
-    /// Its id.
     pub id: RunId,
     /// Its bundle; `None` for the run that the command line asks for.
     pub bundle: Option<&'a Bundle>,

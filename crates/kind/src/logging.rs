@@ -9,7 +9,8 @@ use akrida_telemetry::logging::{self, LoggingError};
 
 use crate::options::Log;
 
-/// Leaves out what the master of a run on one machine says of itself and of who did what, but for what becomes of runs.
+/// Leaves out what the master of a run on one machine says of itself and of who did what, except for what becomes of
+/// runs.
 const OF_ONE_MACHINE: [&str; 4] = [
     "akrida_storage=warn",
     "akrida::audit=warn",

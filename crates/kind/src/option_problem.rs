@@ -29,10 +29,8 @@ pub enum Origin {
     },
 }
 
-/// One problem.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// Where it is.
     pub origin: Origin,
     /// The key of the option, such as `spawn-rate`; empty if no option is meant.
     pub key: String,

@@ -145,7 +145,7 @@ pub struct NetworkOptions {
 /// How the program behaves around the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StartMode {
-    /// Waits in the web UI until somebody starts a run, and stays after it.
+    /// Waits in the web UI until an operator starts a run, and stays after it.
     WebUi,
     /// Starts at once, ends with the run. On one machine there is no web UI then.
     Headless,
@@ -169,7 +169,6 @@ pub enum LocustClient {
 /// The workers that a run waits for, as far as the options say so.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ExpectedWorkers {
-    /// How many.
     pub count: Option<u64>,
     /// How long it waits for them; zero without end.
     pub max_wait: Option<Duration>,

@@ -143,7 +143,6 @@ pub trait UserSource: Send + Sync {
 pub struct WorkerRun<'a> {
     /// Its test.
     pub bundle: &'a Bundle,
-    /// The kind of that.
     pub kind: &'a dyn TestKind,
     /// Reads its large files.
     pub read_large: &'a ReadLarge,

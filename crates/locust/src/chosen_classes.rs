@@ -1,4 +1,5 @@
-//! The user classes that a load shape chooses: whoever starts in a stage belongs to one of the stage's, and keeps it.
+//! The user classes that a load shape chooses: a user that starts in a stage belongs to one of the stage's, and keeps
+//! it.
 
 use std::sync::Arc;
 

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use actix::dev::ToEnvelope;
 use actix::{Actor, Addr, Handler, MailboxError, Message};
-use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::engine::user_pool::{Acknowledgement, ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
 use akrida_actors::worker::RunWarning;
 use akrida_cluster::worker::Sealed;
@@ -203,13 +203,13 @@ impl LocustUsers {
         Self { bridge, ends_with_run, chosen: None, clock, stop_timeout: STOP_GRACE, memory_bytes }
     }
 
-    fn stop(&self, users: Leaving, mode: StopMode, is_awaited: bool) -> Taken {
+    fn stop(&self, users: Leaving, mode: StopMode, is_awaited: bool) -> Acknowledgement {
         tell(&self.bridge, StopUsers { users, stop_timeout: stop_timeout(mode), is_awaited })
     }
 }
 
 /// Tells the bridge something; done when it has answered.
-fn tell<M>(bridge: &Addr<Bridge>, message: M) -> Taken
+fn tell<M>(bridge: &Addr<Bridge>, message: M) -> Acknowledgement
 where
     M: Message<Result = ()> + Send + 'static,
     Bridge: Handler<M>,
@@ -232,12 +232,12 @@ fn stop_timeout(mode: StopMode) -> Duration {
 }
 
 impl UserPool for LocustUsers {
-    fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Taken {
+    fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Acknowledgement {
         self.clock = clock;
         tell(&self.bridge, SetClock(clock))
     }
 
-    fn start(&self, mut specs: Vec<UserSpec>) -> Taken {
+    fn start(&self, mut specs: Vec<UserSpec>) -> Acknowledgement {
         if let Some(chosen) = &self.chosen {
             let now_us = self.clock.now_us();
             specs.iter_mut().for_each(|spec| spec.class = chosen.class_of(spec.index.0, now_us).unwrap_or(spec.class));
@@ -245,23 +245,23 @@ impl UserPool for LocustUsers {
         tell(&self.bridge, StartUsers(specs))
     }
 
-    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Taken {
+    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Acknowledgement {
         Self::stop(self, Leaving::Users(users), mode, false)
     }
 
-    fn move_slots(&mut self, slots: SlotSet, _: u64, mode: StopMode) -> Taken {
+    fn move_slots(&mut self, slots: SlotSet, _: u64, mode: StopMode) -> Acknowledgement {
         Self::stop(self, Leaving::OutsideOf(slots), mode, true)
     }
 
-    fn suspend(&self, mode: StopMode) -> Taken {
+    fn suspend(&self, mode: StopMode) -> Acknowledgement {
         Self::stop(self, Leaving::All, mode, true)
     }
 
-    fn resume(&self, _: u64) -> Taken {
+    fn resume(&self, _: u64) -> Acknowledgement {
         Box::pin(std::future::ready(()))
     }
 
-    fn stop_all(&self, mode: StopMode) -> Taken {
+    fn stop_all(&self, mode: StopMode) -> Acknowledgement {
         if !matches!(mode, StopMode::AfterTask(timeout) if timeout < self.stop_timeout) {
             return tell(&self.bridge, EndRun);
         }
@@ -295,7 +295,7 @@ impl Drop for LocustUsers {
         if self.ends_with_run {
             self.bridge.do_send(Dismiss);
         } else {
-            // It has ended already, but for a run that was given up.
+            // It has ended already, except for a run that was given up.
             self.bridge.do_send(EndRun);
         }
     }

@@ -42,7 +42,7 @@ pub const JOIN_STOP_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a connected process may be silent. Locust says something every second, unless its code never waits.
 pub const SILENCE_MAX: Duration = Duration::from_secs(30);
 
-/// Time between two reports of a process, of which there is one each second, from which on it stood still.
+/// Time between two reports of a process, of which there is one each second, from which on it stalled.
 pub const STANDSTILL_MIN: Duration = Duration::from_secs(3);
 
 /// Kinds of generator errors that are taken from one report; further ones are counted together.

@@ -1,4 +1,4 @@
-//! Notices that a Locust process stood still: its users sent nothing meanwhile, and no other figure tells that.
+//! Notices that a Locust process stalled: its users sent nothing meanwhile, and no other figure tells that.
 
 use akrida_model::stats::measurements::Measurements;
 
@@ -16,7 +16,7 @@ pub(crate) struct StallDetector {
 }
 
 impl StallDetector {
-    /// Adds to what a report of a run tells what the process would have sent while it stood still, at its last pace.
+    /// Adds to what a report of a run tells what the process would have sent while it stalled, at its last pace.
     pub(crate) fn add_unsent(&mut self, node: &str, report: &Report, measured: &mut Measurements) {
         let pause_s = report.seconds_since_report.unwrap_or(0.0).min(limits::SILENCE_MAX.as_secs_f64());
         let requests = measured.requests();

@@ -31,7 +31,7 @@ pub(crate) fn for_run(outline: &Outline, scenario: &Scenario) -> anyhow::Result<
 
 /// Locust follows a load shape to its end, whatever the run time.
 fn of_cut_shape(outline: &Outline, name: &str) -> Option<String> {
-    let shape = outline.shapes.first().filter(|shape| shape.is_cut_unawares())?;
+    let shape = outline.shapes.first().filter(|shape| shape.is_cut_by_unread_run_time())?;
     Some(format!(
         "{name}: --run-time ends the run before its load shape {} is over; Locust would follow it to its end",
         shape.name

@@ -1,4 +1,4 @@
-//! The files of a locustfile, which may be one, several with commas between them, or those in a folder.
+//! The files of a locustfile, which may be one, several with commas between them, or those in a directory.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -34,7 +34,7 @@ pub(super) fn paths(names: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
     Ok(paths)
 }
 
-/// Whether no two of them have the same name: others get them without their folders.
+/// Whether no two of them have the same name: others get them without their directories.
 pub(super) fn are_distinct(files: &[File]) -> bool {
     files.iter().map(|file| &file.filename).collect::<BTreeSet<_>>().len() == files.len()
 }

@@ -41,7 +41,8 @@ pub use self::workers::open_bridge;
 /// What `-f` says on a worker that runs the locustfiles which its masters send.
 pub const SENT_LOCUSTFILE: &str = "-";
 
-/// Whether a scenario is one for Locust: a Python file, a folder of them, or several of both with commas between them.
+/// Whether a scenario is one for Locust: a Python file, a directory of them, or several of both with commas between
+/// them.
 pub fn is_locustfile(scenario: &Path, current_dir: &Path) -> bool {
     let is_python = |name: &str| name.ends_with(".py") || (!name.is_empty() && current_dir.join(name).is_dir());
     let names = scenario.to_string_lossy();

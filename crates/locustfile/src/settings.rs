@@ -103,7 +103,7 @@ fn of_params(params: &RunParams) -> BTreeMap<String, Value> {
     ])
 }
 
-/// Options that Akrida carries out itself. Code may read them all the same.
+/// Options that Akrida executes itself. Code may read them all the same.
 fn of_program(options: &RunOptions) -> BTreeMap<String, Value> {
     let (outputs, processes) = (&options.outputs, options.locust.processes.get());
     let path = |path: &Option<std::path::PathBuf>| json!(path.as_deref().map(|path| path.to_string_lossy()));

@@ -17,7 +17,6 @@ use crate::settings::RunSettings;
 /// A worker's part of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Assignment {
-    /// The run.
     pub run: RunId,
     /// The scenario; `None` when the worker has it already.
     pub bundle: Option<Arc<Bundle>>,

@@ -1,7 +1,8 @@
 //! Large files, split into chunks that are identified by their hash.
 //!
-//! The log names a data file by its size and the hashes of its chunks. Their bytes are kept beside the log by whoever needs
-//! them, and whoever lacks one may take it from anybody: the hash tells whether it is the right one.
+//! The log names a data file by its size and the hashes of its chunks. Their bytes are kept beside the log by each
+//! process that needs them, and a process that lacks one may take it from anybody: the hash tells whether it is the
+//! right one.
 
 use std::fmt;
 use std::str::FromStr;

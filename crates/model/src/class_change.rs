@@ -44,7 +44,7 @@ impl ClassChange {
         self.weight_milli = later.weight_milli.or(self.weight_milli);
         self.fixed_count = later.fixed_count.or(self.fixed_count);
         if let Some(host) = later.host {
-            // What a page sends back as it was shown is no wish.
+            // What a page sends back as it was shown is no change.
             let shows = |own: &String| without_login(own).trim_end_matches('/') == host.trim_end_matches('/');
             if !(later.host_was_shown && self.host.as_ref().is_some_and(shows)) {
                 (self.host, self.host_was_shown) = (Some(host), later.host_was_shown);

@@ -1,17 +1,15 @@
 //! Variables of the environment that a scenario names, as configurations of masters and workers do: `${NAME}`, or
 //! `${NAME:-default}`.
 //!
-//! Whoever reads the data files of a scenario looks them up, too. So the values go with these files to a cluster, and
-//! never stand in the text of the scenario.
+//! The process that reads the data files of a scenario looks them up, too. So the values go with these files to a
+//! cluster, and never stand in the text of the scenario.
 
 use std::io;
 
 use crate::line_break::without_line_break;
 
-/// A variable of the environment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EnvironmentVariable<'t> {
-    /// Its name.
     pub name: &'t str,
     /// What stands for it if it is not set or empty.
     pub default: Option<&'t str>,

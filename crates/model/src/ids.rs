@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// One run of a load test. Random, drawn by whoever proposes the run.
+/// One run of a load test. Random, drawn by the master that proposes the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RunId(pub u64);
 
@@ -33,7 +33,7 @@ impl fmt::Display for WorkerId {
     }
 }
 
-/// A master in the Raft group. Random, drawn with each new data folder; never 0.
+/// A master in the Raft group. Random, drawn with each new data directory; never 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct RaftId(pub u64);
 
@@ -57,7 +57,7 @@ impl fmt::Display for ClusterId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ProposalId(pub u64);
 
-/// One life of a process: a restarted worker keeps its [`WorkerId`], a restarted master its name, and gets a new
+/// One incarnation of a process: a restarted worker keeps its [`WorkerId`], a restarted master its name, and gets a new
 /// incarnation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Incarnation(pub u64);

@@ -29,10 +29,10 @@ pub const ARRIVAL_RATE_MAX_PER_S: f64 = 10_000_000.0;
 /// Longest plan of arrivals that ends.
 pub const ARRIVAL_PLAN_MAX: Duration = Duration::from_secs(10 * 86_400);
 
-/// Stages of a load.
 pub const LOAD_STAGES_MAX: usize = 1_000;
 
-/// How long whoever logs waits for the disk, or for whoever reads standard error; later lines wait by themselves.
+/// How long a thread that logs waits for the disk, or for the process that reads standard error; later lines wait by
+/// themselves.
 pub const LOG_PATIENCE: Duration = Duration::from_secs(1);
 
 /// Characters of a reason that others give: a worker that takes no part in a run, or a caller that ends a connection.

@@ -1,4 +1,4 @@
-//! The line break behind a text that somebody wrote for a program.
+//! The line break behind a text that a person wrote for a program.
 
 /// A text as it was meant: `echo` ends it with a line break, which stays in files and in the variables made of them.
 #[must_use]

@@ -59,7 +59,6 @@ impl RunSettings {
         T::deserialize(self.0.get(setting.name)?).ok()
     }
 
-    /// Their names.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(|name| &**name)
     }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 pub enum StopReason {
     /// Its run time is over.
     RunTime,
-    /// Somebody asked for it.
+    /// An operator asked for it.
     Requested,
     /// A threshold that stops the run was violated.
     Threshold,

@@ -24,7 +24,7 @@ pub struct ValidityLimits {
 pub struct Accepted {
     /// Workers that use all of their CPU.
     pub cpu: bool,
-    /// Another master took the lead.
+    /// Another master became leader.
     pub elections: bool,
     /// Workers that left or were lost.
     pub worker_losses: bool,

@@ -9,7 +9,6 @@ use nix::sys::statvfs::statvfs;
 pub struct Space {
     /// What a user without privileges may still write.
     pub free_bytes: u64,
-    /// All of it.
     pub size_bytes: u64,
 }
 

@@ -5,7 +5,7 @@
 pub mod container;
 pub mod cpu;
 pub mod disk;
-pub mod durable_folder;
+pub mod durable_directory;
 pub mod file;
 mod interrupts;
 pub mod memory;

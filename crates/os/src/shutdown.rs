@@ -30,7 +30,7 @@ impl Signals {
     }
 
     /// The same, when the operator has asked for the end by other means: reports that as the first one.
-    pub fn after_wish() -> std::io::Result<Self> {
+    pub fn after_first_signal() -> std::io::Result<Self> {
         Ok(Self { has_come: true, ..Self::listen()? })
     }
 
@@ -40,7 +40,6 @@ impl Signals {
         Ok(())
     }
 
-    /// The next one.
     pub async fn next(&mut self) {
         if std::mem::take(&mut self.has_come) {
             return;

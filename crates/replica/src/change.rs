@@ -26,7 +26,7 @@ pub enum ChangeRefused {
     /// Only the leader changes members.
     #[error("this master is not the leader")]
     NotLeader,
-    /// The leader would be removed. It is giving the lead to another master, which must be asked again.
+    /// The leader would be removed. It is giving leadership to another master, which must be asked again.
     #[error("this master is the leader; leadership must be transferred first")]
     RemovesLeader,
     /// The one before is not finished.
@@ -97,7 +97,8 @@ impl Replica {
             return;
         }
         if !conf.voters_outgoing.is_empty() {
-            // raft-rs leaves the joint configuration by itself, but forgets to if the lead changed at the wrong moment.
+            // raft-rs leaves the joint configuration by itself, but forgets to if leadership changed at the wrong
+            // moment.
             self.propose_members(ConfChangeV2::default());
             return;
         }
@@ -112,7 +113,7 @@ impl Replica {
             self.propose_members(with_names(unknown, &change.add));
             return;
         }
-        // In a young log everybody is nearly caught up, also somebody who is not there.
+        // In a young log everybody is nearly caught up, also a member that is not there.
         let has_learned = |id| self.is_healthy(id) && self.has_answered(id) && self.is_caught_up(id);
         let learns = |member: &&NamedMember| !conf.voters.contains(&member.id.0) && !has_learned(member.id.0);
         if change.add.iter().any(|member| learns(&member)) {

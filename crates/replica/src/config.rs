@@ -8,23 +8,22 @@ use crate::limits;
 /// How a replica behaves. Times are counted in ticks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplicaConfig {
-    /// Its id.
     pub id: RaftId,
-    /// Lower bound of the election time-out: each is drawn from one to two times as many ticks.
+    /// Lower bound of the election timeout: each is drawn from one to two times as many ticks.
     pub election_ticks: usize,
     /// Ticks between heartbeats.
     pub heartbeat_ticks: usize,
     /// Of two masters that could lead, the one with the higher priority does. Different for each master: equal ones may
     /// split the vote.
     pub priority: i64,
-    /// Decides the election time-outs. Different for each master.
+    /// Decides the election timeouts. Different for each master.
     pub seed: u64,
     /// Entries in one message; a larger entry travels alone.
     pub max_size_per_msg: u64,
-    /// When a better master gets the lead; `None` for never.
+    /// When a better master gets leadership; `None` for never.
     pub fail_back: Option<FailBackRule>,
-    /// How long a leader waits for its disk before it gives the lead to a master whose disk answers; `None` for ever.
-    pub disk_patience_ticks: Option<u64>,
+    /// How long a leader waits for its disk before it gives leadership to a master whose disk answers; `None` for ever.
+    pub disk_timeout_ticks: Option<u64>,
     /// Entries after which a snapshot is taken at the latest.
     pub snapshot_entries: u64,
     /// Entries before a snapshot that stay in memory.
@@ -32,7 +31,7 @@ pub struct ReplicaConfig {
 }
 
 impl ReplicaConfig {
-    /// The limits of the program, no fail-back, and endless patience with the disk.
+    /// The limits of the program, no fail-back, and endless timeout with the disk.
     #[must_use]
     pub fn new(id: RaftId, election_ticks: usize, heartbeat_ticks: usize, priority: i64, seed: u64) -> Self {
         Self {
@@ -43,7 +42,7 @@ impl ReplicaConfig {
             seed,
             max_size_per_msg: limits::RAFT_MESSAGE_BYTES_MAX,
             fail_back: None,
-            disk_patience_ticks: None,
+            disk_timeout_ticks: None,
             snapshot_entries: limits::RAFT_SNAPSHOT_ENTRIES_MAX,
             tail_entries: limits::RAFT_TAIL_ENTRIES,
         }

@@ -18,10 +18,7 @@ pub enum LogEvent {
     /// A snapshot of what is applied is wanted.
     SnapshotWanted,
     /// This master leads, and the first entry of its own term was among the committed ones.
-    Leads {
-        /// Its term.
-        term: u64,
-    },
+    Leads { term: u64 },
     /// This master does not lead.
     Follows {
         /// The term that it knows.
@@ -33,7 +30,6 @@ pub enum LogEvent {
     Dropped(ProposalId),
     /// A read is linearizable once this index is applied.
     Readable {
-        /// Which read.
         read: u64,
         /// What must be applied first.
         index: LogIndex,

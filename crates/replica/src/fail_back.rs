@@ -1,4 +1,4 @@
-//! Decides when a better master gets the lead back.
+//! Decides when a better master gets leadership back.
 //!
 //! raft-rs uses priorities only while it votes: a master that was away for an election stays a follower, whatever its
 //! priority. So the leader looks for better ones itself. A fail-back is never urgent, so it waits until no run is active.
@@ -32,9 +32,7 @@ pub enum Activity {
 /// A follower as the leader sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Candidate {
-    /// Which.
     pub id: RaftId,
-    /// Its priority.
     pub priority: i64,
     /// Whether it is healthy and caught up.
     pub is_fit: bool,
@@ -52,12 +50,12 @@ pub struct FailBack {
 }
 
 impl FailBack {
-    /// The lead is lost: the next one begins to look afresh. The time of the last transfer stays.
+    /// Leadership is lost: the next one begins to look again. The time of the last transfer stays.
     pub fn lost_lead(&mut self) {
         self.fit_since.clear();
     }
 
-    /// Who should get the lead now, if anybody. Called with every tick while this master leads.
+    /// Who should get leadership now, if anybody. Called with every tick while this master leads.
     pub fn decide(
         &mut self,
         rule: FailBackRule,
@@ -101,7 +99,7 @@ mod tests {
         Candidate { id: RaftId(id), priority, is_fit, was_present: false }
     }
 
-    /// The ticks at which somebody gets the lead, with the follower fit or not at each tick.
+    /// The ticks at which a member gets leadership, with the follower fit or not at each tick.
     fn transfers(own: i64, ticks: u64, is_fit: impl Fn(u64) -> bool) -> Vec<u64> {
         let mut fail_back = FailBack::default();
         (0..ticks)

@@ -22,14 +22,13 @@ const FRESH_STEPS: u64 = 10;
 pub enum FormationMessage {
     /// I have no data.
     Empty {
-        /// My id, drawn for this data folder.
+        /// My id, drawn for this data directory.
         id: RaftId,
         /// The masters that I am configured with, in order.
         masters: Vec<Arc<str>>,
     },
     /// I belong to a cluster. You do not, as far as I know.
     Member {
-        /// Which.
         cluster: ClusterId,
         /// My id.
         id: RaftId,
@@ -43,7 +42,6 @@ pub enum FormationMessage {
     },
     /// You are a member of this cluster: start with an empty log.
     Join {
-        /// Which.
         cluster: ClusterId,
         /// The id that is a member.
         id: RaftId,
@@ -76,7 +74,7 @@ impl FormationMessage {
 pub struct FormationConfig {
     /// Its configured name.
     pub name: Arc<str>,
-    /// Its id, drawn for this data folder and written to it.
+    /// Its id, drawn for this data directory and written to it.
     pub id: RaftId,
     /// All configured masters in order, this one among them.
     pub masters: Vec<Arc<str>>,
@@ -84,14 +82,13 @@ pub struct FormationConfig {
     pub cluster: ClusterId,
 }
 
-/// What must be carried out.
+/// What must be executed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FormationOutput {
     /// To be sent; it may be lost.
     Send {
         /// To whom, by name.
         to: Arc<str>,
-        /// What.
         message: FormationMessage,
     },
     /// This master founds the cluster, or is part of its founding: write it, then start with the founding log.
@@ -102,15 +99,12 @@ pub enum FormationOutput {
         voters: Vec<NamedMember>,
     },
     /// This master joins a cluster: write it, then start with an empty log.
-    Joined {
-        /// Which.
-        cluster: ClusterId,
-    },
+    Joined { cluster: ClusterId },
 }
 
 /// Why a master without data waits.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Waiting {
+pub enum WaitReason {
     /// Not everybody has answered.
     #[error(
         "waiting for {} to answer: a cluster is bootstrapped only when every configured master does; if there is a \
@@ -133,7 +127,6 @@ pub enum Waiting {
          masters have lost theirs, begin a new cluster with `akrida cluster restore`"
     )]
     ClusterExists {
-        /// Which.
         cluster: ClusterId,
         /// Who said so.
         master: Arc<str>,
@@ -212,21 +205,21 @@ impl Formation {
 
     /// Why there is no cluster yet.
     #[must_use]
-    pub fn waiting(&self) -> Waiting {
+    pub fn waiting(&self) -> WaitReason {
         let mut unanswered = Vec::new();
         for name in self.others() {
             match self.fresh(name) {
                 Some(PeerState::Member(cluster)) => {
-                    return Waiting::ClusterExists { cluster, master: name.clone(), name: self.config.name.clone() };
+                    return WaitReason::ClusterExists { cluster, master: name.clone(), name: self.config.name.clone() };
                 }
-                Some(PeerState::OtherMasters) => return Waiting::OtherMasters(name.clone()),
+                Some(PeerState::OtherMasters) => return WaitReason::OtherMasters(name.clone()),
                 Some(PeerState::Empty(_)) => {}
                 None => unanswered.push(name.clone()),
             }
         }
         match self.config.masters.first() {
-            Some(first) if unanswered.is_empty() => Waiting::Founder(first.clone()),
-            _ => Waiting::Unanswered { masters: unanswered, name: self.config.name.clone() },
+            Some(first) if unanswered.is_empty() => WaitReason::Founder(first.clone()),
+            _ => WaitReason::Unanswered { masters: unanswered, name: self.config.name.clone() },
         }
     }
 

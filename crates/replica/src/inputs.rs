@@ -16,7 +16,7 @@ use crate::fail_back::FailBack;
 use crate::fast_election::{FastElection, is_probe};
 use crate::leadership::{Leadership, PeerReport, TransferReason};
 use crate::members::{Members, contains};
-use crate::mirror::Mirror;
+use crate::memory_log::MemoryLog;
 use crate::output::{Output, Write};
 use crate::reach::Reach;
 use crate::ready::Writes;
@@ -30,7 +30,7 @@ use crate::{limits, snapshots};
 /// A master's part in the group. After each call, [`take`](Self::take) tells what follows from it.
 pub struct Replica {
     pub(super) config: ReplicaConfig,
-    pub(super) node: RawNode<Mirror>,
+    pub(super) node: RawNode<MemoryLog>,
     pub(super) timeouts: Timeouts,
     pub(super) members: Members,
     pub(super) writes: Writes,
@@ -48,7 +48,7 @@ pub struct Replica {
     pub(super) answered: BTreeSet<u64>,
     pub(super) fast_election: FastElection,
     /// Members that were removed and may not know it.
-    pub(super) farewells: Vec<RemovalNotice>,
+    pub(super) removal_notices: Vec<RemovalNotice>,
     /// When each member was last heard, and what it said of itself.
     pub(super) heard: BTreeMap<u64, PeerReport>,
     /// Since when each follower has been without an answer to a snapshot.
@@ -76,7 +76,7 @@ impl Replica {
     /// When the configuration makes no sense, or what was stored does not fit together.
     pub fn new(config: ReplicaConfig, stored: Stored) -> Result<Self, ReplicaError> {
         let inconsistent = |what: &str| ReplicaError::Inconsistent(what.to_owned());
-        let mirror = Mirror::load(stored)?;
+        let mirror = MemoryLog::load(stored)?;
         let conf = mirror.initial_conf_state().clone();
         let restored = match mirror.latest_snapshot() {
             None => None,
@@ -105,7 +105,7 @@ impl Replica {
             reach: Reach::default(),
             answered: BTreeSet::new(),
             fast_election: FastElection::default(),
-            farewells: Vec::new(),
+            removal_notices: Vec::new(),
             heard: BTreeMap::new(),
             snapshots_sent: BTreeMap::new(),
             reads: BTreeMap::new(),
@@ -127,7 +127,7 @@ impl Replica {
         Ok(replica)
     }
 
-    /// What must be carried out, in order. Empties it.
+    /// What must be executed, in order. Empties it.
     pub fn take(&mut self) -> Vec<Output> {
         std::mem::take(&mut self.out)
     }
@@ -146,7 +146,7 @@ impl Replica {
         }
         self.tick_fast_election();
         self.give_up_silent_snapshots();
-        self.repeat_farewells();
+        self.resend_removal_notices();
         self.go_on_with_change();
         self.consider_fail_back();
         self.give_up_stuck_disk();
@@ -176,7 +176,7 @@ impl Replica {
         self.hear(&message);
         self.compare_reach(&message);
         let election = (message.get_msg_type() == MessageType::MsgRequestVote).then_some(message.term);
-        // Whoever is given the lead gets every vote, also from better masters.
+        // A member that is given leadership gets every vote, also from better masters.
         if message.context == raft::CAMPAIGN_TRANSFER || self.is_behind(&message) {
             message.priority = i64::MAX;
         }
@@ -189,7 +189,7 @@ impl Replica {
         Ok(from)
     }
 
-    /// Proposes a record. It comes back as committed, or as [`LogEvent::Dropped`], or not at all if the lead is lost
+    /// Proposes a record. It comes back as committed, or as [`LogEvent::Dropped`], or not at all if leadership is lost
     /// before anybody knows. Only a replica that has said [`LogEvent::Leads`] takes proposals.
     pub fn propose(&mut self, proposal: ProposalId, record: Bytes) {
         let takes = self.leads() && !record.is_empty() && record.len() <= limits::RAFT_RECORD_BYTES_MAX;
@@ -199,7 +199,7 @@ impl Replica {
         self.proceed();
     }
 
-    /// Asks for [`LogEvent::Readable`]. Nothing comes of it if this replica does not lead, or loses the lead.
+    /// Asks for [`LogEvent::Readable`]. Nothing comes of it if this replica does not lead, or loses leadership.
     pub fn read(&mut self, read: u64) {
         if !self.leads() || self.reads.len() >= limits::RAFT_READS_MAX {
             return;
@@ -210,14 +210,14 @@ impl Replica {
         self.proceed();
     }
 
-    /// Gives the lead to another voter, as an operator wants it: nobody takes it back until the next election. Ignored
-    /// unless this replica leads.
+    /// Gives leadership to another voter, as an operator wants it: nobody takes it back until the next election.
+    /// Ignored unless this replica leads.
     pub fn transfer(&mut self, to: RaftId) {
         self.transfer_because(to, TransferReason::Operator);
         self.proceed();
     }
 
-    /// Gives the lead to the best of those that are caught up, because this master is about to end. Unlike after
+    /// Gives leadership to the best of those that are caught up, because this master is about to end. Unlike after
     /// [`transfer`](Self::transfer), a better master gets it back. Ignored unless this replica leads.
     pub fn hand_over(&mut self) {
         if let Some(heir) = self.best_of(self.voters()) {
@@ -278,8 +278,8 @@ impl Replica {
     }
 
     /// The process of this member has ended, as far as can be told from outside. If it led, a new leader is elected at once
-    /// rather than after a time-out. It may be wrong: then the others, which still hear the leader, give no votes; and if all
-    /// were wrong, a living leader is replaced as by a transfer. Tells whether this changes anything.
+    /// rather than after a timeout. It may be wrong: then the others, which still hear the leader, give no votes; and
+    /// if all were wrong, a living leader is replaced as by a transfer. Tells whether this changes anything.
     pub fn ended(&mut self, member: RaftId) -> bool {
         let follows_it = self.node.raft.state == StateRole::Follower && self.node.raft.leader_id == member.0;
         !self.is_deaf() && follows_it && self.timeouts.hasten(&mut self.node)

@@ -1,4 +1,4 @@
-//! Keeps track of the lead: who has it, what the shell was told of it, and who should get it.
+//! Keeps track of leadership: who has it, what the shell was told of it, and who should get it.
 
 use akrida_model::ids::RaftId;
 use raft::eraftpb::{Message, MessageType};
@@ -14,7 +14,7 @@ use crate::output::Output;
 /// Marks the message that ends a transfer which an operator asked for. raft-rs leaves this field alone.
 const OPERATOR: &[u8] = b"operator";
 
-/// What is known of the lead.
+/// What is known of leadership.
 #[derive(Debug, Default)]
 pub(super) struct Leadership {
     said: Option<ReportedState>,
@@ -43,7 +43,7 @@ enum ReportedState {
     Follows(u64, u64),
 }
 
-/// Why the lead is given away.
+/// Why leadership is given away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TransferReason {
     Operator,
@@ -140,7 +140,7 @@ impl Replica {
         if self.node.raft.prs().get(message.from).is_none() {
             return;
         }
-        // Whoever asks for votes hears no leader. It lives, but what a leader sends does not get there.
+        // A member that asks for votes hears no leader. It lives, but what a leader sends does not get there.
         if matches!(kind, MessageType::MsgRequestPreVote | MessageType::MsgRequestVote) {
             return;
         }
@@ -153,7 +153,7 @@ impl Replica {
         self.heard.retain(|member, _| prs.get(*member).is_some());
     }
 
-    /// Whether a member was heard within an election time-out, and did not only ask for votes.
+    /// Whether a member was heard within an election timeout, and did not only ask for votes.
     pub(super) fn is_healthy(&self, member: u64) -> bool {
         let since = |heard: &PeerReport| self.ticks - heard.tick;
         self.heard.get(&member).is_some_and(|heard| since(heard) <= self.config.election_ticks as u64)
@@ -186,7 +186,7 @@ impl Replica {
         contenders.is_some_and(|contenders| contenders.members.contains(&member)) && self.has_answered(member)
     }
 
-    /// Gives the lead to a better master, if there has been one for long enough and no run is active.
+    /// Gives leadership to a better master, if there has been one for long enough and no run is active.
     pub(super) fn consider_fail_back(&mut self) {
         let Some(rule) = self.config.fail_back else { return };
         let is_held = self.leadership.held == Some(self.node.raft.term);
@@ -204,12 +204,12 @@ impl Replica {
         }
     }
 
-    /// Gives the lead away if the disk does not answer. A leader hands out only what it has written itself, so the
-    /// group would stand still with it, while its heartbeats, which need no disk, keep the others from electing another
-    /// one. A transfer needs none either. Whoever has written what this replica has not, has a disk that answers. The lead
-    /// stays here unless those can elect one of them: a vote of this replica would wait for its own disk.
+    /// Gives leadership away if the disk does not answer. A leader hands out only what it has written itself, so the
+    /// group would stall with it, while its heartbeats, which need no disk, keep the others from electing another
+    /// one. A transfer needs none either. A member that has written what this replica has not, has a disk that answers.
+    /// Leadership stays here unless those can elect one of them: a vote of this replica would wait for its own disk.
     pub(super) fn give_up_stuck_disk(&mut self) {
-        let is_patient = self.config.disk_patience_ticks.is_none_or(|most| self.waits_for_disk() < most);
+        let is_patient = self.config.disk_timeout_ticks.is_none_or(|most| self.waits_for_disk() < most);
         if is_patient || !self.is_leader() || self.node.raft.lead_transferee.is_some() {
             return;
         }
@@ -267,7 +267,7 @@ impl Replica {
         self.snapshots_sent.keys().copied().map(RaftId).collect()
     }
 
-    /// The snapshot for this member has not left in full: its patience begins anew.
+    /// The snapshot for this member has not left in full: its timeout begins again.
     pub fn still_sending(&mut self, to: RaftId) {
         self.snapshots_sent.entry(to.0).and_modify(|since| *since = self.ticks);
     }

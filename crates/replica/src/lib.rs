@@ -8,10 +8,10 @@
 //!
 //! - [`config`]: the settings of a replica
 //! - [`stored`]: what a master keeps on its disk of the group
-//! - [`output`]: its outputs, which the shell must carry out
+//! - [`output`]: its outputs, which the shell must execute
 //! - [`replica`](self): `inputs` and `ready` go around raft-rs; `screen` refuses messages that it would panic on
 //! - [`change`]: members are added and removed in steps
-//! - [`fail_back`]: when a better master gets the lead
+//! - [`fail_back`]: when a better master gets leadership
 //! - `fast_election`: a group without a leader elects one at once
 //! - [`formation`]: how a group comes to be, and how a lost disk joins it again
 //! - [`status`]: what a master shows of the group
@@ -28,7 +28,7 @@ mod leadership;
 pub mod limits;
 mod log_growth;
 mod members;
-mod mirror;
+mod memory_log;
 pub mod output;
 pub mod reach;
 mod ready;

@@ -45,7 +45,7 @@ pub const RAFT_TAIL_BYTES: usize = 32 * 1024 * 1024;
 /// How far a follower may be behind to count as caught up, in entries.
 pub const RAFT_CAUGHT_UP_ENTRIES: u64 = 100;
 
-/// How long a leader waits for its disk before it gives the lead to a master whose disk answers.
+/// How long a leader waits for its disk before it gives leadership to a master whose disk answers.
 pub const RAFT_DISK_PATIENCE: Duration = Duration::from_secs(3);
 
 /// Ticks between the probes of a master without a leader: 100 ms in the program.

@@ -1,4 +1,4 @@
-//! The outputs of a replica, which the shell must carry out in order.
+//! The outputs of a replica, which the shell must execute in order.
 
 use akrida_model::ids::RaftId;
 use bytes::Bytes;
@@ -6,7 +6,7 @@ use bytes::Bytes;
 use crate::event::LogEvent;
 use crate::stored::{Entry, HardState, StoredSnapshot};
 
-/// One thing to carry out.
+/// One thing to execute.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
     /// To be sent as soon as possible. It may be lost, doubled or overtaken.

@@ -1,7 +1,7 @@
-//! Moves the lead away from a master that the workers cannot reach.
+//! Moves leadership away from a master that the workers cannot reach.
 //!
 //! A follower reports the workers that reach it and not the leader. If they are more than the leader has, it takes over.
-//! Each such transfer gains workers, so the lead never goes back and forth.
+//! Each such transfer gains workers, so leadership never goes back and forth.
 
 use akrida_model::ids::RaftId;
 use raft::eraftpb::{Message, MessageType};
@@ -14,7 +14,6 @@ use crate::leadership::TransferReason;
 pub struct Reach {
     /// The term in which they were counted.
     pub term: u64,
-    /// How many.
     pub workers: u64,
 }
 

@@ -187,7 +187,7 @@ impl Replica {
         let Ok(conf) = self.node.apply_conf_change(&change) else { return };
         let is_member = contains(&conf, self.config.id.0);
         self.members.changed(entry.index, conf, MemberNames::decode(&change.context));
-        self.say_farewell(&before, entry.index);
+        self.send_removal_notice(&before, entry.index);
         if self.was_member && !is_member {
             self.committed = entry.index;
             self.hand_out_rest();

@@ -34,51 +34,51 @@ impl Replica {
     }
 
     /// An entry was applied; of those who were members before it, some may be gone.
-    pub(super) fn say_farewell(&mut self, before: &[(u64, u64)], removal: u64) {
+    pub(super) fn send_removal_notice(&mut self, before: &[(u64, u64)], removal: u64) {
         let prs = self.node.raft.prs();
         let gone = before.iter().filter(|(id, _)| prs.get(*id).is_none());
-        let farewells: Vec<RemovalNotice> = gone
+        let notices: Vec<RemovalNotice> = gone
             .map(|(to, matched)| RemovalNotice { to: *to, matched: *matched, removal, times_left: TIMES })
             .collect();
-        self.farewells.extend(farewells);
+        self.removal_notices.extend(notices);
     }
 
     /// Tells those who are gone once more. Called with every tick.
-    pub(super) fn repeat_farewells(&mut self) {
+    pub(super) fn resend_removal_notices(&mut self) {
         if !self.is_leader() {
-            self.farewells.clear();
+            self.removal_notices.clear();
         }
         if !self.ticks.is_multiple_of(self.config.heartbeat_ticks as u64) {
             return;
         }
-        let mut farewells = std::mem::take(&mut self.farewells);
-        let messages = farewells.iter().flat_map(|farewell| self.removal_for(farewell)).collect();
-        farewells.iter_mut().for_each(|farewell| farewell.times_left -= 1);
-        farewells.retain(|farewell| farewell.times_left > 0);
-        self.farewells = farewells;
+        let mut notices = std::mem::take(&mut self.removal_notices);
+        let messages = notices.iter().flat_map(|notice| self.removal_for(notice)).collect();
+        notices.iter_mut().for_each(|notice| notice.times_left -= 1);
+        notices.retain(|notice| notice.times_left > 0);
+        self.removal_notices = notices;
         self.send(messages);
     }
 
     /// What it lacks for all that the leader knows, and the removal alone in case it has the rest already.
-    fn removal_for(&self, farewell: &RemovalNotice) -> Vec<Message> {
-        let befores = [farewell.matched.min(farewell.removal - 1), farewell.removal - 1];
-        befores.into_iter().filter_map(|before| self.append_for(farewell, before)).collect()
+    fn removal_for(&self, notice: &RemovalNotice) -> Vec<Message> {
+        let befores = [notice.matched.min(notice.removal - 1), notice.removal - 1];
+        befores.into_iter().filter_map(|before| self.append_for(notice, before)).collect()
     }
 
-    fn append_for(&self, farewell: &RemovalNotice, before: u64) -> Option<Message> {
+    fn append_for(&self, notice: &RemovalNotice, before: u64) -> Option<Message> {
         let log = self.node.store();
         let most = Some(limits::RAFT_MESSAGE_BYTES_MAX);
         let context = GetEntriesContext::empty(false);
-        let entries = log.entries(before + 1, farewell.removal + 1, most, context).ok()?;
+        let entries = log.entries(before + 1, notice.removal + 1, most, context).ok()?;
         Some(Message {
             msg_type: MessageType::MsgAppend,
-            to: farewell.to,
+            to: notice.to,
             from: self.config.id.0,
             term: self.node.raft.term,
             log_term: log.term(before).ok()?,
             index: before,
             entries: entries.into(),
-            commit: farewell.removal,
+            commit: notice.removal,
             ..Message::default()
         })
     }

@@ -4,7 +4,7 @@ use raft::RawNode;
 use raft::eraftpb::{Message, MessageType};
 
 use crate::members::is_sound;
-use crate::mirror::Mirror;
+use crate::memory_log::MemoryLog;
 use crate::snapshots;
 
 /// No term or index of an honest master comes near it.
@@ -41,7 +41,7 @@ pub enum Refused {
 }
 
 /// Lets a message pass, or tells why not.
-pub(super) fn screen(message: &Message, node: &RawNode<Mirror>) -> Result<(), Refused> {
+pub(super) fn screen(message: &Message, node: &RawNode<MemoryLog>) -> Result<(), Refused> {
     let own = node.raft.id;
     if message.to != own || message.from == 0 || message.from == own {
         return Err(Refused::Misaddressed { from: message.from, to: message.to });

@@ -55,7 +55,6 @@ pub enum Role {
 /// A member as this master sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberStatus {
-    /// Its id.
     pub id: RaftId,
     /// Its configured name, if it is known.
     pub name: Option<Arc<str>>,
@@ -65,7 +64,7 @@ pub struct MemberStatus {
     pub matched: Option<u64>,
     /// How many entries it lacks; known when `matched` is.
     pub lag: Option<u64>,
-    /// Whether it was heard within an election time-out; only a leader hears everybody.
+    /// Whether it was heard within an election timeout; only a leader hears everybody.
     pub is_healthy: bool,
     /// Its priority, once it has said it to this master as its leader.
     pub priority: Option<i64>,

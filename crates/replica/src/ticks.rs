@@ -1,7 +1,7 @@
 //! Tells how many ticks are due.
 
 /// Tells how many ticks are due. Ticks that were missed are caught up, so that a stalled thread does not go on believing
-/// in a leader that is gone; but no more than two election time-outs, which is as good as for ever. Times are
+/// in a leader that is gone; but no more than two election timeouts, which is as good as for ever. Times are
 /// microseconds of any one monotonic clock.
 #[derive(Debug)]
 pub struct TickClock {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use akrida_model::ids::{ClusterId, RaftId};
-use akrida_replica::formation::{Formation, FormationConfig, FormationMessage, FormationOutput, Waiting, answer};
+use akrida_replica::formation::{Formation, FormationConfig, FormationMessage, FormationOutput, WaitReason, answer};
 use akrida_replica::stored::NamedMember;
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
@@ -93,7 +93,7 @@ fn no_cluster_is_founded_while_one_does_not_answer() {
     world.run(100, |from, to| from == "c" || to == "c");
     assert!(world.ends.is_empty());
     let waiting = world.nodes["a"].waiting();
-    assert_eq!(waiting, Waiting::Unanswered { masters: names(&["c"]), name: "a".into() });
+    assert_eq!(waiting, WaitReason::Unanswered { masters: names(&["c"]), name: "a".into() });
     assert!(waiting.to_string().contains("waiting for c to answer"), "{waiting}");
     assert!(waiting.to_string().contains("must have its new address"), "c may answer where it was: {waiting}");
     world.run(3, |_, _| false);
@@ -158,7 +158,7 @@ fn masters_that_are_configured_differently_found_nothing() {
     founder.receive("b", FormationMessage::Empty { id: RaftId(22), masters: names(&["b", "a", "c"]) });
     founder.receive("c", FormationMessage::Empty { id: RaftId(33), masters: names(&NAMES) });
     assert_eq!(founder.step().len(), 2);
-    assert_eq!(founder.waiting(), Waiting::OtherMasters("b".into()));
+    assert_eq!(founder.waiting(), WaitReason::OtherMasters("b".into()));
 }
 
 #[test]

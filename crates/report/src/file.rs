@@ -13,7 +13,6 @@ pub enum WriteError {
     /// The directory that the file is to be in does not exist and cannot be made.
     #[error("cannot write {}: no directory {}: {reason}", file.display(), directory.display())]
     NoDirectory {
-        /// The file.
         file: PathBuf,
         /// Where it was to be.
         directory: PathBuf,
@@ -23,7 +22,6 @@ pub enum WriteError {
     /// The file system refused.
     #[error("cannot write {}: {reason}", file.display())]
     Io {
-        /// The file.
         file: PathBuf,
         /// What it said.
         reason: io::Error,
@@ -54,12 +52,12 @@ fn make_directory(file: &Path) -> Result<(), WriteError> {
     })
 }
 
-/// Replaces the content of `file` at once: whoever reads sees the old content or the new, never a part. A missing
-/// directory is made.
+/// Replaces the content of `file` at once: a process that reads sees the old content or the new, never a part. A
+/// missing directory is made.
 ///
 /// What is not a plain file (a pipe, `/dev/stdout`, a symbolic link) is written to directly, since putting another file
 /// in its place would not do what was asked. So is a file whose place no other can take: one that is mounted by itself, or
-/// somebody else's in `/tmp`.
+/// another user's in `/tmp`.
 ///
 /// # Errors
 /// When the directory cannot be made or the file system refuses.
@@ -76,7 +74,7 @@ pub fn replace(file: &Path, content: &[u8]) -> Result<(), WriteError> {
     written.map_err(refused)
 }
 
-/// Writes to a file that is there. Whoever may do that may still not be allowed to make one, so it is not asked for.
+/// Writes to a file that is there. A user who may do that may still not be allowed to make one, so it is not asked for.
 fn overwrite(file: &Path, content: &[u8]) -> io::Result<()> {
     fs::OpenOptions::new().write(true).truncate(true).open(file)?.write_all(content)
 }

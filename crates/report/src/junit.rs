@@ -1,4 +1,4 @@
-//! `--junit FILE`: what a run was held to, as the test cases that Jenkins, GitLab and others show.
+//! `--junit FILE`: the thresholds of a run, as the test cases that Jenkins, GitLab and others show.
 
 use akrida_analysis::comparison::Comparison;
 use akrida_analysis::figure_change::FigureChange;

@@ -12,7 +12,7 @@ use serde::Serialize;
 pub struct ObservedQuery {
     /// The name of its metric.
     pub(crate) name: Arc<str>,
-    /// Its PromQL.
+    /// The PromQL expression that was evaluated.
     pub(crate) query: String,
     /// Why it last had no value; null if it always had one.
     pub(crate) error: Option<Arc<str>>,

@@ -2,7 +2,7 @@
 //!
 //! Latencies are whole milliseconds from 10 ms up, as in Locust, and have two decimals below, where whole ones would be
 //! mostly zero; readers see a JSON number either way. `workers` and `worker_count` are not part of a run and are
-//! added by whoever knows the workers.
+//! added by the caller that knows the workers.
 
 use akrida_model::stats::histogram::Histogram;
 use akrida_results::view::{EndpointView, ErrorView, RunView};

@@ -31,16 +31,14 @@ const FILES_EVERY: Duration = Duration::from_secs(1);
 pub enum Display {
     /// A live view on the terminal.
     Live {
-        /// The view.
         view: LiveView,
-        /// What somebody asks for in it.
+        /// What the operator asks for in it.
         keys: mpsc::Receiver<KeyAction>,
         /// The load shape that the run follows.
         shape: Option<String>,
     },
     /// A table every two seconds.
     Tables,
-    /// Nothing.
     Nothing,
 }
 
@@ -51,8 +49,8 @@ enum OperatorRequest {
     AddUsers(i64),
 }
 
-/// Follows the active run until it has ended, or until the operator leaves at once (`None`). Signals are wishes of the
-/// operator.
+/// Follows the active run until it has ended, or until the operator leaves at once (`None`). Signals are requests of
+/// the operator.
 pub async fn follow(
     group: &impl RunGroup,
     mut signals: Signals,
@@ -78,7 +76,7 @@ pub async fn follow(
             _ = table.tick(), if matches!(display, Display::Tables) => {
                 latest(&views).into_iter().for_each(|view| progress.print(view));
             }
-            wish = next_wish(&mut signals, &mut display) => match wish {
+            request = next_request(&mut signals, &mut display) => match request {
                 OperatorRequest::LeaveAtOnce => break None,
                 OperatorRequest::Stop if stopping => break None,
                 OperatorRequest::Stop => {
@@ -140,8 +138,8 @@ fn latest(views: &ViewReceiver) -> Option<Arc<RunView>> {
     views.borrow().clone()
 }
 
-/// The next wish. A live view listens to signals itself and passes them on as keys; without one they come from here.
-async fn next_wish(signals: &mut Signals, display: &mut Display) -> OperatorRequest {
+/// The next request. A live view listens to signals itself and passes them on as keys; without one they come from here.
+async fn next_request(signals: &mut Signals, display: &mut Display) -> OperatorRequest {
     if let Display::Live { keys, .. } = display {
         match keys.recv().await {
             Some(KeyAction::AddUsers(delta)) => return OperatorRequest::AddUsers(delta),

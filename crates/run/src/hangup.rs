@@ -20,7 +20,7 @@ pub fn listen_in_run(display: &Display) -> io::Result<()> {
     if !logging::has_file() || matches!(display, Display::Live { .. }) {
         return Ok(());
     }
-    // Whoever has it ignored (`trap '' HUP`) wants the run to outlive its terminal.
+    // An operator who has it ignored (`trap '' HUP`) wants the run to outlive its terminal.
     let had_terminal = !is_hangup_ignored() && has_terminal();
     let mut hangups = signal(SignalKind::hangup())?;
     actix_rt::spawn(async move {

@@ -34,7 +34,7 @@ impl Outputs {
     pub fn open(test: &Arc<dyn Test>, options: &RunOptions) -> anyhow::Result<Self> {
         let wanted = &options.outputs;
         let otlp = Exporter::start(&wanted.otlp)?;
-        // A folder that bears figures of the run has no name yet.
+        // A directory that bears figures of the run has no name yet.
         let html = wanted.html.as_ref().filter(|file| file.parent().is_none_or(|folder| !has_gaps(folder)));
         let at_the_end = [
             html,

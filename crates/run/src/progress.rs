@@ -1,5 +1,5 @@
-//! The tables that are printed while a run lasts, on threads of their own: whoever reads them may stop, and the run must hear
-//! all the same that it is to end.
+//! The tables that are printed while a run lasts, on threads of their own: the process that reads them may stop, and
+//! the run must hear all the same that it is to end.
 
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};

@@ -32,7 +32,8 @@ use anyhow::{Context, anyhow, bail, ensure};
 use crate::own_file::OwnFile;
 use crate::{kinds, open_model, recipe};
 
-/// The run as the leader knows it. It is held to the thresholds of its scenario and to those that were asked for.
+/// The run as the leader knows it. It is checked against the thresholds of its scenario and to those that were asked
+/// for.
 pub fn create(scenario: &Scenario, features: &Features, params: &RunParams) -> anyhow::Result<RunSpec> {
     open_model::check_features(scenario, features, params)?;
     let mut spec = build(scenario, params)?;

@@ -22,7 +22,6 @@ use crate::request_log::{LogEntry, LogSelection, RequestLog, RunLog};
 pub struct CaptureOptions {
     /// Whether this worker keeps no samples.
     pub no_samples: bool,
-    /// Where it logs requests.
     pub request_log: Option<RequestLog>,
 }
 
@@ -157,7 +156,7 @@ impl RunCapture {
         self.resets.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// How often the statistics were reset. A sampler starts afresh when this changes.
+    /// How often the statistics were reset. A sampler starts again when this changes.
     #[must_use]
     pub fn resets(&self) -> u32 {
         self.resets.load(Ordering::Relaxed)

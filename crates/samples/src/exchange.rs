@@ -27,7 +27,6 @@ pub struct ExchangeOutline {
     pub trace: Option<TraceContext>,
 }
 
-/// The start of a body.
 #[derive(Clone, Debug, Default)]
 pub struct BodyStart {
     bytes: Vec<u8>,

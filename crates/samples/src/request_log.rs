@@ -47,7 +47,6 @@ impl LogSelection {
 /// One request, not masked yet.
 #[derive(Debug)]
 pub struct LogEntry {
-    /// When it ended.
     pub ended: SystemTime,
     /// Its row of the statistics.
     pub endpoint: EndpointKey,
@@ -59,7 +58,6 @@ pub struct LogEntry {
     pub error: Option<Arc<str>>,
     /// The number of its user.
     pub user: Option<u64>,
-    /// The class of its user.
     pub user_class: Option<Arc<str>>,
     /// Its URL, status and trace.
     pub exchange: ExchangeOutline,

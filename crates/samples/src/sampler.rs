@@ -24,7 +24,6 @@ pub struct Observation<'a> {
     pub endpoint: &'a EndpointKey,
     /// The number of its user.
     pub user: u64,
-    /// The class of its user.
     pub user_class: &'a Arc<str>,
     /// `None` if nothing was sent, or by a client that is not ours.
     pub exchange: Option<&'a dyn Exchange>,

@@ -14,7 +14,6 @@ pub enum Auth {
     Basic {
         /// The user name.
         username: Template,
-        /// The password.
         password: Template,
     },
     /// `Authorization: Bearer …`

@@ -35,7 +35,6 @@ pub enum Check {
     Header {
         /// The name, case-insensitive.
         name: Arc<str>,
-        /// What is expected of it.
         expected: HeaderExpectation,
     },
     /// The body contains a text.

@@ -32,7 +32,6 @@ pub enum ExtractFrom {
     Json(JsonQuery),
     /// A group of the first match of a pattern in the body.
     Regex {
-        /// The pattern.
         pattern: BytesRegex,
         /// The group, 0 for the whole match.
         group: usize,
@@ -54,7 +53,6 @@ pub enum ExtractFrom {
     HeaderPart {
         /// The name of the header.
         name: Arc<str>,
-        /// The pattern.
         pattern: BytesRegex,
         /// The group, 0 for the whole match.
         group: usize,

@@ -47,9 +47,9 @@ pub use akrida_model::document::{Format, Source};
 pub use decode::load::rate_per_s;
 pub use decode::wait_time::parse_step_wait;
 
-/// Reads a file that a scenario names, by its name as written. Whoever reads finds relative names in the folder of the
-/// scenario, and refuses what is longer than `limits::DATA_BYTES_MAX` before reading it. A name such as `${NAME}` asks for
-/// a [variable of the environment](akrida_model::environment::EnvironmentVariable).
+/// Reads a file that a scenario names, by its name as written. The function that reads finds relative names in the
+/// directory of the scenario, and refuses what is longer than `limits::DATA_BYTES_MAX` before reading it. A name such
+/// as `${NAME}` asks for a [variable of the environment](akrida_model::environment::EnvironmentVariable).
 pub type ReadFile<'a> = dyn Fn(&str) -> io::Result<Vec<u8>> + 'a;
 
 /// Understands a scenario file that names no other files.

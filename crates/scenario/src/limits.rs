@@ -17,7 +17,6 @@ pub const PATTERNS_MAX: usize = 500;
 /// Size of one compiled regular expression.
 pub const PATTERN_BYTES_MAX: usize = 1024 * 1024;
 
-/// Filters of one JSONPath.
 pub const JSONPATH_FILTERS_MAX: usize = 8;
 
 /// Opening brackets of one JSONPath.
@@ -35,7 +34,7 @@ pub const WARNINGS_MAX: usize = 20;
 /// Largest rate of a `throughput` or `poisson` wait time of one user.
 pub const USER_RATE_MAX_PER_S: f64 = 1_000_000.0;
 
-/// Longest time-out of a request that a scenario may ask for.
+/// Longest timeout of a request that a scenario may ask for.
 pub const REQUEST_TIMEOUT_MAX: Duration = Duration::from_secs(3_600);
 
 /// Most redirects that a scenario may ask to follow.
@@ -74,7 +73,7 @@ pub const FEEDERS_MAX: usize = 100;
 /// Largest limit of the schedule lag that a scenario may set.
 pub const LAG_LIMIT_MAX: Duration = Duration::from_secs(60);
 
-/// Time-out of one HTTP request unless the scenario says otherwise.
+/// Timeout of one HTTP request unless the scenario says otherwise.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Redirects that one request follows unless the scenario says otherwise.

@@ -44,7 +44,7 @@ pub struct Scenario {
     pub metrics: MetricKinds,
     /// How much of it is run.
     pub load: Load,
-    /// What a run of it is held to, in the order of the file.
+    /// The thresholds of a run of it, in the order of the file.
     pub thresholds: Vec<Threshold>,
     /// When the figures of a run are doubted.
     pub validity: ValidityLimits,
@@ -162,11 +162,10 @@ pub struct UserClass {
     pub connection: ConnectionRules,
     /// Steps run once when a user starts.
     pub on_start: Vec<Step>,
-    /// Steps run once when a user stops in good order.
+    /// Steps run once when a user stops gracefully.
     pub on_stop: Vec<Step>,
     /// Steps run when a request gets status 401, before it is sent once more.
     pub on_unauthorized: Vec<Step>,
-    /// The tasks.
     pub tasks: TaskSet,
 }
 
@@ -247,7 +246,6 @@ pub enum Iterations {
     Forever,
 }
 
-/// One task.
 #[derive(Clone, Debug)]
 pub struct Task {
     /// The key under `tasks`.
@@ -304,7 +302,6 @@ pub enum Step {
     Parallel(Parallel),
     /// Takes one of two branches.
     If {
-        /// The condition.
         condition: Condition,
         /// Run when it holds.
         then: Vec<Step>,
@@ -363,7 +360,6 @@ impl fmt::Display for Method {
 /// An HTTP request.
 #[derive(Clone, Debug)]
 pub struct Request {
-    /// The method.
     pub method: Method,
     /// An absolute URL, or a path that is appended to the host.
     pub url: Template,
@@ -376,11 +372,10 @@ pub struct Request {
     pub omitted_headers: Vec<Arc<str>>,
     /// Query parameters, encoded and appended to the URL.
     pub query: Vec<(Arc<str>, Template)>,
-    /// The body.
     pub body: Body,
     /// Credentials, if they differ from the class's.
     pub auth: Option<Auth>,
-    /// Time-out, if it differs from the class's.
+    /// Timeout, if it differs from the class's.
     pub timeout: Option<Duration>,
     /// Redirects to follow, if it differs from the class's.
     pub redirects_max: Option<u32>,
@@ -416,14 +411,12 @@ pub struct Part {
     pub file_name: Option<Template>,
     /// The part's content type.
     pub content_type: Option<Arc<str>>,
-    /// Its content.
     pub content: PartContent,
 }
 
 /// What is in a part of a multipart body.
 #[derive(Clone, Debug)]
 pub enum PartContent {
-    /// A text.
     Text(Template),
     /// The bytes of a file.
     File(FileContent),
@@ -439,9 +432,7 @@ pub enum ValueTemplate {
     Text(Template),
     /// A single expression, whose value is kept as it is.
     Expression(akrida_template::ValueExpression),
-    /// A list.
     List(Vec<ValueTemplate>),
-    /// An object.
     Object(Vec<(String, ValueTemplate)>),
 }
 

@@ -1,4 +1,5 @@
-//! Scenarios whose users are code of the program. What the code says of itself is held to the bounds of a scenario file.
+//! Scenarios whose users are code of the program. What the code says of itself is checked against the bounds of a
+//! scenario file.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,7 +42,7 @@ pub struct Settings {
     pub feeders: Vec<Feeder>,
     /// The custom metrics that it records.
     pub metrics: MetricKinds,
-    /// What a run is held to.
+    /// The thresholds of a run.
     pub thresholds: Vec<Threshold>,
     /// When the figures of a run are doubted.
     pub validity: ValidityLimits,

@@ -37,7 +37,6 @@ impl<'a> Field<'a> {
 pub struct ResponseView<'a> {
     /// The status code.
     pub status: u16,
-    /// The headers.
     pub headers: &'a dyn Headers,
     /// The decoded body, up to `limits::BODY_KEPT_BYTES_MAX`.
     pub body: &'a [u8],

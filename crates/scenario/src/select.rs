@@ -47,7 +47,6 @@ pub enum SelectError {
     /// A class cannot be changed so.
     #[error("user class {class}: {reason}")]
     Change {
-        /// Which class.
         class: String,
         /// What is wrong.
         reason: String,

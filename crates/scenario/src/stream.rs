@@ -28,7 +28,6 @@ pub struct StreamedRequest {
 /// How a stream is read.
 #[derive(Clone, Debug)]
 pub struct StreamRules {
-    /// Its format.
     pub format: StreamFormat,
     /// The events that count; all without it.
     pub filter: Option<EventMatch>,

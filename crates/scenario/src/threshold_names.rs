@@ -29,7 +29,7 @@ pub fn unknown_names(thresholds: &[Threshold], scenario: &Scenario) -> Vec<Unkno
     if scenario.classes.iter().any(UserClass::is_native) {
         return Vec::new();
     }
-    let mut known = Known::default();
+    let mut known = ScenarioNames::default();
     for class in &scenario.classes {
         known.steps(&class.on_start);
         known.set(&class.tasks);
@@ -47,11 +47,11 @@ pub fn unknown_names(thresholds: &[Threshold], scenario: &Scenario) -> Vec<Unkno
 
 /// The methods and names of a scenario.
 #[derive(Default)]
-struct Known {
+struct ScenarioNames {
     names: Vec<(Arc<str>, Template)>,
 }
 
-impl Known {
+impl ScenarioNames {
     fn set(&mut self, set: &TaskSet) {
         for task in &set.tasks {
             match &task.body {

@@ -41,7 +41,6 @@ pub enum WebSocketStep {
     Expect(Box<Expectation>),
     /// Takes one of two branches, as [`Step::If`].
     If {
-        /// The condition.
         condition: Condition,
         /// Run when it holds.
         then: Vec<WebSocketStep>,
@@ -77,7 +76,7 @@ pub struct Expectation {
     pub checks: Vec<Check>,
     /// Variables taken from it.
     pub extracts: Vec<Extract>,
-    /// How long to wait, if it differs from the WebSocket's time-out.
+    /// How long to wait, if it differs from the WebSocket's timeout.
     pub timeout: Option<Duration>,
 }
 

@@ -8,7 +8,6 @@ use std::str::FromStr;
 
 use crate::invariants::report::Invariant;
 
-/// A bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// The leader acknowledges a delta when it arrives.
@@ -84,7 +83,6 @@ pub enum Bug {
 }
 
 impl Bug {
-    /// All of them.
     pub const ALL: [Self; 35] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,

@@ -14,7 +14,6 @@ use fastrand::Rng;
 
 use crate::clock::{MS, SECOND};
 
-/// A disk.
 #[derive(Debug)]
 pub(crate) struct Disk {
     durable: Stored,
@@ -26,7 +25,7 @@ pub(crate) struct Disk {
     pub(crate) write_us: u64,
 }
 
-/// How long writes to a disk in good order take at most.
+/// How long writes to a healthy disk take at most.
 pub(crate) const GOOD_WRITE_US: u64 = 4 * MS;
 
 impl Disk {

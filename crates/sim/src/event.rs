@@ -1,6 +1,6 @@
 //! The events of the simulation.
 
-use akrida_cluster::master::Outcome;
+use akrida_cluster::master::CommandResult;
 use akrida_cluster::worker::RunEvent;
 use akrida_model::hooks::Hook;
 use akrida_model::ids::RunId;
@@ -56,7 +56,7 @@ pub(crate) enum Event {
     Attempt(ActionId, u64),
     Answered {
         action: ActionId,
-        outcome: Outcome,
+        outcome: CommandResult,
     },
     /// The timer of a host of master-side code goes off, or a status reaches it.
     HostTick(usize),

@@ -21,7 +21,7 @@ enum Kind {
     Loss,
     SlowNetwork,
     SlowDisk,
-    /// The storage that all masters share stands still.
+    /// The storage that all masters share is stalled.
     StallDisks,
     Lag,
     /// A master dies as soon as it has voted, and is back at once, while the others elect a leader.

@@ -224,7 +224,8 @@ impl World {
         (0..run.plan().last_target()).all(|user| self.oracle.slots.find_runners(run.id(), user).len() == 1)
     }
 
-    /// Whether every slot is where it stays, and whoever has slots has served an arrival since this stage began.
+    /// Whether every slot is where it stays, and each worker that has slots has served an arrival since this stage
+    /// began.
     fn serves_arrivals(&self, run: &Run) -> bool {
         let slots = run.slots();
         if slots.is_moving() || slots.users_of_nobody(run.plan().users_max()) > 0 {
@@ -253,7 +254,8 @@ impl World {
         }
     }
 
-    /// Whoever took part to the end has everything counted; if the run ended when all was well, that is everybody.
+    /// A worker that took part to the end has everything counted; if the run ended when all was well, that is
+    /// everybody.
     fn check_ended_run(&mut self, id: RunId, all_was_well: bool) {
         let Some(run) = self.state().and_then(|state| state.find_run(id)) else { return };
         if all_was_well && !run.missing().is_empty() {

@@ -55,7 +55,7 @@ pub use crate::invariants::report::{Counts, Invariant, Violation};
 
 /// What came of a seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Outcome {
+pub struct SeedOutcome {
     /// The first violation, if there was one.
     pub violation: Option<Violation>,
     /// How much happened.
@@ -68,11 +68,11 @@ pub struct Outcome {
 
 /// Lives through a seed. A panic of the code that is simulated counts as a violation of [`Invariant::G`].
 #[must_use]
-pub fn live(seed: u64, bug: Option<Bug>, trace: TraceMode) -> Outcome {
+pub fn live(seed: u64, bug: Option<Bug>, trace: TraceMode) -> SeedOutcome {
     let lived = catch_unwind(AssertUnwindSafe(|| {
         let mut world = World::new(seed, bug, trace);
         world.run();
-        Outcome {
+        SeedOutcome {
             violation: world.oracle.violation.take(),
             counts: world.oracle.counts,
             trace_hash: world.trace_hash(),
@@ -84,6 +84,6 @@ pub fn live(seed: u64, bug: Option<Bug>, trace: TraceMode) -> Outcome {
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()));
         let what = format!("a panic: {}", text.unwrap_or_default());
         let violation = Some(Violation { invariant: Invariant::G, at_us: 0, what });
-        Outcome { violation, counts: Counts::default(), trace_hash: 0, virtual_us: 0 }
+        SeedOutcome { violation, counts: Counts::default(), trace_hash: 0, virtual_us: 0 }
     })
 }

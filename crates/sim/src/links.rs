@@ -19,7 +19,6 @@ const CHECK_EVERY_US: u64 = SECOND;
 /// How often what is under way on a cut line is tried again.
 const RETRANSMIT_US: u64 = 100_000;
 
-/// A connection.
 #[derive(Debug)]
 pub(crate) struct Connection {
     pub(crate) worker: usize,
@@ -38,7 +37,7 @@ pub(crate) struct Connection {
 struct Way<T> {
     under_way: VecDeque<(u64, T)>,
     last_due_us: u64,
-    /// Whether whoever receives on it still has it open, and when that side last had a sign of life.
+    /// Whether the process that receives on it still has it open, and when that side last had a sign of life.
     is_open: bool,
     heard_us: u64,
 }

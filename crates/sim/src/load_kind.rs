@@ -44,7 +44,7 @@ impl LoadKind {
     pub(crate) fn shape(self, mut spec: RunSpec) -> RunSpec {
         if let Some(late) = self.late {
             spec.plan = opened(&spec.plan, late);
-            // Without a number of users that is reached there is nothing to begin afresh at.
+            // Without a number of users that is reached there is nothing to begin again at.
             spec.reset_when_spawned = false;
         }
         if let Some(iterations) = self.iterations {

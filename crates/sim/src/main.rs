@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use akrida_sim::{Bug, Counts, Outcome, TraceMode, live};
+use akrida_sim::{Bug, Counts, SeedOutcome, TraceMode, live};
 use clap::Parser;
 
 use self::in_order::in_order;
@@ -59,7 +59,7 @@ struct Tally {
 }
 
 impl Tally {
-    fn add(&mut self, outcome: &Outcome, took: Duration) {
+    fn add(&mut self, outcome: &SeedOutcome, took: Duration) {
         self.lived += 1;
         self.broken += u64::from(outcome.violation.is_some());
         self.took += took;

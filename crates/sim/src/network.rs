@@ -20,7 +20,7 @@ pub(crate) struct Network {
 }
 
 impl Network {
-    /// A network in good order.
+    /// A healthy network.
     pub(crate) fn good() -> Self {
         Self { cuts: BTreeMap::new(), loss_permille: 0, double_permille: 0, delay_us: 2 * MS }
     }

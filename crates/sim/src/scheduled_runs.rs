@@ -1,4 +1,4 @@
-//! A schedule on a shared cluster, followed by whoever leads, by its own wall clock.
+//! A schedule on a shared cluster, followed by the master that leads, by its own wall clock.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

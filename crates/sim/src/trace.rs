@@ -68,7 +68,7 @@ impl Trace {
         Self { mode, hash: Hasher::NEW }
     }
 
-    /// Notes what happened. The text is made only if somebody wants it.
+    /// Notes what happened. The text is made only if the trace wants it.
     pub(crate) fn note(&mut self, now_us: u64, what: fmt::Arguments<'_>) {
         match self.mode {
             TraceMode::Off => {}

@@ -2,7 +2,7 @@
 //! until they are told what came of it.
 
 use akrida_cluster::coordinator::OperatorCommand;
-use akrida_cluster::master::{CommandError, Outcome};
+use akrida_cluster::master::{CommandError, CommandResult};
 use akrida_model::hooks::HookPlan;
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
@@ -36,13 +36,13 @@ pub(crate) enum OperatorRequest {
 /// An action and what came of it.
 #[derive(Debug)]
 struct Action {
-    wish: OperatorRequest,
+    request: OperatorRequest,
     /// The large data file of the run that it starts.
     upload: Option<Upload>,
     /// How often it was tried.
     attempts: u64,
     /// The answer that counts.
-    outcome: Option<Outcome>,
+    outcome: Option<CommandResult>,
 }
 
 /// All actions so far.
@@ -55,7 +55,7 @@ pub(crate) struct Clients {
 
 impl Clients {
     /// What came of an action, once its client knows.
-    pub(crate) fn outcome(&self, action: ActionId) -> Option<&Outcome> {
+    pub(crate) fn outcome(&self, action: ActionId) -> Option<&CommandResult> {
         self.actions[action.0].outcome.as_ref()
     }
 
@@ -71,14 +71,14 @@ impl Clients {
 
 impl World {
     /// A client wants something.
-    pub(crate) fn want(&mut self, mut wish: OperatorRequest) -> ActionId {
+    pub(crate) fn want(&mut self, mut request: OperatorRequest) -> ActionId {
         let id = ActionId(self.clients.actions.len());
-        self.note(format_args!("{id:?} is to {wish:?}"));
+        self.note(format_args!("{id:?} is to {request:?}"));
         let mut upload = None;
-        if let (OperatorRequest::Start(spec), true) = (&mut wish, self.features.has_files) {
+        if let (OperatorRequest::Start(spec), true) = (&mut request, self.features.has_files) {
             spec.bundle = Some(upload.insert(Upload::some(&mut self.random)).bundle());
         }
-        self.clients.actions.push(Action { wish, upload, attempts: 0, outcome: None });
+        self.clients.actions.push(Action { request, upload, attempts: 0, outcome: None });
         self.schedule.after(1, Event::Attempt(id, 0));
         id
     }
@@ -91,7 +91,7 @@ impl World {
         let wait_us = self.random.u64(500 * MS..8 * SECOND);
         self.schedule.after(wait_us, Event::NextAction);
         let runs = self.oracle.log.run.is_some_and(|(_, phase)| phase != RunPhase::Ended);
-        let wish = match self.random.u32(..100) {
+        let request = match self.random.u32(..100) {
             chance if chance < 5 || (!runs && chance < 70) => self.some_run(),
             0..70 => {
                 OperatorRequest::Edit { users: self.random.u64(1..self.pace.users_max), per_s: self.random.u32(2..60) }
@@ -99,8 +99,8 @@ impl World {
             70..85 => OperatorRequest::Reset,
             _ => OperatorRequest::Stop,
         };
-        let wish = if self.features.is_shared { self.next_shared_action(wish) } else { wish };
-        self.want(wish);
+        let request = if self.features.is_shared { self.next_shared_action(request) } else { request };
+        self.want(request);
     }
 
     /// A run of any kind.
@@ -178,7 +178,7 @@ impl World {
     pub(crate) fn submit(&mut self, at: usize, action: ActionId) {
         let request =
             RequestKey { key: format!("key-{}", action.0).into(), fingerprint: action.0 as u64, author: None };
-        let order = self.clients.actions[action.0].wish.to_order(&mut self.random);
+        let order = self.clients.actions[action.0].request.to_order(&mut self.random);
         if let OperatorCommand::Start(run, spec) = &order {
             self.oracle.sharing.request(*run, &spec.distribution);
         }
@@ -187,7 +187,7 @@ impl World {
     }
 
     /// A master answers a client; the answer may get lost.
-    pub(crate) fn answer_client(&mut self, at: usize, action: ActionId, outcome: Outcome) {
+    pub(crate) fn answer_client(&mut self, at: usize, action: ActionId, outcome: CommandResult) {
         self.note(format_args!("master {at} says of {action:?}: {outcome:?}"));
         if self.random.u32(..100) >= self.pace.answers_lost_percent {
             let delay_us = self.random.u64(MS..10 * MS);
@@ -196,7 +196,7 @@ impl World {
     }
 
     /// A client hears an answer.
-    pub(crate) fn hear_answer(&mut self, id: ActionId, outcome: Outcome) {
+    pub(crate) fn hear_answer(&mut self, id: ActionId, outcome: CommandResult) {
         if outcome.is_ok() {
             self.oracle.at_us(self.schedule.now_us());
             let checked = self.oracle.actions.acknowledged(id);

@@ -249,7 +249,7 @@ fn some_settings(seed: u64, random: &mut Rng) -> Settings {
         rebalance_every: Duration::from_secs(random.u64(2..10)),
         heartbeat: Duration::from_millis(random.u64(300..1_000)),
         lease: Some(LEASE),
-        // As the program reckons it from the lease and the election time-out.
+        // As the program reckons it from the lease and the election timeout.
         lost_after: LEASE + limits::DRAIN_MAX + Duration::from_secs(1),
         losses_max: 1_000,
         ready_wait: Duration::from_secs(6),

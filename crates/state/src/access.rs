@@ -1,7 +1,7 @@
 //! Sessions, API tokens, and the key with which masters prove themselves to each other.
 //!
-//! Of a secret that somebody else keeps, only a hash is here. People and their passwords are in the configuration of the
-//! masters.
+//! Of a secret that a client else keeps, only a hash is here. People and their passwords are in the configuration of
+//! the masters.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub const TOKEN_PREFIX: &str = "token:";
 /// The name of every caller on a cluster without accounts.
 pub const ANYBODY: &str = "anonymous";
 
-/// What somebody may do. The greater may do all that the lesser may.
+/// What a user may do. The greater may do all that the lesser may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
@@ -32,11 +32,11 @@ pub enum Role {
     Operator,
 }
 
-/// SHA-256 of a random secret that whoever signed in keeps.
+/// SHA-256 of a random secret that the user who signed in keeps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SecretHash(pub [u8; 32]);
 
-/// What masters prove to each other with that a word about a client is theirs. Whoever has the replicated state has it.
+/// The HMAC key that authenticates the client details which masters forward. Every replica of the state has it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RelayKey(pub [u8; 32]);
 
@@ -46,12 +46,10 @@ impl std::fmt::Debug for RelayKey {
     }
 }
 
-/// Somebody who is signed in with a browser.
+/// A user who is signed in with a browser.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Session {
-    /// Who.
     pub user: Arc<str>,
-    /// Where from.
     pub from: Arc<str>,
     /// Since when, in milliseconds since the Unix epoch.
     pub since_ms: u64,
@@ -66,7 +64,6 @@ pub struct ApiToken {
     pub role: Role,
     /// SHA-256 of the token.
     pub hash: SecretHash,
-    /// Who made it.
     pub made_by: Arc<str>,
     /// When, in milliseconds since the Unix epoch.
     pub made_ms: u64,
@@ -87,31 +84,24 @@ pub struct Access {
     tokens: BTreeMap<Arc<str>, ApiToken>,
 }
 
-/// A change of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccessChange {
     /// Gives masters something to prove themselves with, unless they have it.
     SetRelayKey(RelayKey),
-    /// Somebody has signed in.
+    /// A user has signed in.
     OpenSession {
         /// What the session is known by.
         hash: SecretHash,
     },
     /// A session is used.
-    UseSession {
-        /// Which.
-        hash: SecretHash,
-    },
-    /// Somebody signs out.
+    UseSession { hash: SecretHash },
+    /// A user signs out.
     CloseSession {
         /// Which session.
         hash: SecretHash,
     },
-    /// Ends all sessions of somebody.
-    CloseSessionsOf {
-        /// Who.
-        user: Arc<str>,
-    },
+    /// Ends all sessions of a user.
+    CloseSessionsOf { user: Arc<str> },
     /// Makes an API token.
     MakeToken {
         /// Its name; no other has it.
@@ -124,13 +114,10 @@ pub enum AccessChange {
         lives_ms: Option<u64>,
     },
     /// Ends an API token.
-    RevokeToken {
-        /// Its name.
-        name: Arc<str>,
-    },
+    RevokeToken { name: Arc<str> },
     /// Ends what has expired. Nothing else does, so that a clock that is wrong for a moment ends nothing by the way.
     Expire,
-    /// Somebody was not let in.
+    /// Authentication failed.
     Refuse,
 }
 
@@ -202,7 +189,7 @@ impl Access {
             }
             AccessChange::OpenSession { hash } => self.open(*hash, author, time_ms),
             AccessChange::UseSession { hash } => {
-                // One whose time is over stays until `Expire`, and must not begin anew until then.
+                // One whose time is over stays until `Expire`, and must not begin again until then.
                 if let Some(session) = self.sessions.get_mut(hash).filter(|session| !session.is_over(time_ms)) {
                     session.used_ms = time_ms;
                 }

@@ -31,7 +31,7 @@ pub struct Author {
 pub struct Audited {
     /// Its number: 1 for the first one ever.
     pub number: u64,
-    /// When, in milliseconds since the Unix epoch by the clock of whoever led.
+    /// When, in milliseconds since the Unix epoch by the clock of the master that led.
     pub time_ms: u64,
     /// Who, from where, and what.
     pub author: Author,
@@ -47,12 +47,12 @@ pub struct Audit {
     noted: u64,
     /// Oldest first.
     latest: VecDeque<Audited>,
-    /// Those who were not let in, oldest first: however many they are, they push out nothing else.
+    /// Those who were rejected, oldest first: however many they are, they push out nothing else.
     not_let_in: VecDeque<Audited>,
 }
 
 impl Audit {
-    /// Notes an entry that somebody asked for, the other `owner` that it concerns, and why it was refused if it was.
+    /// Notes an entry that a client asked for, the other `owner` that it concerns, and why it was refused if it was.
     pub(super) fn note(&mut self, entry: &Entry, owner: Option<Owner>, refusal: Option<&Refusal>) {
         let Some(author) = author_of(entry) else { return };
         self.noted += 1;
@@ -83,7 +83,7 @@ impl Audit {
         self.noted
     }
 
-    /// What was done after the action of this number, oldest first. Who was not let in has done nothing.
+    /// What was done after the action of this number, oldest first. Who was rejected has done nothing.
     pub fn actions_after(&self, number: u64) -> impl Iterator<Item = &Audited> {
         self.latest.range(self.latest.partition_point(|audited| audited.number <= number)..)
     }

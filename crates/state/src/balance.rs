@@ -189,7 +189,7 @@ impl Run {
     }
 }
 
-/// How many slots somebody with this CPU use is to have, if the mean use is this one.
+/// How many slots a worker with this CPU use is to have, if the mean use is this one.
 fn by_load(slots: u64, cpu_permille: u64, mean_permille: u64) -> u64 {
     if cpu_permille.abs_diff(mean_permille) <= mean_permille / 4 {
         return slots;

@@ -33,18 +33,16 @@ pub enum Command {
     RegisterWorker {
         /// Its name.
         worker: WorkerId,
-        /// Its current life; a new one starts with no deltas, and proves that the one before is dead.
+        /// Its current incarnation; a new one starts with no deltas, and proves that the one before is dead.
         incarnation: Incarnation,
         /// What it says of itself.
         profile: WorkerProfile,
     },
     /// A worker is no longer there, and none of its users is.
     LoseWorker {
-        /// Which.
         worker: WorkerId,
-        /// Which life of it; another one is not touched.
+        /// Which incarnation of it; another one is not touched.
         incarnation: Incarnation,
-        /// Why.
         reason: LossReason,
     },
     /// Keeps a scenario for runs that bring none.
@@ -56,7 +54,7 @@ pub enum Command {
     },
     /// Notes that masters start a run by themselves once its workers are there.
     IntendRun {
-        /// Its id, unless the same command is carried out already.
+        /// Its id, unless the same command is executed already.
         run: RunId,
         /// A hash of what is to be run.
         command: u64,
@@ -64,74 +62,47 @@ pub enum Command {
         present: Present,
     },
     /// Gives up a run that masters were to start; nothing once it was started.
-    CancelIntended {
-        /// Which run.
-        run: RunId,
-        /// Why.
-        reason: Arc<str>,
-    },
+    CancelIntended { run: RunId, reason: Arc<str> },
     /// Prepares a run with the registered workers that it selects, or queues it if they are busy and it may wait.
     StartRun {
         /// The new run.
         run: RunId,
-        /// What it is.
         spec: Box<RunSpec>,
     },
     /// Starts the load of a run whose participants are ready.
-    LaunchRun {
-        /// Which run.
-        run: RunId,
-    },
+    LaunchRun { run: RunId },
     /// Leaves a worker out of a run that it cannot take part in.
-    ExcludeWorker {
-        /// Which run.
-        run: RunId,
-        /// Which worker.
-        worker: WorkerId,
-        /// Why.
-        reason: Arc<str>,
-    },
+    ExcludeWorker { run: RunId, worker: WorkerId, reason: Arc<str> },
     /// Has workers that registered since the start get ready for a run, and evens out the slots.
-    Rebalance {
-        /// Which run.
-        run: RunId,
-    },
+    Rebalance { run: RunId },
     /// Gives a worker that joins a run, and is ready, its share of the slots.
     AdmitWorker {
-        /// Which run.
         run: RunId,
-        /// Which worker.
         worker: WorkerId,
-        /// Its life.
+        /// Its incarnation.
         incarnation: Incarnation,
     },
-    /// Notes that a master took the lead in mid-run, or went on after it had stood still.
+    /// Notes that a master became leader in mid-run, or went on after it had stalled.
     NoteElection {
-        /// Which run.
         run: RunId,
         /// When, in plan time.
         at_us: u64,
     },
     /// A worker has no users left in the slots that it was to give up.
     ReleaseSlots {
-        /// Which run.
         run: RunId,
-        /// Which worker.
         worker: WorkerId,
-        /// Its life.
+        /// Its incarnation.
         incarnation: Incarnation,
         /// The distribution of the slots that it knew.
         epoch: u64,
     },
     /// Leases rows of a `unique` feeder to a worker.
     LeaseRows {
-        /// Which run.
         run: RunId,
-        /// Which worker.
         worker: WorkerId,
-        /// Its life.
+        /// Its incarnation.
         incarnation: Incarnation,
-        /// Which feeder.
         feeder: u32,
         /// The number of the request: a repeat of the last one gets the same answer.
         request: u64,
@@ -141,25 +112,13 @@ pub enum Command {
         want: u64,
     },
     /// Takes rows of a feeder back from a worker, and leases it others.
-    ExchangeRows {
-        /// Which run.
+    ExchangeRows { run: RunId, worker: WorkerId, incarnation: Incarnation, request: Box<RowExchange> },
+    /// Takes back what a worker did not use of a `unique` feeder.
+    CloseRows {
         run: RunId,
-        /// Which worker.
         worker: WorkerId,
         /// Its incarnation.
         incarnation: Incarnation,
-        /// Its request.
-        request: Box<RowExchange>,
-    },
-    /// Takes back what a worker did not use of a `unique` feeder.
-    CloseRows {
-        /// Which run.
-        run: RunId,
-        /// Which worker.
-        worker: WorkerId,
-        /// Its life.
-        incarnation: Incarnation,
-        /// Which feeder.
         feeder: u32,
         /// What it did not use.
         unused: Vec<RowRange>,
@@ -168,7 +127,6 @@ pub enum Command {
     SetMembers(Vec<Member>),
     /// Changes the load of the run from an instant of plan time on, as [`akrida_model::plan::Plan::edited`] says.
     EditRun {
-        /// Which run.
         run: RunId,
         /// From when.
         at_us: u64,
@@ -179,7 +137,6 @@ pub enum Command {
     },
     /// Opens a new statistics segment at an instant of plan time.
     ResetStatistics {
-        /// Which run.
         run: RunId,
         /// From when.
         at_us: u64,
@@ -187,34 +144,21 @@ pub enum Command {
         keep_series: bool,
     },
     /// Ends the plan at an instant of plan time. Cancels the run if it is queued.
-    StopRun {
-        /// Which run.
-        run: RunId,
-        /// When.
-        at_us: u64,
-        /// Why.
-        reason: StopReason,
-    },
+    StopRun { run: RunId, at_us: u64, reason: StopReason },
     /// Merges deltas of workers.
     MergeDeltas(Box<DeltaBatch>),
     /// Ends a run although deltas of some workers are missing.
     EndRun {
-        /// Which run.
         run: RunId,
         /// Whose last deltas never came.
         missing: Vec<WorkerId>,
     },
     /// Notes what a drill in mid-run has cost.
-    NoteDrill {
-        /// Which run.
-        run: RunId,
-        /// The drill.
-        drill: Box<DrillNote>,
-    },
-    /// Changes nothing: a request that is carried out outside of the state is noted by its key.
+    NoteDrill { run: RunId, drill: Box<DrillNote> },
+    /// Changes nothing: a request that is executed outside of the state is noted by its key.
     NoteRequest,
-    /// Names the masters, if they are still named as whoever wants that has seen them: of two that change them at the same
-    /// time, the second one has to look again.
+    /// Names the masters, if they are still named as the client that wants that has seen them: of two that change them
+    /// at the same time, the second one has to look again.
     ChangeMembers {
         /// What was seen.
         seen: Vec<Member>,
@@ -225,21 +169,18 @@ pub enum Command {
     RaiseVersion(u32),
     /// Notes who leads in a term.
     NoteLeader {
-        /// Which term.
         term: u64,
         /// The name of the master.
         leader: Arc<str>,
     },
     /// Changes what people say of a run that is kept.
     DescribeRun {
-        /// Which run.
         run: RunId,
         /// What they say.
-        words: RunWords,
+        words: RunDescription,
     },
     /// Changes who may do what.
     Access {
-        /// What of it.
         change: AccessChange,
         /// Who asks for it.
         author: Author,
@@ -247,22 +188,13 @@ pub enum Command {
     /// Changes a named scenario or a baseline.
     Library(LibraryChange),
     /// Forgets how often a worker was lost, so that it may come back.
-    ReadmitWorker {
-        /// Which.
-        worker: WorkerId,
-    },
+    ReadmitWorker { worker: WorkerId },
     /// Advances the setup, a refresh or the teardown of a run.
-    Hook {
-        /// The run.
-        run: RunId,
-        /// The change.
-        change: HookChange,
-    },
+    Hook { run: RunId, change: HookChange },
     /// Changes the subscriptions of webhooks, or records an attempt to deliver one.
     Webhook(WebhookChange),
     /// Gives the next epoch of a run's master side to a host, if the run has none.
     ClaimHost {
-        /// The run.
         run: RunId,
         /// The new owner.
         host: HostId,
@@ -273,7 +205,6 @@ pub enum Command {
     },
     /// Applies an action of the host, once and in order.
     HostAct {
-        /// The run.
         run: RunId,
         /// The host's epoch.
         epoch: u64,
@@ -281,12 +212,10 @@ pub enum Command {
         seq: u64,
         /// When it takes effect, in plan time.
         at_us: u64,
-        /// The action.
         action: HostAction,
     },
     /// Ends the ownership of a host that is silent.
     LoseHost {
-        /// The run.
         run: RunId,
         /// The host's epoch.
         epoch: u64,
@@ -295,23 +224,19 @@ pub enum Command {
     },
     /// Stops a run that is not launched because no host claims it.
     TimeOutHostClaim {
-        /// The run.
         run: RunId,
         /// The epoch that must still be the last one.
         epoch: u64,
     },
     /// Adds a worker's warning to a run.
     NoteWarning {
-        /// The run.
         run: RunId,
-        /// The worker.
         worker: WorkerId,
         /// One line.
         text: Arc<str>,
     },
     /// Begins a load that counts iterations, or follows one that does.
     BeginLoad {
-        /// The run.
         run: RunId,
         /// The number of the load.
         load: usize,
@@ -319,32 +244,19 @@ pub enum Command {
         at_us: u64,
     },
     /// Starts a queued run whose turn has come.
-    StartQueued {
-        /// The run.
-        run: RunId,
-    },
+    StartQueued { run: RunId },
     /// Removes a run from the queue without starting it.
-    Dequeue {
-        /// The run.
-        run: RunId,
-        /// Why.
-        reason: DequeueReason,
-    },
+    Dequeue { run: RunId, reason: DequeueReason },
     /// Notes which workers can take further runs.
     SetAvailability(Vec<AvailabilityChange>),
     /// Changes a schedule.
-    Schedule {
-        /// Its name.
-        name: Arc<str>,
-        /// The change.
-        change: ScheduleChange,
-    },
+    Schedule { name: Arc<str>, change: ScheduleChange },
 }
 
 /// What people say of a run. What is `None` stays as it is when the entry is applied, so that one who changes the label and
 /// one who changes the notes at the same moment do not undo each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RunWords {
+pub struct RunDescription {
     /// Its label, as given with `--profile`; an empty one removes it.
     pub label: Option<Arc<str>>,
     /// Whatever is worth knowing about it.

@@ -18,9 +18,8 @@ pub struct DeltaBatch {
 /// Consecutive deltas of one worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeltaPart {
-    /// The worker.
     pub worker: WorkerId,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// The first delta.
     pub first: Seq,

@@ -8,7 +8,7 @@ use crate::{ClusterState, Effect};
 
 impl ClusterState {
     /// Merges a batch whole or not at all: only if every part continues the last delta of its worker, and every worker
-    /// takes part in the run in the same life.
+    /// takes part in the run in the same incarnation.
     pub(super) fn merge(&mut self, batch: &DeltaBatch) -> Result<Vec<Effect>, Refusal> {
         let time_ms = self.clock_ms;
         let run = self.active_run(batch.run)?;

@@ -75,7 +75,7 @@ impl ClusterState {
         Ok(effects)
     }
 
-    /// Who ended a run in good order is trusted again.
+    /// Who ended a run gracefully is trusted again.
     pub(super) fn honour_the_finished(&mut self, id: RunId) {
         let Some(run) = self.open_runs().find(|run| run.id == id && run.phase() == RunPhase::Ended).cloned() else {
             return;

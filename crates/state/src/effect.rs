@@ -9,7 +9,6 @@ use akrida_model::rows::ranges::RowRange;
 pub enum Effect {
     /// Tell a worker what of its deltas is safe.
     Welcome {
-        /// Which worker.
         worker: WorkerId,
         /// What it may drop.
         last_seq: Seq,
@@ -23,34 +22,21 @@ pub enum Effect {
     /// Tell these participants which slots are theirs.
     Slots(RunId, Vec<usize>),
     /// Tell workers that deltas up to these are safe.
-    Acknowledge {
-        /// Of which run.
-        run: RunId,
-        /// Which.
-        safe: Vec<(WorkerId, Seq)>,
-    },
+    Acknowledge { run: RunId, safe: Vec<(WorkerId, Seq)> },
     /// Give leased rows to a worker.
     Rows {
-        /// Of which run.
         run: RunId,
         /// To whom.
         worker: WorkerId,
-        /// Of which feeder.
         feeder: u32,
         /// The request that they answer.
         request: u64,
-        /// Which rows.
         rows: Vec<RowRange>,
     },
     /// Answer a [`crate::command::Command::ExchangeRows`].
     RowReply(RunId, RowReply),
     /// Have a worker forget a run.
-    Leave {
-        /// Which run.
-        run: RunId,
-        /// Which worker.
-        worker: WorkerId,
-    },
+    Leave { run: RunId, worker: WorkerId },
     /// The run is over and its result is final.
     RunEnded(RunId),
 }

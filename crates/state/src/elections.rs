@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ClusterState, Effect, limits};
 
-/// A master that took the lead.
+/// A master that became leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Election {
     /// The term that it won.
@@ -23,7 +23,7 @@ impl ClusterState {
         self.elections.iter()
     }
 
-    /// Whoever leads notes it once a term; what is said again changes nothing.
+    /// The master that leads notes it once a term; what is said again changes nothing.
     pub(super) fn note_leader(&mut self, term: u64, leader: &Arc<str>) -> Vec<Effect> {
         if self.elections.back().is_none_or(|last| last.term < term) {
             self.elections.push_back(Election { term, leader: Arc::clone(leader), at_unix_ms: self.clock_ms });

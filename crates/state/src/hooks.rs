@@ -40,11 +40,8 @@ pub struct HookState {
 pub struct HookJob {
     /// 1, 2, 3, … within the run.
     pub seq: u32,
-    /// Which hook.
     pub hook: Hook,
-    /// The worker.
     pub worker: WorkerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
     /// When it was assigned, in plan time.
     pub at_us: u64,

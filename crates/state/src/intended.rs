@@ -1,10 +1,10 @@
 //! The scenario that masters bring for runs that name none, and the run that masters start by themselves.
 //!
 //! Several masters may be told to start the same run. The first one that leads writes down that it is to be started, and
-//! under which id; whoever leads when its workers are there starts it, once.
+//! under which id; the master that leads when its workers are there starts it, once.
 //!
 //! Masters that start again are told the same again. While one of those that were there before lives on, they come back to
-//! what it takes part in, even if that has ended; once all of them have started anew, a new run is meant.
+//! what it takes part in, even if that has ended; once all of them have restarted, a new run is meant.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::ClusterState;
 use crate::command::Refusal;
 
-/// Masters that are there, by name, and which life of each.
+/// Masters that are there, by name, and which incarnation of each.
 pub type Present = BTreeMap<Arc<str>, Incarnation>;
 
 /// A run that masters start by themselves.
@@ -40,14 +40,11 @@ pub enum IntentStatus {
     /// It was started.
     Started,
     /// It will not be started.
-    Cancelled {
-        /// Why.
-        reason: Arc<str>,
-    },
+    Cancelled { reason: Arc<str> },
 }
 
 impl IntendedRun {
-    /// Whether this life of a master takes part.
+    /// Whether this incarnation of a master takes part.
     #[must_use]
     pub fn is_of(&self, master: &str, life: Incarnation) -> bool {
         self.present.get(master) == Some(&life)

@@ -2,9 +2,9 @@
 //!
 //! The replicated state and its `apply`.
 //!
-//! Every master applies the same commands in the same order and gets the same bytes. Applying gives a reply for whoever
-//! proposed the command, and effects; only the leader carries effects out. There are no floats, no hash maps, no clock
-//! and no randomness here: the time of a command is part of it.
+//! Every master applies the same commands in the same order and gets the same bytes. Applying gives a reply for the
+//! client that proposed the command, and effects; only the leader executes effects. There are no floats, no hash maps,
+//! no clock and no randomness here: the time of a command is part of it.
 
 pub mod access;
 mod admission;
@@ -103,12 +103,12 @@ pub struct ClusterState {
     applied: LogIndex,
     /// The latest time of an entry so far. Requests are forgotten by it, since it never goes back.
     time_ms: u64,
-    /// The time of the last entry by the clock of whoever led then. What people read goes by it, and the ends of
-    /// sessions and API tokens: a clock that was hours ahead for a while leaves no trace.
+    /// The time of the last entry by the clock of the master that led then. What people read goes by it, and the ends
+    /// of sessions and API tokens: a clock that was hours ahead for a while leaves no trace.
     clock_ms: u64,
     members: Vec<Member>,
     workers: BTreeMap<WorkerId, Worker>,
-    /// The run that was started last. Whoever looks at a run for long shares it: a change copies it then.
+    /// The run that was started last. A reader that looks at a run for long shares it: a change copies it then.
     run: Option<Arc<Run>>,
     /// Runs that were started before it, newest first. Some may still be active.
     history: VecDeque<Arc<Run>>,
@@ -122,7 +122,7 @@ pub struct ClusterState {
     /// What its masters may write.
     #[serde(default)]
     cluster_version: u32,
-    /// Who took the lead recently, oldest first.
+    /// Who became leader recently, oldest first.
     #[serde(default)]
     elections: VecDeque<Election>,
     /// Who is signed in, and with which tokens programs sign in.
@@ -167,7 +167,7 @@ pub struct Entry {
     /// Milliseconds since the Unix epoch by the leader's clock. It goes back when that clock does, or that of the next
     /// leader is behind.
     pub time_ms: u64,
-    /// Whose request it is, if it must be carried out once however often it is made.
+    /// Whose request it is, if it must be executed once however often it is made.
     pub request: Option<RequestKey>,
     /// What is to be done.
     pub command: Command,
@@ -176,7 +176,7 @@ pub struct Entry {
 /// What applying a command gave.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
-    /// For whoever proposed it: what came of it, or why it was refused. A refused command changes nothing.
+    /// For the client that proposed it: what came of it, or why it was refused. A refused command changes nothing.
     pub reply: Result<Reply, Refusal>,
     /// What the leader has to do about it.
     pub effects: Vec<Effect>,
@@ -185,7 +185,7 @@ pub struct Applied {
 impl ClusterState {
     /// Applies a committed entry.
     ///
-    /// Entries must come in order; one that was applied already changes nothing. A request that was carried out before is
+    /// Entries must come in order; one that was applied already changes nothing. A request that was executed before is
     /// answered as it was then and has no effects.
     pub fn apply(&mut self, entry: &Entry) -> Applied {
         if entry.index <= self.applied {
@@ -230,7 +230,7 @@ impl ClusterState {
         }
     }
 
-    /// The answer to a command that was carried out a moment ago.
+    /// The answer to a command that was executed a moment ago.
     fn reply_to(&self, command: &Command) -> Reply {
         match (command, &self.intended) {
             (Command::StartRun { run, .. }, _) => Reply::Run(*run),
@@ -366,7 +366,6 @@ impl ClusterState {
         self.workers.iter()
     }
 
-    /// One worker.
     #[must_use]
     pub fn worker(&self, worker: &WorkerId) -> Option<&Worker> {
         self.workers.get(worker)

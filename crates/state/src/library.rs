@@ -45,7 +45,6 @@ pub struct SavedScenario {
     pub version: Version,
     /// Its default load, as the JSON of a start.
     pub params: Arc<str>,
-    /// Who saved it.
     pub saved_by: Owner,
 }
 
@@ -54,28 +53,20 @@ pub struct SavedScenario {
 pub enum LibraryChange {
     /// Creates or replaces a named scenario.
     Save {
-        /// Its name.
         name: Arc<str>,
         /// Its new version.
         scenario: SavedScenario,
     },
     /// Deletes a named scenario and unpins its baseline. Its runs stay.
-    Delete {
-        /// Its name.
-        name: Arc<str>,
-    },
+    Delete { name: Arc<str> },
     /// Pins a run as the baseline of its scenario, or unpins it.
     SetBaseline {
-        /// The run.
         run: RunId,
         /// Whether it is pinned.
         is_baseline: bool,
     },
     /// Deletes a run that has ended, with its samples.
-    DeleteRun {
-        /// The run.
-        run: RunId,
-    },
+    DeleteRun { run: RunId },
     /// Stores a scenario under another key, unless it has changed meanwhile.
     Reencrypt {
         /// `None` for the masters' scenario.

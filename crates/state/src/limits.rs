@@ -8,10 +8,10 @@ pub const SESSIONS_MAX: usize = 1_000;
 /// Of them, sessions of one person: one more ends the one that was not used for longest.
 pub const SESSIONS_OF_ONE_MAX: usize = 100;
 
-/// How long somebody who does nothing stays signed in.
+/// How long a user who does nothing stays signed in.
 pub const SESSION_IDLE_MAX: Duration = Duration::from_secs(12 * 3_600);
 
-/// How long somebody stays signed in at most.
+/// How long a user stays signed in at most.
 pub const SESSION_AGE_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
 
 /// How often the log takes note that a session is used.
@@ -29,7 +29,7 @@ pub const AUDIT_NOT_LET_IN_MAX: usize = 200;
 /// Largest body of a frame between masters and workers.
 pub const FRAME_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// How long a leader waits for the last deltas of a run beyond the stop time-out before it ends the run without them.
+/// How long a leader waits for the last deltas of a run beyond the stop timeout before it ends the run without them.
 pub const LAST_DELTAS_WAIT: Duration = Duration::from_secs(15);
 
 /// How often workers that came later are taken into a run, at most, unless the configuration says otherwise.
@@ -80,7 +80,6 @@ pub const QUEUE_CLIENT_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a queued run keeps its place while the cluster has fewer workers than it needs.
 pub const QUEUE_WORKERS_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Named scenarios.
 pub const NAMED_SCENARIOS_MAX: usize = 200;
 
 /// Size of the texts and small files of all named scenarios. Every master has them in memory.

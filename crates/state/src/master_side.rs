@@ -22,7 +22,6 @@ pub enum HostKind {
 /// One incarnation of a process that hosts master-side code, or offers to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HostId {
-    /// Its kind.
     pub kind: HostKind,
     /// The name of the master, or a description of the client.
     pub name: Arc<str>,
@@ -120,9 +119,7 @@ pub struct Fallback {
 /// The loss of a host. Instants are in plan time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostLoss {
-    /// The host.
     pub host: HostId,
-    /// Its epoch.
     pub epoch: u64,
     /// When it was declared lost; `None` if the run had ended.
     pub at_us: Option<u64>,

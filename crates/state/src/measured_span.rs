@@ -10,7 +10,7 @@ use crate::run::{Run, RunPhase};
 impl Run {
     /// Up to when it was measured, in plan time: rates of the whole run are over the time until then. After the end of its
     /// plan, that is when the last request ended. Users that hang until they are cut off would otherwise make every rate
-    /// seem lower: half as high if the stop time-out is as long as the run.
+    /// seem lower: half as high if the stop timeout is as long as the run.
     #[must_use]
     pub fn measured_until_us(&self) -> u64 {
         let stats = self.stats();

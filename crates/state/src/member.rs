@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// A master: a voter of the group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Its id in the Raft group; a new one for each data folder.
+    /// Its id in the Raft group; a new one for each data directory.
     pub id: RaftId,
     /// Its configured name.
     pub name: Arc<str>,
@@ -16,7 +16,6 @@ pub struct Member {
     pub host: Arc<str>,
     /// Its port for masters and workers.
     pub port: u16,
-    /// Its web port.
     pub web_port: u16,
     /// Of two masters that could lead, the one with the higher priority does.
     pub priority: i64,

@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::worker::{LossReason, Worker};
 
-/// A life of a worker in a run. It keeps its place in the list for the whole run; a worker that comes back gets a new one.
+/// An incarnation of a worker in a run. It keeps its place in the list for the whole run; a worker that comes back gets
+/// a new one.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Participant {
-    /// The worker.
     pub worker: WorkerId,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// Where it stands.
     pub state: ParticipantState,
@@ -87,7 +87,6 @@ impl Participant {
 /// A worker that was lost in mid-run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkerLoss {
-    /// Which.
     pub worker: WorkerId,
     /// Up to where the statistics of the run were when it was given up, in plan time.
     pub at_us: u64,

@@ -14,7 +14,7 @@ pub struct Record {
     pub proposal: ProposalId,
     /// Milliseconds since the Unix epoch by the leader's clock, which may go back.
     pub time_ms: u64,
-    /// Whose request it is, if it must be carried out once however often it is made.
+    /// Whose request it is, if it must be executed once however often it is made.
     pub request: Option<RequestKey>,
     /// What is to be done.
     pub command: Command,

@@ -32,7 +32,6 @@ pub enum Refusal {
     /// A part of a batch does not continue its worker's last delta.
     #[error("deltas {first:?} of worker {worker} do not follow {expected:?}")]
     OutOfOrder {
-        /// The worker.
         worker: WorkerId,
         /// What came.
         first: Seq,
@@ -42,16 +41,12 @@ pub enum Refusal {
     /// The key of the request was used for another one.
     #[error("this idempotency key was used for another request")]
     KeyReused,
-    /// The worker is not registered in this life, or not part of the run.
+    /// The worker is not registered in this incarnation, or not part of the run.
     #[error("worker {worker} is not registered with this incarnation")]
-    UnknownWorker {
-        /// The worker.
-        worker: WorkerId,
-    },
+    UnknownWorker { worker: WorkerId },
     /// A worker was lost too often.
     #[error("worker {worker} was lost {losses} times and is in quarantine")]
     Quarantined {
-        /// The worker.
         worker: WorkerId,
         /// How often.
         losses: u32,
@@ -62,7 +57,7 @@ pub enum Refusal {
     /// A worker named rows that it does not hold.
     #[error(transparent)]
     NotLeased(#[from] akrida_model::rows::leases::NotLeased),
-    /// Somebody else has changed what is said of the masters.
+    /// Another client has changed the members meanwhile.
     #[error("the membership was changed concurrently")]
     MembersHaveChanged,
     /// A tester's change of what is not theirs.
@@ -70,23 +65,14 @@ pub enum Refusal {
     NotOwner {
         /// The run or the named scenario.
         subject: String,
-        /// Its owner.
         owner: String,
     },
     /// No scenario has that name.
     #[error("there is no scenario named {name}")]
-    NoSuchScenario {
-        /// The name.
-        name: String,
-    },
+    NoSuchScenario { name: String },
     /// A queued run still needs the scenario.
     #[error("scenario {name} cannot be deleted while run {run} is queued with it; cancel that run, or let it start")]
-    ScenarioIsQueued {
-        /// The name.
-        name: String,
-        /// The run.
-        run: akrida_model::ids::RunId,
-    },
+    ScenarioIsQueued { name: String, run: akrida_model::ids::RunId },
     /// The named scenarios would exceed a limit.
     #[error(
         "a cluster stores at most {} named scenarios, with {} MiB of text and small files and {} GiB of large files; \
@@ -115,7 +101,7 @@ pub enum Refusal {
     /// There is no API token of that name.
     #[error("no API token has this name")]
     NoSuchToken,
-    /// Somebody did not prove who they are.
+    /// Authentication failed.
     #[error("not authenticated")]
     NotLetIn,
     /// Masters of an earlier version do not know the command.
@@ -136,7 +122,6 @@ pub enum Refusal {
     /// Workers are connected, and none has all tags that the run selects by. Never in the log: only who leads says so.
     #[error("no connected worker has the requested tags: {tags} ({connected} connected)")]
     NoWorkerHasTags {
-        /// The tags.
         tags: String,
         /// Workers that are connected.
         connected: u64,
@@ -223,16 +208,10 @@ pub enum Refusal {
     },
     /// No schedule has that name.
     #[error("there is no schedule named {name}")]
-    NoSuchSchedule {
-        /// The name.
-        name: String,
-    },
+    NoSuchSchedule { name: String },
     /// A schedule has that name.
     #[error("a schedule named {name} exists already; delete it first")]
-    ScheduleExists {
-        /// The name.
-        name: String,
-    },
+    ScheduleExists { name: String },
     /// The limit of schedules is reached.
     #[error("a cluster has at most {} schedules; delete one first", limits::SCHEDULES_MAX)]
     TooManySchedules,

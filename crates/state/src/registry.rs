@@ -10,7 +10,7 @@ use crate::worker::{AvailabilityChange, LossReason, Worker, WorkerProfile};
 use crate::{ClusterState, Effect, limits};
 
 impl ClusterState {
-    /// A worker is there. A new life of it proves that the one before is dead.
+    /// A worker is there. A new incarnation of it proves that the one before is dead.
     pub(super) fn register(
         &mut self,
         worker: &WorkerId,
@@ -65,7 +65,7 @@ impl ClusterState {
         self.workers.iter().filter(move |(_, worker)| worker.is_present && worker.profile.has_tags(tags))
     }
 
-    /// A worker that left in good order is not missing, and its name may never come back: new pods have new names. One
+    /// A worker that left gracefully is not missing, and its name may never come back: new pods have new names. One
     /// that was lost before is remembered.
     pub(super) fn forget_leaver(&mut self, worker: &WorkerId) {
         if self.workers.get(worker).is_some_and(|known| !known.is_present && known.losses == 0) {

@@ -1,4 +1,4 @@
-//! Requests that are carried out once, however often they are made.
+//! Requests that are executed once, however often they are made.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -22,10 +22,9 @@ pub struct RequestKey {
     pub author: Option<Box<Author>>,
 }
 
-/// The answer to whoever asked for a command.
+/// The answer to the client that asked for a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Reply {
-    /// It is done.
     Done,
     /// This run was started.
     Run(RunId),
@@ -34,13 +33,13 @@ pub enum Reply {
 /// The recent requests and what came of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct KnownRequests {
-    by_key: BTreeMap<Arc<str>, Known>,
+    by_key: BTreeMap<Arc<str>, RequestRecord>,
     /// Oldest first.
     order: VecDeque<Arc<str>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Known {
+struct RequestRecord {
     fingerprint: u64,
     time_ms: u64,
     outcome: Result<Reply, Refusal>,
@@ -55,7 +54,7 @@ impl KnownRequests {
 
     /// Keeps what came of a request that was made for the first time.
     pub(super) fn remember(&mut self, request: &RequestKey, time_ms: u64, outcome: Result<Reply, Refusal>) {
-        let known = Known { fingerprint: request.fingerprint, time_ms, outcome };
+        let known = RequestRecord { fingerprint: request.fingerprint, time_ms, outcome };
         self.by_key.insert(Arc::clone(&request.key), known);
         self.order.push_back(Arc::clone(&request.key));
     }

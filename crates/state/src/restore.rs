@@ -15,7 +15,7 @@ impl ClusterState {
     pub fn begin_anew(&mut self, founder: Member, now_unix_ms: u64) {
         self.schedules.values_mut().for_each(|schedule| schedule.restored_unix_ms = Some(now_unix_ms));
         self.members = vec![founder];
-        // Terms begin anew, too.
+        // Terms begin again, too.
         self.elections.clear();
         let present = self.workers.iter().filter(|(_, worker)| worker.is_present);
         let present: Vec<_> = present.map(|(id, worker)| (id.clone(), worker.incarnation)).collect();

@@ -182,7 +182,6 @@ impl Run {
         run
     }
 
-    /// Its id.
     #[must_use]
     pub fn id(&self) -> RunId {
         self.id
@@ -205,7 +204,7 @@ impl Run {
         self.participants.iter().enumerate().filter(|(_, participant)| participant.is_live())
     }
 
-    /// The latest place of a life of a worker in the run.
+    /// The latest place of an incarnation of a worker in the run.
     #[must_use]
     pub fn participant(&self, worker: &WorkerId, incarnation: Incarnation) -> Option<(usize, &Participant)> {
         self.participants.find(worker, incarnation)
@@ -241,7 +240,7 @@ impl Run {
         self.edited_at_us
     }
 
-    /// When its statistics start afresh by themselves, in plan time, as it looks at an instant: after the warm-up, or
+    /// When its statistics are reset by themselves, in plan time, as it looks at an instant: after the warm-up, or
     /// when all users are spawned, or both. `None` if they do not, or have done so.
     #[must_use]
     pub fn fresh_start_us(&self, at_us: u64) -> Option<u64> {
@@ -413,7 +412,7 @@ impl Run {
         })
     }
 
-    /// When a master took the lead while there was load, or went on after it had stood still, in plan time; at most
+    /// When a master became leader while there was load, or went on after it had stalled, in plan time; at most
     /// `limits::INCIDENTS_KEPT_MAX`.
     #[must_use]
     pub fn elections_us(&self) -> &[u64] {

@@ -41,11 +41,11 @@ pub struct RunSpec {
     pub shares: Vec<ClassShare>,
     /// Grace for running tasks at the end.
     pub stop_timeout_ms: u64,
-    /// Whether the statistics start afresh once all users are spawned.
+    /// Whether the statistics are reset once all users are spawned.
     pub reset_when_spawned: bool,
-    /// How long after the start the statistics start afresh; 0 without a warm-up.
+    /// How long after the start the statistics are reset; 0 without a warm-up.
     pub warm_up_ms: u64,
-    /// What the run is held to.
+    /// The thresholds of the run.
     pub thresholds: Vec<Threshold>,
     /// The scenario as workers get it; `None` when they have it.
     pub bundle: Option<Arc<Bundle>>,
@@ -209,7 +209,6 @@ pub struct QueuePolicy {
 /// A `unique` feeder as the leader knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UniqueFeeder {
-    /// Its rows.
     pub rows: u64,
     /// Whether they are used again when all were.
     pub recycles: bool,

@@ -12,7 +12,7 @@ use akrida_model::rows::ranges::RowRange;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster_version::RELEASE_0_3;
-use crate::command::{Refusal, RunSpec, RunWords};
+use crate::command::{Refusal, RunDescription, RunSpec};
 use crate::packed_size::packed_size;
 use crate::participant::{Participant, ParticipantState};
 use crate::queue::Queue;
@@ -107,7 +107,7 @@ impl ClusterState {
     }
 
     /// Gives a run that is kept another label, other notes, or both.
-    pub(super) fn describe_run(&mut self, id: RunId, words: &RunWords) -> Result<Vec<Effect>, Refusal> {
+    pub(super) fn describe_run(&mut self, id: RunId, words: &RunDescription) -> Result<Vec<Effect>, Refusal> {
         let found = self.run.iter_mut().chain(&mut self.history).find(|run| run.id == id);
         let run = found.map(Arc::make_mut).ok_or(Refusal::NoSuchRun)?;
         if let Some(label) = &words.label {
@@ -134,11 +134,11 @@ impl ClusterState {
     }
 
     /// Leases rows of a `unique` feeder to a worker. What it asked for before is answered as before.
-    pub(super) fn lease_rows(&mut self, wish: &RowRequest<'_>) -> Result<Vec<Effect>, Refusal> {
-        let RowRequest { run, worker, incarnation, feeder, request, used, want } = *wish;
+    pub(super) fn lease_rows(&mut self, lease: &RowRequest<'_>) -> Result<Vec<Effect>, Refusal> {
+        let RowRequest { run, worker, incarnation, feeder, request, used, want } = *lease;
         let active = self.active_run(run)?;
         if let Some(pool) = IterationPool::of_feeder(feeder) {
-            return active.lease_iterations(pool, wish);
+            return active.lease_iterations(pool, lease);
         }
         active.position_of(worker, incarnation, Participant::is_live)?;
         let rows = active.rows.get_mut(feeder as usize).and_then(Option::as_mut).ok_or(Refusal::NoSuchFeeder)?;

@@ -32,7 +32,6 @@ pub struct ScheduleSpec {
 /// A schedule with its progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Schedule {
-    /// What it is.
     pub spec: ScheduleSpec,
     /// Whether it has no occurrences for now.
     pub is_paused: bool,
@@ -68,7 +67,6 @@ pub struct DueSpan {
     pub count: u64,
 }
 
-/// A change of one schedule.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ScheduleChange {
     /// Creates it.

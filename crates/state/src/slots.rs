@@ -1,8 +1,8 @@
 //! The slots of a run: who owns each, and who is to own it next.
 //!
-//! A slot moves in three steps, each an entry of the log: it gets an heir; its owner says that no user of it is left; the
-//! heir becomes its owner. Only an owner whose slot has no heir may run its users, so no user exists twice. When an owner
-//! is dead, its slots pass at once.
+//! A slot moves in three steps, each an entry of the log: it gets a next owner; its owner says that no user of it is
+//! left; the next owner becomes its owner. Only an owner whose slot has no next owner may run its users, so no user
+//! exists twice. When an owner is dead, its slots pass at once.
 
 mod moves;
 
@@ -18,7 +18,7 @@ pub use moves::{AdoptionPolicy, Moves, Share};
 
 /// Whom a slot belongs to that no participant runs.
 const NOBODY: u16 = u16::MAX;
-/// The heir of a slot that does not move.
+/// The next owner of a slot that does not move.
 const STAYS: u16 = u16::MAX - 1;
 
 /// The slots of a run. Participants are named by their position.
@@ -27,7 +27,7 @@ pub struct Slots {
     epoch: u64,
     owners: BySlot,
     /// Empty while no slot moves.
-    heirs: BySlot,
+    next_owners: BySlot,
     /// In which epoch what a participant may run changed last.
     changed: BTreeMap<u16, u64>,
 }
@@ -40,7 +40,7 @@ impl Slots {
     /// Deals all slots to participants that run nothing yet, for a plan with `users` users. Says whose slots changed.
     pub(super) fn deal(&mut self, shares: &[Share], users: u64) -> Vec<usize> {
         let before: BTreeSet<u16> = self.owners.0.iter().copied().collect();
-        (self.owners, self.heirs) = (BySlot(vec![NOBODY; SLOTS]), BySlot::default());
+        (self.owners, self.next_owners) = (BySlot(vec![NOBODY; SLOTS]), BySlot::default());
         let all: Vec<u16> = (0..=u16::MAX).collect();
         let (dealt, _) = Placing::new(self, users).place_by_share(&all, shares);
         dealt.iter().for_each(|(slot, owner)| self.set_owner(*slot, *owner));
@@ -78,7 +78,7 @@ impl Slots {
     /// Whether a participant may run the users of a slot.
     #[must_use]
     pub fn runs(&self, position: usize, slot: u16) -> bool {
-        usize::from(self.owner(slot)) == position && self.heir(slot) == STAYS
+        usize::from(self.owner(slot)) == position && self.next_owner(slot) == STAYS
     }
 
     /// The participants that have slots which they are to give up.
@@ -87,13 +87,13 @@ impl Slots {
         if !self.is_moving() {
             return BTreeSet::new();
         }
-        self.owned().filter(|(slot, _)| self.heir(*slot) != STAYS).map(|(_, owner)| owner).collect()
+        self.owned().filter(|(slot, _)| self.next_owner(*slot) != STAYS).map(|(_, owner)| owner).collect()
     }
 
     /// Whether any slot waits for its owner to give it up.
     #[must_use]
     pub fn is_moving(&self) -> bool {
-        !self.heirs.0.is_empty()
+        !self.next_owners.0.is_empty()
     }
 
     /// Every slot that a participant owns, with its owner.
@@ -110,26 +110,26 @@ impl Slots {
     }
 
     /// A participant is dead, and so are its users: what was to be its own stays where it is, what it owned passes to its
-    /// heirs, and the rest to those who are left by their shares, or to nobody. Says whose slots changed.
+    /// next owners, and the rest to those who are left by their shares, or to nobody. Says whose slots changed.
     pub(super) fn pass_on(&mut self, from: usize, shares: &[Share], users: u64) -> Vec<usize> {
         let from = from as u16;
         let mut concerned = BTreeSet::new();
         let mut ownerless = Vec::new();
         for slot in 0..self.owners.0.len() {
             let slot = slot as u16;
-            let (owner, heir) = (self.owner(slot), self.heir(slot));
-            if owner == from && heir == STAYS {
+            let (owner, next_owner) = (self.owner(slot), self.next_owner(slot));
+            if owner == from && next_owner == STAYS {
                 self.set_owner(slot, NOBODY);
                 ownerless.push(slot);
             } else if owner == from {
-                self.hand_over(slot, heir);
-                concerned.insert(heir);
-            } else if heir == from {
-                self.set_heir(slot, STAYS);
+                self.hand_over(slot, next_owner);
+                concerned.insert(next_owner);
+            } else if next_owner == from {
+                self.set_next_owner(slot, STAYS);
                 concerned.insert(owner);
             }
         }
-        // Whoever comes first gets most of a few users: after another death that is somebody else.
+        // The first worker gets most of a few users: after another death that is another worker.
         let (before, after) = shares.split_at(shares.partition_point(|share| share.position < from));
         let (dealt, _) = Placing::new(self, users).place_by_share(&ownerless, &[after, before].concat());
         for (slot, owner) in dealt {
@@ -142,9 +142,9 @@ impl Slots {
     /// Begins moves. Says whose slots changed.
     pub(super) fn begin(&mut self, moves: &Moves) -> Vec<usize> {
         let mut concerned = BTreeSet::new();
-        for &(slot, heir) in &moves.inherited {
+        for &(slot, next_owner) in &moves.inherited {
             concerned.insert(self.owner(slot));
-            self.set_heir(slot, heir.unwrap_or(NOBODY));
+            self.set_next_owner(slot, next_owner.unwrap_or(NOBODY));
         }
         for &(slot, owner) in &moves.adopted {
             self.set_owner(slot, owner);
@@ -154,7 +154,7 @@ impl Slots {
     }
 
     /// A participant that knows the distribution of this epoch has no users left in what it had to give up: that goes to
-    /// its heirs. Says whose slots changed; nobody's if the participant knows an older distribution.
+    /// its next owners. Says whose slots changed; nobody's if the participant knows an older distribution.
     pub(super) fn release(&mut self, position: usize, epoch: u64) -> Vec<usize> {
         if epoch < self.changed(position) || !self.is_moving() {
             return Vec::new();
@@ -162,25 +162,25 @@ impl Slots {
         let mut concerned = BTreeSet::new();
         for slot in 0..self.owners.0.len() {
             let slot = slot as u16;
-            let heir = self.heir(slot);
-            if usize::from(self.owner(slot)) == position && heir != STAYS {
-                self.hand_over(slot, heir);
-                concerned.insert(heir);
+            let next_owner = self.next_owner(slot);
+            if usize::from(self.owner(slot)) == position && next_owner != STAYS {
+                self.hand_over(slot, next_owner);
+                concerned.insert(next_owner);
             }
         }
         self.note_changes(concerned)
     }
 
-    fn hand_over(&mut self, slot: u16, heir: u16) {
-        self.set_owner(slot, heir);
-        self.set_heir(slot, STAYS);
+    fn hand_over(&mut self, slot: u16, next_owner: u16) {
+        self.set_owner(slot, next_owner);
+        self.set_next_owner(slot, STAYS);
     }
 
     /// Who has a slot, or is to have it.
     pub(super) fn holder(&self, slot: u16) -> u16 {
-        match self.heir(slot) {
+        match self.next_owner(slot) {
             STAYS => self.owner(slot),
-            heir => heir,
+            next_owner => next_owner,
         }
     }
 
@@ -188,8 +188,8 @@ impl Slots {
         self.owners.0.get(usize::from(slot)).copied().unwrap_or(NOBODY)
     }
 
-    fn heir(&self, slot: u16) -> u16 {
-        self.heirs.0.get(usize::from(slot)).copied().unwrap_or(STAYS)
+    fn next_owner(&self, slot: u16) -> u16 {
+        self.next_owners.0.get(usize::from(slot)).copied().unwrap_or(STAYS)
     }
 
     fn set_owner(&mut self, slot: u16, owner: u16) {
@@ -198,12 +198,12 @@ impl Slots {
         }
     }
 
-    fn set_heir(&mut self, slot: u16, heir: u16) {
-        if self.heirs.0.is_empty() && heir != STAYS {
-            self.heirs.0 = vec![STAYS; SLOTS];
+    fn set_next_owner(&mut self, slot: u16, next_owner: u16) {
+        if self.next_owners.0.is_empty() && next_owner != STAYS {
+            self.next_owners.0 = vec![STAYS; SLOTS];
         }
-        if let Some(entry) = self.heirs.0.get_mut(usize::from(slot)) {
-            *entry = heir;
+        if let Some(entry) = self.next_owners.0.get_mut(usize::from(slot)) {
+            *entry = next_owner;
         }
     }
 
@@ -213,8 +213,8 @@ impl Slots {
             self.epoch += 1;
         }
         self.changed.extend(concerned.iter().map(|position| (*position, self.epoch)));
-        if self.heirs.0.iter().all(|heir| *heir == STAYS) {
-            self.heirs.0.clear();
+        if self.next_owners.0.iter().all(|next_owner| *next_owner == STAYS) {
+            self.next_owners.0.clear();
         }
         concerned.into_iter().map(usize::from).collect()
     }

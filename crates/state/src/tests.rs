@@ -27,7 +27,7 @@ use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::stop_reason::StopReason;
 
-use crate::command::{DeltaBatch, DeltaPart, LossPolicy, Refusal, RunSpec, RunWords, Strategy, WorkerPolicy};
+use crate::command::{DeltaBatch, DeltaPart, LossPolicy, Refusal, RunSpec, Strategy, WorkerPolicy};
 use crate::log_for_tests::*;
 use crate::participant::ParticipantState;
 use crate::run::RunPhase;

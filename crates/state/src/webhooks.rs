@@ -38,7 +38,6 @@ pub struct Subscription {
 pub struct Delivery {
     /// To whom, and of what.
     pub subscription: Subscription,
-    /// The run.
     pub run: RunId,
     /// Attempts that have failed so far.
     pub failed_attempts: u32,

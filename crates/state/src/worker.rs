@@ -11,7 +11,7 @@ use crate::requirements::Support;
 /// A worker that has registered.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Worker {
-    /// Its current life.
+    /// Its current incarnation.
     pub incarnation: Incarnation,
     /// What it says of itself.
     pub profile: WorkerProfile,
@@ -19,7 +19,7 @@ pub struct Worker {
     pub last_seq: Seq,
     /// Whether it is there: registered and not lost since.
     pub is_present: bool,
-    /// How often it was lost in mid-run, other than by a goodbye, since it last ended a run in good order.
+    /// How often it was lost in mid-run, other than by a goodbye, since it last ended a run gracefully.
     pub losses: u32,
     /// Why it takes no further run for now.
     #[serde(default)]
@@ -42,9 +42,7 @@ pub enum Unavailability {
 /// What the leader has observed of a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AvailabilityChange {
-    /// The worker.
     pub worker: WorkerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
     /// `None` if it is available again.
     pub unavailability: Option<Unavailability>,
@@ -53,7 +51,6 @@ pub struct AvailabilityChange {
 /// What a worker says of itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct WorkerProfile {
-    /// Its tags.
     pub tags: Vec<Arc<str>>,
     /// The most users that it may run; any number if `None`.
     pub users_max: Option<u64>,
@@ -98,7 +95,7 @@ pub enum LossReason {
     Goodbye,
     /// It was not heard of for so long that its lease has surely ended.
     Silence,
-    /// Nobody listens at its process any more, or a new life of it has registered.
+    /// Nobody listens at its process any more, or a new incarnation of it has registered.
     Died,
 }
 
@@ -116,7 +113,7 @@ impl LossReason {
 
 /// The condition of a worker, for monitoring.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-pub struct Vitals {
+pub struct WorkerHealth {
     /// Users that exist.
     pub users: u64,
     /// CPU use, in thousandths of what may be used.
@@ -134,9 +131,9 @@ pub struct Vitals {
     pub is_draining: bool,
 }
 
-layout!(Vitals { users, cpu_permille, memory_bytes, memory_limit_bytes } since 6 { cpu_millis, is_draining });
+layout!(WorkerHealth { users, cpu_permille, memory_bytes, memory_limit_bytes } since 6 { cpu_millis, is_draining });
 
-impl Vitals {
+impl WorkerHealth {
     /// Why the worker should get no further run.
     #[must_use]
     pub fn unavailability(&self) -> Option<Unavailability> {

@@ -3,14 +3,14 @@
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use serde::{Deserialize, Serialize};
 
-use crate::worker::{Vitals, WorkerProfile};
+use crate::worker::{WorkerHealth, WorkerProfile};
 
 /// A worker as its leader sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkerView {
     /// Its name.
     pub worker: WorkerId,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// What it says of itself.
     pub profile: WorkerProfile,
@@ -19,7 +19,7 @@ pub struct WorkerView {
     /// Milliseconds since this leader heard of it; `None` if it never has.
     pub heard_ms_ago: Option<u64>,
     /// How it is, as it said last.
-    pub vitals: Option<Vitals>,
+    pub vitals: Option<WorkerHealth>,
     /// How often it was lost in mid-run.
     pub losses: u32,
     /// The run that holds it.

@@ -104,7 +104,7 @@ impl Driver {
     }
 
     /// Takes what is in the inbox, waiting until the next tick at most. Messages come before ticks: what a leader said
-    /// while this thread stood still must count before its silence does.
+    /// while this thread stalled must count before its silence does.
     fn take_turn(&mut self) {
         let wait = Duration::from_micros(self.clock.next_us().saturating_sub(self.elapsed_us()));
         let under_way = self.jobs_sent - self.life.shared.writes_done.load(Ordering::Acquire);
@@ -202,7 +202,7 @@ impl Driver {
         counters::heard(&from);
         self.life.shared.note_heard(&from);
         if self.replica.leads() && !self.replica.has_member(id) {
-            // Somebody who was removed while he was away does not know it.
+            // A member that was removed while it was away does not know it.
             let message = answer(self.cluster, self.replica.id(), id, false);
             self.life.peers.send(&from, PeerFrame::Formation, message.to_bytes().into());
         }

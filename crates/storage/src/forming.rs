@@ -18,7 +18,7 @@ use crate::status::Phase;
 use crate::store::{Identity, LogStore, StoreError};
 use crate::thread::{RaftOptions, Show};
 
-/// Who this master is: what the data folder says, or a new id that is written before anybody hears of it.
+/// Who this master is: what the data directory says, or a new id that is written before anybody hears of it.
 pub(super) fn identify(store: &mut dyn LogStore, name: &Arc<str>) -> Result<Identity, StoreError> {
     if let Some(identity) = store.identity() {
         if identity.name != *name {

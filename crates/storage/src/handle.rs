@@ -62,7 +62,7 @@ impl RaftHandle {
         let _ = offer(&self.inbox, Inbox::Ended(name.into()));
     }
 
-    /// Gives the lead to another voter, where it stays until the next election. Ignored unless this master leads; the
+    /// Gives leadership to another voter, where it stays until the next election. Ignored unless this master leads; the
     /// status shows what comes of it.
     ///
     /// # Errors
@@ -71,7 +71,7 @@ impl RaftHandle {
         offer(&self.inbox, Inbox::Transfer(to)).map_err(|_| Unanswered)
     }
 
-    /// Gives the lead to the best of the others, because this master is about to end; a better one may take it back.
+    /// Gives leadership to the best of the others, because this master is about to end; a better one may take it back.
     /// Ignored unless this master leads; the status shows what comes of it.
     ///
     /// # Errors
@@ -99,7 +99,7 @@ impl RaftHandle {
         self.ask(Inbox::Change(change, reply), answer).await
     }
 
-    /// Puts the master of that name that waits with an empty data folder in place of the member that it was. Only
+    /// Puts the master of that name that waits with an empty data directory in place of the member that it was. Only
     /// the leader can.
     ///
     /// # Errors
@@ -152,7 +152,7 @@ impl ReplicatedLog for RaftHandle {
     }
 
     fn read(&mut self, read: u64) {
-        // Without room nothing comes of it, as without a lead; every read has a time-out.
+        // Without room nothing comes of it, as without a lead; every read has a timeout.
         let _ = offer(&self.inbox, Inbox::Read(read));
     }
 

@@ -38,8 +38,8 @@ pub(super) enum Inbox {
     Stop,
 }
 
-/// What must not be lost when the inbox is full. Whoever writes it then sends [`Inbox::Wake`]; if that does not fit, the
-/// raft thread is awake anyway.
+/// What must not be lost when the inbox is full. The sender that writes it then sends [`Inbox::Wake`]; if that does not
+/// fit, the raft thread is awake anyway.
 #[derive(Debug)]
 pub(super) struct Shared {
     /// The number of the last durable write.
@@ -126,7 +126,7 @@ impl Shared {
     }
 }
 
-/// Puts something into the inbox if there is room and somebody takes it out; otherwise gives it back.
+/// Puts something into the inbox if there is room and a receiver takes it out; otherwise gives it back.
 pub(super) fn offer(inbox: &SyncSender<Inbox>, what: Inbox) -> Result<(), Inbox> {
     inbox.try_send(what).map_err(|error| match error {
         TrySendError::Full(what) | TrySendError::Disconnected(what) => what,

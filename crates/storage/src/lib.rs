@@ -2,7 +2,7 @@
 //!
 //! A master's part in the Raft group: the shell around `akrida_replica`.
 //!
-//! Two threads of their own. `raft` takes ticks from a real clock, messages, and proposals, and carries out what the
+//! Two threads of their own. `raft` takes ticks from a real clock, messages, and proposals, and executes what the
 //! replica answers; `raft-log` writes to the [`store`](store::LogStore), so that no fsync delays a tick. While a
 //! snapshot of the own state is being written, there is a third one, so that it delays no entry. If any of them panics,
 //! or a write to the log fails, the process ends: what is in memory may then be ahead of the disk, and a restart from the

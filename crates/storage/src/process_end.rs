@@ -18,7 +18,7 @@ pub(super) fn end_process(reason: &str) -> ! {
 }
 
 /// Prints to standard error, but does not live on for it. It may be a closed pipe or a full disk, at which eprintln! would
-/// panic, or somebody may have stopped to read it.
+/// panic, or an operator may have stopped to read it.
 fn print(text: String) {
     let (printed, is_printed) = sync_channel(1);
     let print = move || {

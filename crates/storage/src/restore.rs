@@ -1,4 +1,4 @@
-//! A data folder with which a new cluster begins, from the state of a lost one.
+//! A data directory with which a new cluster begins, from the state of a lost one.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::store::{Identity, LogStore, StoreError};
 /// Why nothing was restored.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
-    /// The folder is that of a master.
+    /// The directory is that of a master.
     #[error(
         "the data directory belongs to {master} of cluster {cluster}: nothing is restored over it; stop that master \
          and move its directory away first"
@@ -18,7 +18,6 @@ pub enum RestoreError {
     NotEmpty {
         /// Whose it is.
         master: Arc<str>,
-        /// Its cluster.
         cluster: ClusterId,
     },
     /// It cannot be written.
@@ -44,10 +43,10 @@ impl Anew {
     }
 
     /// Writes the log of the first master. The master that starts with it leads at once, alone. Until this has returned
-    /// `Ok`, the folder counts as empty.
+    /// `Ok`, the directory counts as empty.
     ///
     /// # Errors
-    /// When the folder is not empty or cannot be written.
+    /// When the directory is not empty or cannot be written.
     pub fn write(&self, store: &mut dyn LogStore, stored: &Stored) -> Result<(), RestoreError> {
         if let Some(Identity { cluster_id: Some(cluster), name, .. }) = store.identity() {
             return Err(RestoreError::NotEmpty { master: name, cluster });

@@ -9,7 +9,6 @@ use akrida_replica::stored::NamedMember;
 /// A master and its group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RaftStatus {
-    /// Its id.
     pub id: RaftId,
     /// Its configured name.
     pub name: Arc<str>,
@@ -19,7 +18,7 @@ pub struct RaftStatus {
     pub cluster: Option<ClusterId>,
     /// The group, once it belongs to one.
     pub group: Option<ReplicaStatus>,
-    /// Masters that wait with an empty data folder, as far as this master has heard.
+    /// Masters that wait with an empty data directory, as far as this master has heard.
     pub joiners: Vec<NamedMember>,
 }
 

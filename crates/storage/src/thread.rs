@@ -1,4 +1,4 @@
-//! The life of the raft threads.
+//! The incarnation of the raft threads.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
@@ -33,13 +33,13 @@ pub struct RaftOptions {
     pub masters: Vec<Arc<str>>,
     /// How finely time is counted.
     pub tick: Duration,
-    /// Lower bound of the election time-out: each is drawn from one to two times as long.
+    /// Lower bound of the election timeout: each is drawn from one to two times as long.
     pub election_timeout: Duration,
     /// Time between heartbeats.
     pub heartbeat_interval: Duration,
     /// Of two masters that could lead, the one with the higher priority does. Different for each master.
     pub priority: i64,
-    /// When a better master gets the lead back; `None` for never.
+    /// When a better master gets leadership back; `None` for never.
     pub fail_back: Option<FailBackAfter>,
 }
 
@@ -91,7 +91,7 @@ impl RaftOptions {
             rest_ticks: self.ticks(after.rest),
             idle_ticks: self.ticks(limits::FAIL_BACK_IDLE),
         });
-        config.disk_patience_ticks = Some(self.ticks(RAFT_DISK_PATIENCE));
+        config.disk_timeout_ticks = Some(self.ticks(RAFT_DISK_PATIENCE));
         config
     }
 }

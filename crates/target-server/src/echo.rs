@@ -1,4 +1,4 @@
-//! Requests shown back to the client, and cookies set at its wish.
+//! Requests shown back to the client, and cookies set at its request.
 
 use actix_web::cookie::Cookie;
 use actix_web::{HttpRequest, HttpResponse, web};

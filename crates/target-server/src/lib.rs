@@ -2,7 +2,7 @@
 //!
 //! The built-in target: a small web server to run load against.
 //!
-//! It serves the demo, the tests and whoever wants to see what Akrida reports when a server is slow, freezes or
+//! It serves the demo, the tests and anyone who wants to see what Akrida reports when a server is slow, freezes or
 //! fails. It counts every request that it received, so what a load generator claims can be compared with what
 //! arrived. It runs on threads of its own and can live in the process that generates the load.
 //!

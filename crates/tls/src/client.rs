@@ -32,7 +32,6 @@ pub enum TlsError {
     /// A file cannot be read or is not PEM.
     #[error("{file}: cannot read {what}: {reason}", file = file.display())]
     Unreadable {
-        /// The file.
         file: PathBuf,
         /// What it should hold.
         what: &'static str,
@@ -49,7 +48,6 @@ pub enum TlsError {
     /// A certificate of the private CA cannot be used.
     #[error("{file}: certificate cannot be used as a root: {reason}", file = file.display())]
     BadRoot {
-        /// The file.
         file: PathBuf,
         /// What is wrong.
         reason: rustls::Error,

@@ -1,4 +1,5 @@
-//! Checks certificates of servers as browsers do. Besides, one is believed that is known itself, whoever signed it.
+//! Checks certificates of servers as browsers do. Besides, one is believed that is known itself, whichever authority
+//! signed it.
 
 use std::fmt;
 use std::sync::Arc;

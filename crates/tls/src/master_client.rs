@@ -13,7 +13,7 @@ use crate::client::{TlsError, certificates, roots, usual_check};
 pub use crate::known_certificates::KnownCertificates;
 use crate::known_certificates::{InFile, Verifier};
 
-/// TLS for somebody outside the cluster, who may have files with certificates (PEM) to believe beside the system's.
+/// TLS for a client outside the cluster, who may have files with certificates (PEM) to believe beside the system's.
 ///
 /// # Errors
 /// When a file cannot be read or used, or nothing at all would be believed.

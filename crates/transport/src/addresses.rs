@@ -41,7 +41,7 @@ pub(super) fn masters_behind(addresses: &[SocketAddr]) -> usize {
 }
 
 /// The masters, each as often as `count_behind` its name there are, with their places. All names are looked up at once:
-/// without a name server each of them takes until its time-out.
+/// without a name server each of them takes until its timeout.
 pub(super) async fn places_of<'a, F: Future<Output = usize>>(
     masters: &'a [MasterAddress],
     count_behind: impl Fn(&'a MasterAddress) -> F,

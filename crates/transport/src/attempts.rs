@@ -47,7 +47,7 @@ impl Attempts {
         self.ups.subscribe()
     }
 
-    /// A link is up: counting starts afresh when it is down again.
+    /// A link is up: counting starts again when it is down again.
     pub(super) fn up(&self, link: LinkId) {
         self.change(|links| {
             links.iter_mut().for_each(|tried| tried.in_vain = 0);

@@ -22,7 +22,7 @@ pub struct ChunkLines(Arc<Mutex<BTreeMap<LinkId, Arc<Line>>>>);
 /// No master gave a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("no master gave chunk {0} of a file within {wait} s", wait = limits::CHUNK_SEARCH_MAX.as_secs())]
-pub struct NotGiven(ChunkHash);
+pub struct ChunkUnavailable(ChunkHash);
 
 /// One link.
 #[derive(Debug)]
@@ -45,7 +45,7 @@ impl ChunkLines {
     ///
     /// # Errors
     /// When none gives it for too long.
-    pub async fn fetch(&self, chunk: ChunkHash) -> Result<Vec<u8>, NotGiven> {
+    pub async fn fetch(&self, chunk: ChunkHash) -> Result<Vec<u8>, ChunkUnavailable> {
         let since = Instant::now();
         loop {
             let mut lines: Vec<_> = self.lines().values().cloned().collect();
@@ -56,7 +56,7 @@ impl ChunkLines {
                 }
             }
             if since.elapsed() >= limits::CHUNK_SEARCH_MAX {
-                return Err(NotGiven(chunk));
+                return Err(ChunkUnavailable(chunk));
             }
             sleep(limits::CHUNK_ASKED_AGAIN).await;
         }

@@ -1,4 +1,4 @@
-//! Carries out one handshake over a connection.
+//! Executes one handshake over a connection.
 
 use akrida_wire::frame::{Frame, FrameKind};
 use akrida_wire::handshake::acceptor::{self, Acceptor};

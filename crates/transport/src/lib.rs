@@ -9,7 +9,7 @@
 //! - [`masters`]: a worker's links to all masters, each kept by a [`master_link`]
 //! - [`chunk_lines`]: a worker gets chunks of files from its masters; [`chunks`]: those on disk
 //! - [`peers`]: what masters say to each other, on the [`runtime`] of links
-//! - [`rejected_peers`]: who was not let in
+//! - [`rejected_peers`]: who was rejected
 //! - [`partition_switch`]: what all of them go through, for drills
 //! - [`tls`]: certificates of nodes
 //! - `counters`: metrics of what went wrong on links
@@ -71,9 +71,8 @@ pub enum Downlink {
 pub struct Uplink {
     /// Who says it.
     pub worker: WorkerId,
-    /// Which life of it.
+    /// Which incarnation of it.
     pub incarnation: Incarnation,
-    /// What.
     pub message: FromWorker,
 }
 
@@ -83,7 +82,7 @@ pub struct Uplink {
 pub struct Attach {
     /// Its name.
     pub worker: WorkerId,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// Where its messages go.
     pub downlink: Recipient<Downlink>,
@@ -95,7 +94,7 @@ pub struct Attach {
 pub struct Detach {
     /// Its name.
     pub worker: WorkerId,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// The link that ended.
     pub downlink: Recipient<Downlink>,
@@ -111,9 +110,7 @@ pub struct LinkId(pub u16);
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
 pub struct LinkMessage {
-    /// Which link.
     pub link: LinkId,
-    /// What.
     pub event: LinkEvent,
 }
 
@@ -132,10 +129,7 @@ pub enum LinkEvent {
     /// It is down, and is being restored.
     Down,
     /// It was given up: the master refuses this worker, or attempts are used up.
-    GivenUp {
-        /// Why.
-        reason: Arc<str>,
-    },
+    GivenUp { reason: Arc<str> },
 }
 
 /// What a worker says on a link.

@@ -99,7 +99,7 @@ pub const PEER_RECONNECT_MIN: Duration = Duration::from_millis(100);
 /// Longest pause between two attempts of a master to reach another one.
 pub const PEER_RECONNECT_MAX: Duration = Duration::from_secs(1);
 
-/// How long a link that is closed in good order may take to write what is queued.
+/// How long a link that is closed gracefully may take to write what is queued.
 pub const LINK_CLOSE_WAIT: Duration = Duration::from_secs(2);
 
 /// Pause before a server accepts again after the system could not give it a connection.

@@ -35,7 +35,7 @@ pub struct MasterLink {
     closed: watch::Sender<bool>,
 }
 
-/// Ends a link in good order; answered when it has ended.
+/// Ends a link gracefully; answered when it has ended.
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "()")]
 pub struct CloseLink;

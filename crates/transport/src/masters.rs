@@ -23,11 +23,10 @@ use crate::{LinkId, LinkMessage, counters, limits};
 /// What the links of a worker need to know.
 #[derive(Clone, Debug)]
 pub struct MasterLinksOptions {
-    /// The masters.
     pub masters: Vec<MasterAddress>,
     /// The worker's name.
     pub worker: WorkerId,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// What it proves itself with.
     pub secret: Option<Secret>,
@@ -70,12 +69,12 @@ pub(super) struct Group {
     pub(super) attempts: Attempts,
     /// The cluster that took the worker first: it belongs to no other one.
     pub(super) cluster: Arc<OnceLock<u64>>,
-    pub(super) known: Arc<Mutex<Known>>,
+    pub(super) known: Arc<Mutex<LinkedMasters>>,
 }
 
 /// The masters that there are links to.
 #[derive(Debug, Default)]
-pub(super) struct Known {
+pub(super) struct LinkedMasters {
     addresses: BTreeSet<MasterAddress>,
     links: Vec<Addr<MasterLink>>,
 }
@@ -110,7 +109,7 @@ impl Group {
 /// A worker's links to all masters: one to each, all of them up all the time. They end when this is dropped.
 #[derive(Debug)]
 pub struct MasterLinks {
-    known: Arc<Mutex<Known>>,
+    known: Arc<Mutex<LinkedMasters>>,
     cycles: watch::Receiver<u32>,
 }
 
@@ -129,8 +128,10 @@ impl MasterLinks {
         let attempts = Attempts::new(places.len());
         let cycles = attempts.cycles();
         let (claims, cluster) = (Claims::default(), Arc::default());
-        let known =
-            Arc::new(Mutex::new(Known { addresses: options.masters.iter().cloned().collect(), links: Vec::new() }));
+        let known = Arc::new(Mutex::new(LinkedMasters {
+            addresses: options.masters.iter().cloned().collect(),
+            links: Vec::new(),
+        }));
         let group = Group { options: Arc::new(options), claims, attempts, cluster, known: Arc::clone(&known) };
         let links: Vec<_> = (0..)
             .map(LinkId)

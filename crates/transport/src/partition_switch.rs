@@ -54,15 +54,15 @@ impl PartitionSwitch {
 }
 
 /// A wait for the cable in one direction; none under way most of the time.
-type Waiting = Option<Pin<Box<dyn Future<Output = ()> + Send>>>;
+type PartitionWait = Option<Pin<Box<dyn Future<Output = ()> + Send>>>;
 
 /// A stream that goes through a cable.
 pub(super) struct SwitchedStream<T> {
     io: T,
     partition_switch: PartitionSwitch,
     /// Both directions wait by themselves: they may belong to different tasks.
-    reading: Waiting,
-    writing: Waiting,
+    reading: PartitionWait,
+    writing: PartitionWait,
 }
 
 impl<T> SwitchedStream<T> {
@@ -71,7 +71,11 @@ impl<T> SwitchedStream<T> {
     }
 }
 
-fn poll_plugged(partition_switch: &PartitionSwitch, waiting: &mut Waiting, context: &mut Context<'_>) -> Poll<()> {
+fn poll_plugged(
+    partition_switch: &PartitionSwitch,
+    waiting: &mut PartitionWait,
+    context: &mut Context<'_>,
+) -> Poll<()> {
     if waiting.is_none() && !partition_switch.is_pulled() {
         return Poll::Ready(());
     }

@@ -1,4 +1,4 @@
-//! Callers that a master did not let in: logged now and then, and remembered for a while.
+//! Callers that a master rejected: logged now and then, and remembered for a while.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -7,7 +7,7 @@ use std::time::Instant;
 use akrida_model::one_line::one_line;
 use akrida_wire::refused::{RefusedCaller, RefusedCallers};
 
-/// Callers that a master did not let in. Clones are the same.
+/// Callers that a master rejected. Clones are the same.
 #[derive(Clone, Debug)]
 pub struct RejectedPeers {
     callers: Arc<Mutex<RefusedCallers>>,
@@ -21,7 +21,7 @@ impl Default for RejectedPeers {
 }
 
 impl RejectedPeers {
-    /// Notes a caller, and why it was not let in. The reason may be in the caller's own words.
+    /// Notes a caller, and why it was rejected. The reason may be in the caller's own words.
     pub(super) fn note(&self, caller: &str, reason: &str) {
         let reason = &*one_line(reason);
         let due = self.callers().note(caller, reason, self.since.elapsed());
@@ -30,7 +30,7 @@ impl RejectedPeers {
         }
     }
 
-    /// Who was not let in recently, the latest first.
+    /// Who was rejected recently, the latest first.
     #[must_use]
     pub fn recent(&self) -> Vec<RefusedCaller> {
         self.callers().recent(self.since.elapsed())
@@ -41,7 +41,7 @@ impl RejectedPeers {
     }
 }
 
-/// A caller that has not been let in: noted when this is dropped before it was.
+/// A caller that has not been admitted: noted when this is dropped before it was.
 #[derive(Debug)]
 pub(super) struct Caller {
     rejected_peers: RejectedPeers,

@@ -81,9 +81,7 @@ pub enum ServerError {
     Bind {
         /// The address.
         host: String,
-        /// The port.
         port: u16,
-        /// Why.
         reason: io::Error,
     },
     /// TLS is wanted, and this master has no certificate.
@@ -119,7 +117,7 @@ impl LinkServer {
     }
 
     /// Takes the calls of a port that is open, whatever the options say of where to listen. Handshakes and connections of
-    /// masters run on `runtime`, sessions of workers on `sessions`. Without `peers` no other master is let in.
+    /// masters run on `runtime`, sessions of workers on `sessions`. Without `peers` no other master is admitted.
     ///
     /// # Errors
     /// When TLS lacks a certificate, or the port cannot be used.
@@ -157,7 +155,7 @@ impl LinkServer {
         self.address
     }
 
-    /// Who was not let in.
+    /// Who was rejected.
     #[must_use]
     pub fn rejected_peers(&self) -> RejectedPeers {
         self.rejected_peers.clone()

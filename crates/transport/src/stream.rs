@@ -30,7 +30,7 @@ pub(super) struct Stream {
     pub(super) certificate: Option<CertificateDer<'static>>,
 }
 
-/// Connects to an address of a host. Whoever calls sets the deadline of the TLS handshake.
+/// Connects to an address of a host. The code that calls sets the deadline of the TLS handshake.
 pub(super) async fn connect(
     address: SocketAddr,
     host: &str,

@@ -258,7 +258,7 @@ async fn who_answers_must_be_who_was_called() {
     let options = PeerOptions { secrets: cluster_secret("s"), ..PeerOptions::new(own("a"), Vec::new()) };
     let peers = Peers::start(options, &runtime, Arc::clone(&inbox) as _);
     peers.set(vec![at("b", c.port())]);
-    // It was about to be let in when it found out who had answered.
+    // It was about to be admitted when it found out who had answered.
     for _ in 0..2 {
         // Where c calls it, nobody listens.
         let event = loop {

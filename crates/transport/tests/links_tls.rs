@@ -15,7 +15,7 @@ use bytes::Bytes;
 
 use crate::link_support::{FromPeer, Inbox, Master, Raw, Worker, local, own, within, worker_hello, worker_options};
 
-/// A folder with certificates, gone at the end of the test.
+/// A directory with certificates, gone at the end of the test.
 struct Certificates(PathBuf);
 
 impl Certificates {

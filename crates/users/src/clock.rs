@@ -56,13 +56,12 @@ const FAR: Duration = Duration::from_secs(100 * 365 * 86_400);
 pub struct ArbiterClock(Cell<PlanClock>);
 
 impl ArbiterClock {
-    /// A clock that may be anchored anew.
+    /// A clock that may be anchored again.
     #[must_use]
     pub fn new(clock: PlanClock) -> Self {
         Self(Cell::new(clock))
     }
 
-    /// Anchors it.
     pub fn anchor(&self, clock: PlanClock) {
         self.0.set(clock);
     }

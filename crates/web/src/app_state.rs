@@ -45,7 +45,7 @@ impl ConcurrencyLimits {
     }
 
     /// Has another thread make a document once it is its turn, for which it waits so long. The turn lasts as long as the
-    /// work, also when whoever asked has given up: impatient ones who ask again would fill the memory.
+    /// work, also when the client that asked has given up: impatient ones who ask again would fill the memory.
     async fn document<T: Send + 'static>(
         &self,
         wait: Duration,

@@ -10,12 +10,12 @@ use crate::failure::Failure;
 use crate::relayed::Relayed;
 
 /// The latest actions and logins, the newest first.
-pub(super) async fn list(request: HttpRequest, site: Data<AppState>) -> Result<HttpResponse, Failure> {
+pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Result<HttpResponse, Failure> {
     let relayed = Relayed::reading(&request);
     let local = async || {
-        site.cluster().read_barrier().await?;
-        let audit: Vec<_> = site.cluster().audit().await?.iter().map(AuditListed::from_audited).collect();
+        app.cluster().read_barrier().await?;
+        let audit: Vec<_> = app.cluster().audit().await?.iter().map(AuditListed::from_audited).collect();
         Ok(HttpResponse::Ok().json(audit))
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    app.at_leader(&relayed, limits::WEB_HOLD, local).await
 }

@@ -19,7 +19,7 @@ pub(super) async fn strip(
     mut request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
-    let base = request.app_data::<Data<AppState>>().map(|site| site.setup.base_path.clone()).unwrap_or_default();
+    let base = request.app_data::<Data<AppState>>().map(|app| app.setup.base_path.clone()).unwrap_or_default();
     if !base.is_empty() && request.path() == &*base {
         let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
         let moved = HttpResponse::TemporaryRedirect().insert_header((LOCATION, format!("{base}/{query}"))).finish();

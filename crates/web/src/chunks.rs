@@ -21,29 +21,29 @@ use crate::relayed::{Relayed, body};
 type Answer = Result<HttpResponse, Failure>;
 
 /// Takes a chunk in.
-pub(super) async fn keep(hash: Path<String>, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn keep(hash: Path<String>, payload: Payload, app: Data<AppState>) -> Answer {
     let chunk = hash.parse::<ChunkHash>().map_err(|error| Failure::bad_request(format!("{error}")))?;
     // Before it is read, so that there is memory for all that are.
-    let turn = timeout(site.setup.hold, Arc::clone(&site.turns.chunks).acquire_owned()).await;
+    let turn = timeout(app.setup.hold, Arc::clone(&app.turns.chunks).acquire_owned()).await;
     let _turn = turn.map_err(|_| Failure::busy("too many concurrent chunk uploads"))?;
     let content = body(payload, CHUNK_BYTES).await?;
-    let kept = timeout(WEB_START_WAIT, site.cluster().keep_chunk(chunk, content)).await;
+    let kept = timeout(WEB_START_WAIT, app.cluster().keep_chunk(chunk, content)).await;
     kept.unwrap_or(Err(ControlError::TimedOut))?;
     Ok(HttpResponse::Ok().json(Done { done: true }))
 }
 
 /// A chunk, for a backup. It needs no leader.
-pub(super) async fn read(hash: Path<String>, site: Data<AppState>) -> Answer {
+pub(super) async fn read(hash: Path<String>, app: Data<AppState>) -> Answer {
     let chunk = hash.parse::<ChunkHash>().map_err(|error| Failure::bad_request(format!("{error}")))?;
-    let turn = timeout(site.setup.hold, Arc::clone(&site.turns.chunks).acquire_owned()).await;
+    let turn = timeout(app.setup.hold, Arc::clone(&app.turns.chunks).acquire_owned()).await;
     let _turn = turn.map_err(|_| Failure::busy("too many chunks of files are being read at once"))?;
-    let read = timeout(WEB_START_WAIT, site.cluster().library()?.read_chunk(chunk)).await;
+    let read = timeout(WEB_START_WAIT, app.cluster().library()?.read_chunk(chunk)).await;
     let missing = || Failure::new(StatusCode::NOT_FOUND, FILES_LACKING, "no master has this chunk");
     Ok(HttpResponse::Ok().content_type(BYTES).body(read.unwrap_or(Err(ControlError::TimedOut))?.ok_or_else(missing)?))
 }
 
 /// Tells which of some chunks no master has.
-pub(super) async fn lacking(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn lacking(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let Chunks { chunks } = Relayed::changing(&request, payload, limits::WEB_CHUNK_LIST_BYTES_MAX).await?.parsed()?;
-    Ok(HttpResponse::Ok().json(Chunks { chunks: site.cluster().lacking_chunks(chunks).await? }))
+    Ok(HttpResponse::Ok().json(Chunks { chunks: app.cluster().lacking_chunks(chunks).await? }))
 }

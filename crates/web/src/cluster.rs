@@ -1,4 +1,4 @@
-//! Shows the cluster, changes its masters and its leader, and lets workers in again.
+//! Shows the cluster, changes its masters and its leader, and readmits workers.
 
 use actix_web::web::{Data, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
@@ -30,33 +30,33 @@ pub(super) struct Scope {
 
 /// The cluster as its leader knows it. Without a leader that answers soon, the asked master tells what it knows, and says
 /// so: an operator who asks wants to know most of all when something is wrong.
-pub(super) async fn status(request: HttpRequest, scope: Query<Scope>, site: Data<AppState>) -> Answer {
+pub(super) async fn status(request: HttpRequest, scope: Query<Scope>, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
-    let role = site.cluster().leadership().role;
+    let role = app.cluster().leadership().role;
     let is_leader = matches!(role, Role::Leading { .. });
-    let asks_leader = !scope.local && !relayed.was_forwarded && site.cluster().outage().is_none();
+    let asks_leader = !scope.local && !relayed.was_forwarded && app.cluster().outage().is_none();
     if asks_leader && let Role::Following { leader: Some(leader) } = &role {
         let soon = Instant::now() + limits::WEB_STATUS_WAIT;
-        if let Ok(Ok(answer)) = timeout_at(soon, forward::send(&site, leader, &relayed)).await {
+        if let Ok(Ok(answer)) = timeout_at(soon, forward::send(&app, leader, &relayed)).await {
             return Ok(answer);
         }
     }
-    let mut status = site.cluster().status().await?;
+    let mut status = app.cluster().status().await?;
     if !is_leader && !scope.local {
-        let name = &site.setup.name;
+        let name = &app.setup.name;
         status.warnings.push(format!("no leader responds; this is the view of {name}, which may be stale"));
     }
     Ok(HttpResponse::Ok().json(status))
 }
 
-/// Hands the lead to another master.
-pub(super) async fn transfer(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    change(request, payload, &site, |wanted: Transfer| Ok(MemberChange::Transfer(wanted.to))).await
+/// Hands leadership to another master.
+pub(super) async fn transfer(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    change(request, payload, &app, |wanted: Transfer| Ok(MemberChange::Transfer(wanted.to))).await
 }
 
 /// Adds a master.
-pub(super) async fn add(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    change(request, payload, &site, |wanted: AddMember| {
+pub(super) async fn add(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    change(request, payload, &app, |wanted: AddMember| {
         master_name(&wanted.name).and(host_name(&wanted.host)).map_err(Failure::bad_request)?;
         if wanted.port == 0 || wanted.web_port == 0 {
             return Err(Failure::bad_request("a master has ports from 1 to 65535"));
@@ -67,47 +67,47 @@ pub(super) async fn add(request: HttpRequest, payload: Payload, site: Data<AppSt
 }
 
 /// Removes a master.
-pub(super) async fn remove(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    change(request, payload, &site, |wanted: NamedMember| Ok(MemberChange::Remove(wanted.name))).await
+pub(super) async fn remove(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    change(request, payload, &app, |wanted: NamedMember| Ok(MemberChange::Remove(wanted.name))).await
 }
 
-/// Lets a master with an empty data folder take the place of the one of its name.
-pub(super) async fn replace(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    change(request, payload, &site, |wanted: NamedMember| Ok(MemberChange::Replace(wanted.name))).await
+/// Lets a master with an empty data directory take the place of the one of its name.
+pub(super) async fn replace(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    change(request, payload, &app, |wanted: NamedMember| Ok(MemberChange::Replace(wanted.name))).await
 }
 
 /// Lets a worker come back that was lost too often.
-pub(super) async fn readmit_worker(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn readmit_worker(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let worker: NamedWorker = relayed.parsed()?;
-    site.ordered(&relayed, OperatorCommand::Readmit(WorkerId(worker.name.into()))).await
+    app.ordered(&relayed, OperatorCommand::Readmit(WorkerId(worker.name.into()))).await
 }
 
 async fn change<T: DeserializeOwned>(
     request: HttpRequest,
     payload: Payload,
-    site: &AppState,
+    app: &AppState,
     change: impl FnOnce(T) -> Result<MemberChange, Failure>,
 ) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let change = change(relayed.parsed()?)?;
     let relayed = Relayed { subject: change.subject().to_owned(), ..relayed };
     let local = async || {
-        site.cluster().change_members(change.clone(), relayed.request_key()).await?;
+        app.cluster().change_members(change.clone(), relayed.request_key()).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
     };
-    site.at_leader(&relayed, WEB_START_WAIT, local).await
+    app.at_leader(&relayed, WEB_START_WAIT, local).await
 }
 
 /// What this master has applied, in short: an operator sees at a glance that all masters agree.
-pub(super) async fn digest(site: Data<AppState>) -> Answer {
-    let _turn = site.document_turn().await?;
-    Ok(HttpResponse::Ok().json(site.cluster().digest().await?))
+pub(super) async fn digest(app: Data<AppState>) -> Answer {
+    let _turn = app.document_turn().await?;
+    Ok(HttpResponse::Ok().json(app.cluster().digest().await?))
 }
 
 /// The replicated state as this master has applied it: also a cluster that has lost its quorum can be saved.
-pub(super) async fn snapshot(site: Data<AppState>) -> Answer {
-    let _turn = site.document_turn().await?;
-    let bytes = site.cluster().snapshot().await?;
+pub(super) async fn snapshot(app: Data<AppState>) -> Answer {
+    let _turn = app.document_turn().await?;
+    let bytes = app.cluster().snapshot().await?;
     Ok(HttpResponse::Ok().content_type("application/octet-stream").body(bytes))
 }

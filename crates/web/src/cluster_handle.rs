@@ -64,13 +64,13 @@ pub trait MasterControl: Send + Sync + 'static {
     /// The cluster as this master knows it. It answers without a leader too.
     fn status(&self) -> Answering<'_, ClusterStatus>;
 
-    /// Carries out an order as the leader; answered when it is applied. A key that was used for the same order before
+    /// Executes an order as the leader; answered when it is applied. A key that was used for the same order before
     /// gives the reply of that one, whatever has become of the run since: the requests that are remembered are looked
     /// at before anything else.
     fn order(&self, order: OperatorCommand, key: Option<RequestKey>) -> Answering<'_, Reply>;
 
-    /// What came of the order with this key, if it was carried out before, as this master has applied it; an order that was
-    /// refused then fails with the same refusal.
+    /// What came of the order with this key, if it was executed before, as this master has applied it; an order that
+    /// was refused then fails with the same refusal.
     fn outcome_of(&self, key: Option<RequestKey>) -> Answering<'_, Option<Reply>>;
 
     /// Records a request that takes effect outside the state.
@@ -229,7 +229,6 @@ pub enum Role {
 pub struct WebAddress {
     /// The master's name.
     pub name: Arc<str>,
-    /// Its host.
     pub host: Arc<str>,
     /// Its web port.
     pub port: u16,
@@ -247,13 +246,13 @@ pub struct Health {
 /// A change of who is a master or who leads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MemberChange {
-    /// Hand the lead to this master.
+    /// Hand leadership to this master.
     Transfer(String),
     /// Add a master.
     Add(AddMember),
     /// Remove a master.
     Remove(String),
-    /// Let a master with an empty data folder take the place of the one of its name.
+    /// Let a master with an empty data directory take the place of the one of its name.
     Replace(String),
 }
 
@@ -274,7 +273,7 @@ pub enum ControlError {
     /// The state refused it; nothing has changed.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// It cannot be done, for a reason that a repetition does not mend; nothing has changed.
+    /// It cannot be done, for a reason that a repetition does not fix; nothing has changed.
     #[error("{0}")]
     Impossible(String),
     /// Parts of the data files that a run needs are on no master that answers; nothing has changed.

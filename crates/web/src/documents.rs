@@ -18,7 +18,7 @@ use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::relayed::Relayed;
 use crate::serious_lines::is_serious;
-use crate::setup::{Document, Made, Shown, Theme};
+use crate::setup::{Document, DocumentSource, RenderedDocument, Theme};
 use crate::to_leader::LeaderFailure;
 use crate::user_classes;
 
@@ -37,8 +37,8 @@ const DOCUMENTS: [(&str, Document); 6] = [
 /// Registers the paths.
 pub(super) fn configure(config: &mut ServiceConfig) {
     for (path, document) in DOCUMENTS {
-        let serve = move |request: HttpRequest, site: Data<AppState>| async move {
-            site.document(&request, document, false).await
+        let serve = move |request: HttpRequest, app: Data<AppState>| async move {
+            app.document(&request, document, false).await
         };
         config.service(at(path).route(web::get().to(serve)));
     }
@@ -64,7 +64,7 @@ const FILES: [(&str, Document); 10] = [
 ];
 
 /// A file of a run, also of one of the past.
-pub(super) async fn of_run(request: HttpRequest, path: Path<(String, String)>, site: Data<AppState>) -> Answer {
+pub(super) async fn of_run(request: HttpRequest, path: Path<(String, String)>, app: Data<AppState>) -> Answer {
     let (id, name) = &*path;
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
     let known = FILES.iter().find(|(known, _)| known == name);
@@ -74,12 +74,12 @@ pub(super) async fn of_run(request: HttpRequest, path: Path<(String, String)>, s
     })?;
     let relayed = Relayed::reading(&request);
     let local = async || {
-        site.cluster().read_barrier().await?;
-        let view = site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
-        let made = site.made(document, Some(view)).await?;
+        app.cluster().read_barrier().await?;
+        let view = app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
+        let made = app.made(document, Some(view)).await?;
         Ok(served(document, made.text, Some(&format!("{run}_{name}"))))
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    app.at_leader(&relayed, limits::WEB_HOLD, local).await
 }
 
 /// How a report is wanted.
@@ -92,26 +92,26 @@ struct ReportQuery {
     theme: String,
 }
 
-async fn report(request: HttpRequest, wanted: Query<ReportQuery>, site: Data<AppState>) -> Answer {
+async fn report(request: HttpRequest, wanted: Query<ReportQuery>, app: Data<AppState>) -> Answer {
     let theme = match &*wanted.theme {
         "dark" => Theme::Dark,
         "light" => Theme::Light,
         "" => Theme::System,
         other => return Err(Failure::bad_request(format!("there is no theme {other:?}; allowed: dark, light"))),
     };
-    site.document(&request, Document::Report(theme), !wanted.download.is_empty()).await
+    app.document(&request, Document::Report(theme), !wanted.download.is_empty()).await
 }
 
 /// How many workers there are.
-async fn worker_count(request: HttpRequest, site: Data<AppState>) -> Answer {
+async fn worker_count(request: HttpRequest, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {
-        site.cluster().read_barrier().await?;
-        let status = site.cluster().status().await?;
+        app.cluster().read_barrier().await?;
+        let status = app.cluster().status().await?;
         let present = status.workers.iter().filter(|worker| worker.is_present()).count();
         Ok(HttpResponse::Ok().json(json!({"worker_count": present})))
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    app.at_leader(&relayed, limits::WEB_HOLD, local).await
 }
 
 /// Which lines of logs are wanted.
@@ -123,18 +123,18 @@ struct Lines {
 }
 
 /// The last lines of the logs of the leader and of the workers.
-async fn logs(request: HttpRequest, wanted: Query<Lines>, site: Data<AppState>) -> Answer {
+async fn logs(request: HttpRequest, wanted: Query<Lines>, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let is_wanted = |line: &str| !wanted.serious || is_serious(line);
     let local = async || {
-        let mut master = (site.setup.recent_log)();
+        let mut master = (app.setup.recent_log)();
         master.retain(|line| is_wanted(line));
-        let told = site.cluster().worker_logs().await?;
+        let told = app.cluster().worker_logs().await?;
         let of_worker = |lines: &[Arc<str>]| lines.iter().filter(|line| is_wanted(line)).cloned().collect::<Vec<_>>();
         let workers: BTreeMap<_, _> = told.iter().map(|(worker, lines)| (worker, of_worker(lines))).collect();
-        Ok(HttpResponse::Ok().json(json!({"leader": site.setup.name, "master": master, "workers": workers})))
+        Ok(HttpResponse::Ok().json(json!({"leader": app.setup.name, "master": master, "workers": workers})))
     };
-    site.at_leader(&relayed, limits::WEB_HOLD, local).await
+    app.at_leader(&relayed, limits::WEB_HOLD, local).await
 }
 
 impl AppState {
@@ -155,7 +155,7 @@ impl AppState {
     }
 
     /// Makes a document. It may be large, hence another thread does it.
-    async fn made(&self, document: Document, view: Option<Arc<RunView>>) -> Result<Made, LeaderFailure> {
+    async fn made(&self, document: Document, view: Option<Arc<RunView>>) -> Result<RenderedDocument, LeaderFailure> {
         let bundle = match &view {
             Some(view) => self.cluster().scenario_of(view.run.id).await?,
             None => self.cluster().scenario().await?,
@@ -165,7 +165,7 @@ impl AppState {
             Some(bundle) if self.cluster().gather_files(Arc::clone(&bundle)).await.is_err() => None,
             bundle => bundle,
         };
-        let (make, shown) = (self.setup.make_document.clone(), Shown { view, bundle });
+        let (make, shown) = (self.setup.make_document.clone(), DocumentSource { view, bundle });
         let made = self.made_apart(move || make(document, &shown)).await?;
         Ok(made.map_err(|reason| Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", reason))?)
     }

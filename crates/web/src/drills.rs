@@ -18,15 +18,15 @@ use crate::{forward, limits};
 type Answer = Result<HttpResponse, Failure>;
 
 /// Has a master or worker do something to itself. The leader passes it on to another master, so that one order is enough
-/// whoever is asked.
-pub(super) async fn suffer(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+/// the master that is asked.
+pub(super) async fn suffer(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let fault: Fault = relayed.parsed()?;
-    let leads = matches!(site.cluster().leadership().role, Role::Leading { .. });
-    if relayed.was_forwarded && !leads && fault.node == *site.setup.name {
-        return Ok(HttpResponse::Ok().json(site.cluster().suffer(fault).await?));
+    let leads = matches!(app.cluster().leadership().role, Role::Leading { .. });
+    if relayed.was_forwarded && !leads && fault.node == *app.setup.name {
+        return Ok(HttpResponse::Ok().json(app.cluster().suffer(fault).await?));
     }
-    site.at_leader(&relayed, WEB_HOLD, async || site.order_fault(&relayed, fault.clone()).await).await
+    app.at_leader(&relayed, WEB_HOLD, async || app.order_fault(&relayed, fault.clone()).await).await
 }
 
 impl AppState {
@@ -52,7 +52,7 @@ impl AppState {
 }
 
 /// Notes in a run what a drill has cost it.
-pub(super) async fn note(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+pub(super) async fn note(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let drill: DrillNote = relayed.parsed()?;
@@ -60,8 +60,8 @@ pub(super) async fn note(request: HttpRequest, payload: Payload, id: Path<String
         return Err(Failure::bad_request("the name of a drill or of a node is too long"));
     }
     let local = async || {
-        site.cluster().note_drill(run, drill.clone(), relayed.request_key()).await?;
+        app.cluster().note_drill(run, drill.clone(), relayed.request_key()).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }

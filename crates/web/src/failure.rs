@@ -33,7 +33,7 @@ impl Failure {
         Self::new(StatusCode::BAD_REQUEST, "bad_request", reason)
     }
 
-    /// Whoever asks did not prove who they are.
+    /// The client did not authenticate.
     pub(super) fn not_let_in(reason: &str) -> Self {
         Self::new(StatusCode::UNAUTHORIZED, NOT_LET_IN, reason)
     }

@@ -15,7 +15,7 @@ use crate::cluster_handle::WebAddress;
 use crate::limits;
 use crate::relayed::Relayed;
 
-/// Why a leader has not answered. Whether the request was carried out is not known then; its key makes it safe to send it
+/// Why a leader has not answered. Whether the request was executed is not known then; its key makes it safe to send it
 /// again.
 #[derive(Debug)]
 pub(super) enum Unanswered {
@@ -31,10 +31,10 @@ pub(super) enum Unanswered {
 static WARNED: Mutex<Option<Instant>> = Mutex::new(None);
 
 /// The leader's answer to a request.
-pub(super) async fn send(site: &AppState, leader: &WebAddress, relayed: &Relayed) -> Result<HttpResponse, Unanswered> {
-    let mut request = site.client.request(relayed.method.clone(), url(site, leader, relayed));
-    request = request.insert_header((FORWARDED_BY, &*site.setup.name));
-    for header in relayed.caller.headers(relayed.path(), site.cluster().access().relay_key()) {
+pub(super) async fn send(app: &AppState, leader: &WebAddress, relayed: &Relayed) -> Result<HttpResponse, Unanswered> {
+    let mut request = app.client.request(relayed.method.clone(), url(app, leader, relayed));
+    request = request.insert_header((FORWARDED_BY, &*app.setup.name));
+    for header in relayed.caller.headers(relayed.path(), app.cluster().access().relay_key()) {
         request = request.insert_header(header);
     }
     if let Some(content_type) = &relayed.content_type {
@@ -61,8 +61,8 @@ pub(super) async fn send(site: &AppState, leader: &WebAddress, relayed: &Relayed
 }
 
 /// The URL of a request at another master.
-pub(super) fn url(site: &AppState, master: &WebAddress, relayed: &Relayed) -> String {
-    let scheme = if site.is_https() { "https" } else { "http" };
+pub(super) fn url(app: &AppState, master: &WebAddress, relayed: &Relayed) -> String {
+    let scheme = if app.is_https() { "https" } else { "http" };
     format!("{scheme}://{}{}", authority(master), relayed.path_and_query)
 }
 

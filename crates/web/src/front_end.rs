@@ -26,35 +26,35 @@ use crate::statistics::until_its_end;
 
 type Answer = Result<HttpResponse, Failure>;
 
-/// Registers the paths of a front end in a folder.
+/// Registers the paths of a front end in a directory.
 pub(super) fn configure(config: &mut ServiceConfig, folder: &Path) {
     let assets = Files::new("/assets", folder.join("assets")).default_handler(web::to(custom_routes::or_not_found));
     config.service(looked_at("/", |route| route.to(page))).service(assets);
 }
 
 /// The page, with what Locust's interface tells it of what this master has applied. The page asks for news itself.
-async fn page(site: Data<AppState>) -> Answer {
-    let template = template(&site).await?;
-    let scenario = match site.cluster().scenario().await? {
-        Some(bundle) => site.outline_for_form(bundle).await?,
+async fn page(app: Data<AppState>) -> Answer {
+    let template = template(&app).await?;
+    let scenario = match app.cluster().scenario().await? {
+        Some(bundle) => app.outline_for_form(bundle).await?,
         None => Value::Null,
     };
-    let (status, view) = (site.cluster().status().await?, site.cluster().views().borrow().clone());
+    let (status, view) = (app.cluster().status().await?, app.cluster().views().borrow().clone());
     let told = LocustPage {
         view: view.as_deref(),
         status: &status,
         scenario: &scenario,
-        has_class_picker: site.setup.has_class_picker,
+        has_class_picker: app.setup.has_class_picker,
     };
-    let told = until_its_end((site.setup.renderers.locust_page)(&told));
+    let told = until_its_end((app.setup.renderers.locust_page)(&told));
     let page = filled(&template, &told).map_err(|error| broken(&error))?;
     let mut response = HttpResponse::Ok();
     response.insert_header((CONTENT_SECURITY_POLICY, policy(&page))).insert_header((CACHE_CONTROL, "no-cache"));
     Ok(response.content_type("text/html; charset=utf-8").body(page))
 }
 
-async fn template(site: &AppState) -> Result<String, Failure> {
-    let file = site.setup.front_end.as_deref().unwrap_or(Path::new("")).join("index.html");
+async fn template(app: &AppState) -> Result<String, Failure> {
+    let file = app.setup.front_end.as_deref().unwrap_or(Path::new("")).join("index.html");
     let name = file.display().to_string();
     let read = web::block(move || std::fs::read_to_string(file)).await;
     let read = read.map_err(|_| ControlError::Unavailable)?;

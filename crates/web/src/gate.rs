@@ -39,13 +39,13 @@ pub(super) async fn pass(
         request.into_response(refused.error_response()).map_into_right_body()
     } else {
         let partition_switch =
-            request.app_data::<Data<AppState>>().map(|site| site.cluster().partition_switch()).unwrap_or_default();
+            request.app_data::<Data<AppState>>().map(|app| app.cluster().partition_switch()).unwrap_or_default();
         partition_switch.plugged().await;
         let response = next.call(request).await?;
         partition_switch.plugged().await;
         response.map_into_left_body()
     };
-    if response.request().app_data::<Data<AppState>>().is_some_and(|site| site.is_https()) {
+    if response.request().app_data::<Data<AppState>>().is_some_and(|app| app.is_https()) {
         response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=31536000"));
     }
     say_the_rest(response.headers_mut());
@@ -54,7 +54,7 @@ pub(super) async fn pass(
 
 /// Adds what an answer does not say itself.
 fn say_the_rest(headers: &mut HeaderMap) {
-    // The file of another front end: whoever has it need not load it again, but has to ask.
+    // The file of another front end: a browser that has it need not load it again, but has to ask.
     if headers.contains_key(ETAG) && !headers.contains_key(CACHE_CONTROL) {
         headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     }

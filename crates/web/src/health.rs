@@ -14,15 +14,15 @@ use crate::app_state::AppState;
 use crate::cluster_handle::{Health, Leadership, Role};
 
 /// Whether this process lives.
-pub(super) async fn alive(site: Data<AppState>) -> HttpResponse {
-    answer(&site, site.cluster().health().is_alive)
+pub(super) async fn alive(app: Data<AppState>) -> HttpResponse {
+    answer(&app, app.cluster().health().is_alive)
 }
 
 /// Whether this master can carry requests out or pass them on. One that has lost its leader lately still can: it holds
 /// requests, and a balancer that took every master out during an election would do harm. One that has not known any
 /// leader since its start cannot: it may wait to be let into its cluster.
-pub(super) async fn ready(site: Data<AppState>) -> HttpResponse {
-    answer(&site, is_ready(site.cluster().health(), &site.cluster().leadership(), site.setup.ready_grace))
+pub(super) async fn ready(app: Data<AppState>) -> HttpResponse {
+    answer(&app, is_ready(app.cluster().health(), &app.cluster().leadership(), app.setup.ready_grace))
 }
 
 /// Whether a master can carry requests out or pass them on, if it is still ready for `grace` without a leader.
@@ -37,15 +37,15 @@ pub fn is_ready(health: Health, leadership: &Leadership, grace: Duration) -> boo
 }
 
 /// Whether this master leads and can act.
-pub(super) async fn leader(site: Data<AppState>) -> HttpResponse {
-    let leads = matches!(site.cluster().leadership().role, Role::Leading { is_ready: true });
-    answer(&site, leads && site.cluster().health().is_alive)
+pub(super) async fn leader(app: Data<AppState>) -> HttpResponse {
+    let leads = matches!(app.cluster().leadership().role, Role::Leading { is_ready: true });
+    answer(&app, leads && app.cluster().health().is_alive)
 }
 
-fn answer(site: &AppState, is_good: bool) -> HttpResponse {
-    let leadership = site.cluster().leadership();
+fn answer(app: &AppState, is_good: bool) -> HttpResponse {
+    let leadership = app.cluster().leadership();
     let (role, leader) = match leadership.role {
-        Role::Leading { .. } => ("leader", Some(site.setup.name.to_string())),
+        Role::Leading { .. } => ("leader", Some(app.setup.name.to_string())),
         Role::Following { leader } => ("follower", leader.map(|leader| leader.name.to_string())),
     };
     let status = if is_good { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
@@ -53,11 +53,11 @@ fn answer(site: &AppState, is_good: bool) -> HttpResponse {
     if let Some(leader) = &leader {
         response.insert_header(("x-leader", leader.as_str()));
     }
-    response.json(json!({"node": &*site.setup.name, "role": role, "term": leadership.term, "leader": leader}))
+    response.json(json!({"node": &*app.setup.name, "role": role, "term": leadership.term, "leader": leader}))
 }
 
 /// The metrics of this master, as on its port for them.
-pub(super) async fn metrics(site: Data<AppState>) -> HttpResponse {
-    let text = (site.setup.metrics)().await;
+pub(super) async fn metrics(app: Data<AppState>) -> HttpResponse {
+    let text = (app.setup.metrics)().await;
     HttpResponse::Ok().insert_header((CONTENT_TYPE, prometheus::TEXT_FORMAT)).body(text)
 }

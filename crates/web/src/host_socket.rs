@@ -25,22 +25,22 @@ pub(super) async fn open(
     request: HttpRequest,
     payload: Payload,
     id: Path<String>,
-    site: Data<AppState>,
+    app: Data<AppState>,
 ) -> Result<HttpResponse, Failure> {
     if origin::is_on_other_host(request.headers()) {
         return Err(Failure::new(StatusCode::FORBIDDEN, "cross_site", "pages of other sites may not host a run"));
     }
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
-    if site.cluster().health().is_draining {
+    if app.cluster().health().is_draining {
         return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "draining", "this master is shutting down"));
     }
-    site.check_owner(&Caller::from_request(&request), run).await?;
-    let permit = site.turns.hosts.clone().try_acquire_owned();
+    app.check_owner(&Caller::from_request(&request), run).await?;
+    let permit = app.turns.hosts.clone().try_acquire_owned();
     let permit = permit.map_err(|_| Failure::busy("this master has reached its limit of hosts"))?;
-    let HostLink { sender, receiver } = site.cluster().open_host_link().ok_or_else(Failure::no_such_run)?;
+    let HostLink { sender, receiver } = app.cluster().open_host_link().ok_or_else(Failure::no_such_run)?;
     let (caller, opened) = (Caller::from_request(&request), Instant::now());
     let socket =
-        HostSocket { run, sender, receiver: Some(receiver), site, caller, opened, heard: opened, _permit: permit };
+        HostSocket { run, sender, receiver: Some(receiver), app, caller, opened, heard: opened, _permit: permit };
     let started = WsResponseBuilder::new(socket, &request, payload).frame_size(HOST_MESSAGE_BYTES_MAX).start();
     started.map_err(|error| Failure::bad_request(format!("expected a WebSocket handshake: {error}")))
 }
@@ -50,7 +50,7 @@ struct HostSocket {
     sender: mpsc::Sender<FromHost>,
     /// Taken when the actor starts.
     receiver: Option<mpsc::Receiver<ToHost>>,
-    site: Data<AppState>,
+    app: Data<AppState>,
     caller: Caller,
     opened: Instant,
     heard: Instant,
@@ -61,9 +61,9 @@ impl HostSocket {
     fn check(&mut self, context: &mut WebsocketContext<Self>) {
         // A new token may be known to the leader alone for a moment.
         let is_new = self.opened.elapsed() < limits::WEB_FEED_CATCH_UP_WAIT;
-        if self.site.cluster().health().is_draining {
+        if self.app.cluster().health().is_draining {
             close(context, CloseCode::Restart);
-        } else if !is_new && !self.site.still_welcomes(&self.caller) {
+        } else if !is_new && !self.app.still_welcomes(&self.caller) {
             close(context, CloseCode::Policy);
         } else if self.heard.elapsed() > limits::WEB_HOST_IDLE {
             close(context, CloseCode::Away);

@@ -21,10 +21,10 @@ pub(super) struct Endpoint {
 pub(super) async fn of_run(
     id: Path<String>,
     of: Query<Endpoint>,
-    site: Data<AppState>,
+    app: Data<AppState>,
 ) -> Result<HttpResponse, Failure> {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
-    let view = site.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)?;
+    let view = app.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)?;
     let endpoint = of.name.as_deref().map(|name| (&*of.method, name));
-    Ok(HttpResponse::Ok().json((site.setup.renderers.latencies)(&view, endpoint)))
+    Ok(HttpResponse::Ok().json((app.setup.renderers.latencies)(&view, endpoint)))
 }

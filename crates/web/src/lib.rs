@@ -5,8 +5,8 @@
 //! Every master answers everything: what changes or reads the state of a run is passed on, one hop, to the leader
 //! (`forward`). A request that finds no leader is held until there is one (`to_leader`), and every request that
 //! changes something has a key that makes its repetition harmless (`idempotency`). What the cluster is and does is
-//! behind a [`ClusterHandle`]; this part knows HTTP only. The live feed (`feed`) tells what this master has applied, whoever
-//! leads.
+//! behind a [`ClusterHandle`]; this part knows HTTP only. The live feed (`feed`) tells what this master has applied,
+//! whichever master leads.
 
 mod app_state;
 mod audit;
@@ -68,6 +68,6 @@ pub use security::{new_relay_key, new_secret};
 pub use server::{WebServer, start};
 
 pub use crate::setup::{
-    BuildSpec, CustomRoutes, Document, LocustPage, Made, MakeDocument, OutlineScenario, ReadMetrics, Renderers, Shown,
-    Theme, WebSetup,
+    BuildSpec, CustomRoutes, Document, DocumentSource, LocustPage, MakeDocument, OutlineScenario, ReadMetrics,
+    RenderedDocument, Renderers, Theme, WebSetup,
 };

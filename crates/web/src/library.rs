@@ -32,62 +32,62 @@ use crate::to_leader::{LeaderFailure, Local};
 type Answer = Result<HttpResponse, Failure>;
 
 /// Lists the named scenarios.
-pub(super) async fn list(request: HttpRequest, site: Data<AppState>) -> Answer {
-    let (relayed, library) = (Relayed::reading(&request), site.library().await?);
+pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
+    let (relayed, library) = (Relayed::reading(&request), app.library().await?);
     let local = async || {
-        site.cluster().read_barrier().await?;
+        app.cluster().read_barrier().await?;
         Ok(HttpResponse::Ok().json(library.named_scenarios().await?))
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// A named scenario with its outline. Viewers do not get its text, which may have passwords for the target.
-pub(super) async fn show(request: HttpRequest, query: Query<ScenarioName>, site: Data<AppState>) -> Answer {
-    let (relayed, name, library) = (Relayed::reading(&request), parse_name(&query.name)?, site.library().await?);
+pub(super) async fn show(request: HttpRequest, query: Query<ScenarioName>, app: Data<AppState>) -> Answer {
+    let (relayed, name, library) = (Relayed::reading(&request), parse_name(&query.name)?, app.library().await?);
     let local = async || {
-        site.cluster().read_barrier().await?;
+        app.cluster().read_barrier().await?;
         let (named, baseline) = library.named_scenario(Arc::clone(&name)).await?;
-        let mut outline = site.outline(Arc::clone(&named.saved.bundle)).await?;
+        let mut outline = app.outline(Arc::clone(&named.saved.bundle)).await?;
         outline["load"] = saved_load(&named.saved).into();
         if relayed.caller.role == Role::Viewer {
             outline["text"] = Value::Null;
         }
         Ok(HttpResponse::Ok().json(ScenarioDetails { listed: ScenarioListed::new(&name, &named, baseline), outline }))
     };
-    site.at_leader(&relayed, WEB_START_WAIT, local).await
+    app.at_leader(&relayed, WEB_START_WAIT, local).await
 }
 
 /// Creates or replaces a named scenario, if it is valid.
-pub(super) async fn save(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    let (relayed, _permit) = site.with_bundle(&request, payload).await?;
-    let library = site.library().await?;
-    site.at_leader(&relayed, WEB_START_WAIT, async || site.save_scenario(library, &relayed).await).await
+pub(super) async fn save(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    let (relayed, _permit) = app.with_bundle(&request, payload).await?;
+    let library = app.library().await?;
+    app.at_leader(&relayed, WEB_START_WAIT, async || app.save_scenario(library, &relayed).await).await
 }
 
 /// Deletes a named scenario.
-pub(super) async fn delete(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn delete(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let name = parse_name(&relayed.parsed::<ScenarioName>()?.name)?;
-    site.change_library(&relayed, &LibraryChange::Delete { name }).await
+    app.change_library(&relayed, &LibraryChange::Delete { name }).await
 }
 
 /// Starts a named scenario.
-pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn start(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let name = parse_name(&relayed.parsed::<ScenarioName>()?.name)?;
     let keys: Map<String, Value> = relayed.parsed()?;
     if keys.get("bundle").is_some_and(|bundle| !bundle.is_null()) {
         return Err(Failure::bad_request("a start by name takes no `bundle`; save it first"));
     }
-    let library = site.library().await?;
+    let library = app.library().await?;
     let local = async || {
-        if let Some(answer) = site.earlier_start(&relayed).await? {
+        if let Some(answer) = app.earlier_start(&relayed).await? {
             return Ok(answer);
         }
         let (named, _) = library.named_scenario(Arc::clone(&name)).await?;
-        site.start_run(&relayed, start_of(&name, named.saved, keys.clone()).map_err(Failure::bad_request)?).await
+        app.start_run(&relayed, start_of(&name, named.saved, keys.clone()).map_err(Failure::bad_request)?).await
     };
-    site.at_leader(&relayed, WEB_START_WAIT, local).await
+    app.at_leader(&relayed, WEB_START_WAIT, local).await
 }
 
 /// The current version of a named scenario; `None` if there is no such scenario.

@@ -46,7 +46,6 @@ pub trait LibraryControl: Send + Sync {
     /// The schedules, sorted by name.
     fn schedules(&self) -> Answering<'_, Vec<ScheduleListed>>;
 
-    /// Changes a schedule.
     fn change_schedule(&self, name: Arc<str>, change: ScheduleChange, key: Option<RequestKey>) -> Answering<'_, ()>;
 
     /// A chunk, from this master's disk or another's; `None` if no master that answers has it.

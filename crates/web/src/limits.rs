@@ -41,7 +41,7 @@ pub const WEB_BODY_BYTES_MAX: usize = 64 * 1024;
 /// Size of the body of a request that starts a run: a scenario with its data files, and the options of the run.
 pub const WEB_START_BYTES_MAX: usize = BUNDLE_BYTES_MAX + 1024 * 1024;
 
-/// Requests that start a run and are read or carried out at once by one master; further ones are told to come again.
+/// Requests that start a run and are read or executed at once by one master; further ones are told to come again.
 pub const WEB_STARTS_AT_ONCE_MAX: usize = 4;
 
 /// Specifications of runs that a master keeps after it made them, for requests that are repeated.
@@ -83,8 +83,8 @@ pub const WEB_FEED_NEWS_AT_ONCE_MAX: u32 = 3;
 /// How often a master looks whether there is something that a live feed says at once.
 pub const WEB_FEED_LOOK_EVERY: Duration = Duration::from_millis(200);
 
-/// How long a live feed waits for its master to have applied what the browser has seen elsewhere, before it starts anew, if
-/// the master does not go on.
+/// How long a live feed waits for its master to have applied what the browser has seen elsewhere, before it starts
+/// again, if the master does not go on.
 pub const WEB_FEED_CATCH_UP_WAIT: Duration = Duration::from_secs(5);
 
 /// The same for a master that goes on applying entries meanwhile.

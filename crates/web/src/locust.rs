@@ -43,52 +43,52 @@ const EDITED: &str = "Swarming started; the active run keeps its host, run time,
 const KEPT: &str = "the run is over, and its statistics are kept; the next run starts afresh";
 
 /// The statistics of the named or the default run.
-pub(super) async fn stats_requests(request: HttpRequest, site: Data<AppState>) -> Answer {
+pub(super) async fn stats_requests(request: HttpRequest, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {
-        site.cluster().read_barrier().await?;
-        let view = site.view_of(relayed.named_run()?).await?;
-        let body = statistics::render_view(view, &site).await?;
+        app.cluster().read_barrier().await?;
+        let view = app.view_of(relayed.named_run()?).await?;
+        let body = statistics::render_view(view, &app).await?;
         Ok(HttpResponse::Ok().content_type(JSON).body(body))
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// Stops the named run, or else the only active one. Without one, or when it is stopping, there is nothing to do, and that is done. Scripts take the
 /// figures right after it, so it waits for the last ones.
-pub(super) async fn stop(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn stop(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let run = relayed.named_run()?;
-    let local = async || match site.order_run(OperatorCommand::Stop, run, &relayed).await? {
+    let local = async || match app.order_run(OperatorCommand::Stop, run, &relayed).await? {
         Ok(_) | Err(Refusal::NoSuchRun | Refusal::RunIsStopping) => {
-            site.await_end(run, site.setup.end_wait).await;
+            app.await_end(run, app.setup.end_wait).await;
             Ok(HttpResponse::Ok().json(json!({"success": true, "message": "Test stopped"})))
         }
         Err(refusal) => Err(ControlError::Refused(refusal).into()),
     };
-    site.at_leader(&relayed, WEB_HOLD + site.setup.end_wait, local).await
+    app.at_leader(&relayed, WEB_HOLD + app.setup.end_wait, local).await
 }
 
 /// Forgets the statistics so far. Those of a run that is over are its result, and stay.
-pub(super) async fn reset(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn reset(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
-        let said = match site.order_run(OperatorCommand::Reset, relayed.named_run()?, &relayed).await? {
+        let said = match app.order_run(OperatorCommand::Reset, relayed.named_run()?, &relayed).await? {
             // Before its first request a run has nothing to forget.
             Ok(_) | Err(Refusal::RunIsPreparing) => "ok",
-            Err(Refusal::NoSuchRun) if site.cluster().views().borrow().is_none() => "ok",
+            Err(Refusal::NoSuchRun) if app.cluster().views().borrow().is_none() => "ok",
             Err(Refusal::NoSuchRun | Refusal::RunIsStopping) => KEPT,
             Err(refusal) => return Err(ControlError::Refused(refusal).into()),
         };
         Ok(HttpResponse::Ok().content_type("text/html").body(said))
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// Starts a run, or changes the users of the named or the only active one.
-pub(super) async fn swarm(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn swarm(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
-    site.at_leader(&relayed, WEB_START_WAIT, async || site.swarm(&relayed).await).await
+    app.at_leader(&relayed, WEB_START_WAIT, async || app.swarm(&relayed).await).await
 }
 
 impl AppState {
@@ -191,7 +191,7 @@ impl AppState {
     }
 
     /// The host of the run before, if it was one of the masters' scenario, whose user classes have none. As in Locust, it need
-    /// not be named again, but for a login: that is forgotten when its run ends.
+    /// not be named again, except for a login: that is forgotten when its run ends.
     async fn host_before(&self) -> Result<Option<String>, LeaderFailure> {
         let Some(own) = self.cluster().scenario().await? else { return Ok(None) };
         let view = self.cluster().views().borrow().clone();

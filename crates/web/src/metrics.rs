@@ -76,16 +76,16 @@ pub(super) fn forwarded(is_answered: bool) {
     FORWARDED.with_label_values(&[if is_answered { "answered" } else { "failed" }]).inc();
 }
 
-/// Somebody has signed in, or was not let in for this reason.
+/// A user has signed in, or was rejected for this reason.
 pub(super) fn signed_in(result: &str) {
     LOGINS.with_label_values(&[result]).inc();
 }
 
 /// Counts as long as it lives.
 #[derive(Debug)]
-pub(super) struct Counted(&'static IntGauge);
+pub(super) struct GaugeGuard(&'static IntGauge);
 
-impl Counted {
+impl GaugeGuard {
     /// One more request that waits for a leader.
     pub(super) fn held() -> Self {
         Self::one_more(&HELD)
@@ -102,7 +102,7 @@ impl Counted {
     }
 }
 
-impl Drop for Counted {
+impl Drop for GaugeGuard {
     fn drop(&mut self) {
         self.0.dec();
     }

@@ -24,16 +24,16 @@ use crate::to_leader::LeaderFailure;
 type Answer = Result<HttpResponse, Failure>;
 
 /// Starts a run with the version and the parameters of an earlier one, or says why it cannot.
-pub(super) async fn again(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+pub(super) async fn again(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let repeat: RepeatRun = if relayed.body.is_empty() { RepeatRun::default() } else { relayed.parsed()? };
-    let library = site.library().await?;
+    let library = app.library().await?;
     let refuse = |reason: &str| -> LeaderFailure {
         Failure::new(StatusCode::CONFLICT, "not_repeatable", format!("run {run} cannot be repeated: {reason}")).into()
     };
     let local = async || {
-        if let Some(answer) = site.earlier_start(&relayed).await? {
+        if let Some(answer) = app.earlier_start(&relayed).await? {
             return Ok(answer);
         }
         let start = library.repeat_of(run).await.map_err(of_unknown_run)?.map_err(|reason| refuse(&reason))?;
@@ -41,39 +41,39 @@ pub(super) async fn again(request: HttpRequest, payload: Payload, id: Path<Strin
         let strict = strict || start.params.strict;
         let params = RunParams { exit_code_on_error: None, fail_on_invalid, strict, may_be_stopped, ..start.params };
         let start = StartRun { wait_for_turn_ms, detach, user, params, ..start };
-        site.start_run(&relayed, start).await.map_err(|failure| match failure {
+        app.start_run(&relayed, start).await.map_err(|failure| match failure {
             LeaderFailure::Control(ControlError::FilesLacking) => refuse("its large files are no longer stored"),
             LeaderFailure::Failure(failure) if failure.is("bad_run") => refuse(&failure.to_string()),
             other => other,
         })
     };
-    site.at_leader(&relayed, WEB_START_WAIT, local).await
+    app.at_leader(&relayed, WEB_START_WAIT, local).await
 }
 
 /// Makes a run the baseline of its scenario.
-pub(super) async fn pin(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
-    change(&request, payload, &id, &site, |run| LibraryChange::SetBaseline { run, is_baseline: true }).await
+pub(super) async fn pin(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
+    change(&request, payload, &id, &app, |run| LibraryChange::SetBaseline { run, is_baseline: true }).await
 }
 
 /// Makes a baseline an ordinary run.
-pub(super) async fn unpin(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
-    change(&request, payload, &id, &site, |run| LibraryChange::SetBaseline { run, is_baseline: false }).await
+pub(super) async fn unpin(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
+    change(&request, payload, &id, &app, |run| LibraryChange::SetBaseline { run, is_baseline: false }).await
 }
 
-pub(super) async fn delete(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
-    change(&request, payload, &id, &site, |run| LibraryChange::DeleteRun { run }).await
+pub(super) async fn delete(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
+    change(&request, payload, &id, &app, |run| LibraryChange::DeleteRun { run }).await
 }
 
 async fn change(
     request: &HttpRequest,
     payload: Payload,
     id: &str,
-    site: &AppState,
+    app: &AppState,
     change: fn(RunId) -> LibraryChange,
 ) -> Answer {
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(request, payload, limits::WEB_BODY_BYTES_MAX).await?;
-    let changed = site.change_library(&relayed, &change(run)).await;
+    let changed = app.change_library(&relayed, &change(run)).await;
     changed.map_err(|failure| if failure.is("no_such_run") { Failure::no_such_run() } else { failure })
 }
 
@@ -85,15 +85,15 @@ pub(super) struct TrendQuery {
 }
 
 /// The ended runs of one scenario.
-pub(super) async fn trend(request: HttpRequest, query: Query<TrendQuery>, site: Data<AppState>) -> Answer {
-    let (relayed, library) = (Relayed::reading(&request), site.library().await?);
+pub(super) async fn trend(request: HttpRequest, query: Query<TrendQuery>, app: Data<AppState>) -> Answer {
+    let (relayed, library) = (Relayed::reading(&request), app.library().await?);
     let invalid = || Failure::bad_request("invalid run: expected an id");
     let run = query.run.as_deref().map(|id| run_id(id).ok_or_else(invalid)).transpose()?;
     let local = async || {
-        site.cluster().read_barrier().await?;
+        app.cluster().read_barrier().await?;
         Ok(HttpResponse::Ok().json(library.trend(query.scenario.clone(), run, relayed.caller.author("")).await?))
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// The state's own message is about active runs.

@@ -1,7 +1,7 @@
 //! Preparations for requests that take long, such as the specification of a run with large data files.
 //!
 //! It can take longer than a load balancer waits for an answer. The balancer then asks again, with the same key: that waits
-//! for the same work instead of beginning anew, which would never end.
+//! for the same work instead of beginning again, which would never end.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,9 +13,9 @@ use tokio::task::spawn_blocking;
 use crate::limits;
 
 /// What came of the making; `None` if its thread did not live to say it.
-type Made<T> = Option<Result<Arc<T>, String>>;
+type PreparationResult<T> = Option<Result<Arc<T>, String>>;
 
-type Making<T> = Shared<BoxFuture<'static, Made<T>>>;
+type Making<T> = Shared<BoxFuture<'static, PreparationResult<T>>>;
 
 /// What is being made for which request, and what the last ones got.
 pub(super) struct Preparations<T>(Mutex<VecDeque<(RequestKey, Making<T>)>>);
@@ -33,7 +33,7 @@ impl<T: Send + Sync + 'static> Preparations<T> {
         &self,
         key: Option<RequestKey>,
         make: impl FnOnce() -> Result<T, String> + Send + 'static,
-    ) -> Made<T> {
+    ) -> PreparationResult<T> {
         let Some(key) = key else { return begun(make).await };
         // It may have come on another way this time.
         let key = RequestKey { author: None, ..key };

@@ -1,4 +1,4 @@
-//! A request that was read in full, so that it can be carried out here or passed on, more than once if need be.
+//! A request that was read in full, so that it can be executed here or passed on, more than once if need be.
 
 use std::sync::Arc;
 
@@ -46,7 +46,7 @@ impl Relayed {
         }
     }
 
-    /// A request that a master makes for somebody, to look at something.
+    /// A request that a master makes for a client, to look at something.
     pub(super) fn asking(path: &str, caller: Caller) -> Self {
         Self {
             method: Method::GET,

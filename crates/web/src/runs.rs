@@ -16,7 +16,7 @@ use akrida_model::ids::RunId;
 use akrida_model::limits::{ENDPOINT_NAME_CHARS_MAX, USERS_MAX};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_results::view::{RunView, Status};
-use akrida_state::command::{Refusal, RunSpec, RunWords};
+use akrida_state::command::{Refusal, RunDescription, RunSpec};
 use akrida_state::provenance::Source;
 use akrida_state::request::Reply;
 use serde::Deserialize;
@@ -35,10 +35,10 @@ type Answer = Result<HttpResponse, Failure>;
 const TOLERANCE: f64 = 0.1;
 
 /// Starts a run.
-pub(super) async fn start(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    let (relayed, _permit) = site.with_bundle(&request, payload).await?;
+pub(super) async fn start(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    let (relayed, _permit) = app.with_bundle(&request, payload).await?;
 
-    site.at_leader(&relayed, WEB_START_WAIT, async || site.start_run(&relayed, relayed.parsed()?).await).await
+    app.at_leader(&relayed, WEB_START_WAIT, async || app.start_run(&relayed, relayed.parsed()?).await).await
 }
 
 impl AppState {
@@ -106,19 +106,19 @@ impl AppState {
 }
 
 /// Lists the runs that are remembered.
-pub(super) async fn list(request: HttpRequest, site: Data<AppState>) -> Answer {
+pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {
-        site.cluster().read_barrier().await?;
-        Ok(HttpResponse::Ok().json(site.cluster().runs().await?))
+        app.cluster().read_barrier().await?;
+        Ok(HttpResponse::Ok().json(app.cluster().runs().await?))
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// The summary of a run.
-pub(super) async fn summary(request: HttpRequest, id: Path<String>, site: Data<AppState>) -> Answer {
-    let render = site.setup.renderers.summary;
-    show(request, &id, &site, |view| Ok(HttpResponse::Ok().json(render(view)))).await
+pub(super) async fn summary(request: HttpRequest, id: Path<String>, app: Data<AppState>) -> Answer {
+    let render = app.setup.renderers.summary;
+    show(request, &id, &app, |view| Ok(HttpResponse::Ok().json(render(view)))).await
 }
 
 /// What a view includes.
@@ -137,25 +137,25 @@ pub(super) async fn view(
     request: HttpRequest,
     id: Path<String>,
     query: Query<ViewQuery>,
-    site: Data<AppState>,
+    app: Data<AppState>,
 ) -> Answer {
     let render = |view: &RunView| match *query {
         ViewQuery { series: true, .. } => packed(&view.clone().with_serialized_breakdown()),
         ViewQuery { brief: true, .. } => packed(&view.clone().into_brief()),
         ViewQuery { .. } => packed(view),
     };
-    show(request, &id, &site, render).await
+    show(request, &id, &app, render).await
 }
 
-async fn show(request: HttpRequest, id: &str, site: &AppState, render: impl Fn(&RunView) -> Answer) -> Answer {
+async fn show(request: HttpRequest, id: &str, app: &AppState, render: impl Fn(&RunView) -> Answer) -> Answer {
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::reading(&request);
     let local = async || {
-        site.cluster().read_barrier().await?;
-        let view = site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
+        app.cluster().read_barrier().await?;
+        let view = app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
         Ok(render(&view)?)
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// What a run is held against.
@@ -170,7 +170,7 @@ pub(super) async fn compare(
     request: HttpRequest,
     id: Path<String>,
     against: Query<Against>,
-    site: Data<AppState>,
+    app: Data<AppState>,
 ) -> Answer {
     let tolerance = against.tolerance.unwrap_or(TOLERANCE);
     if !tolerance.is_finite() || tolerance < 0.0 {
@@ -181,16 +181,16 @@ pub(super) async fn compare(
         (against.base != BASELINE).then(|| run_id(&against.base).ok_or_else(Failure::no_such_run)).transpose()?;
     let relayed = Relayed::reading(&request);
     let local = async || {
-        site.cluster().read_barrier().await?;
+        app.cluster().read_barrier().await?;
         let base = match base {
             Some(base) => base,
-            None => site.baseline_for(new).await?,
+            None => app.baseline_for(new).await?,
         };
-        let base = site.cluster().run_view(base).await?.ok_or_else(Failure::no_such_run)?;
-        let new = site.cluster().run_view(new).await?.ok_or_else(Failure::no_such_run)?;
-        Ok(HttpResponse::Ok().json((site.setup.renderers.comparison)(&base, &new, tolerance)))
+        let base = app.cluster().run_view(base).await?.ok_or_else(Failure::no_such_run)?;
+        let new = app.cluster().run_view(new).await?.ok_or_else(Failure::no_such_run)?;
+        Ok(HttpResponse::Ok().json((app.setup.renderers.comparison)(&base, &new, tolerance)))
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 fn packed(view: &RunView) -> Answer {
@@ -210,8 +210,8 @@ pub(super) struct UpdateQuery {
 
 /// The view of the default run as this master knows it. Nothing is asked of the leader, so its loss
 /// keeps nobody from the view.
-pub(super) async fn current_view(news: Query<UpdateQuery>, site: Data<AppState>) -> Answer {
-    let mut views = site.cluster().views();
+pub(super) async fn current_view(news: Query<UpdateQuery>, app: Data<AppState>) -> Answer {
+    let mut views = app.cluster().views();
     views.borrow_and_update();
     let wait = Duration::from_millis(news.wait_ms).min(limits::WEB_NEWS_WAIT_MAX);
     if !wait.is_zero() {
@@ -237,61 +237,61 @@ pub(super) async fn stop(
     payload: Payload,
     id: Path<String>,
     query: Query<StopQuery>,
-    site: Data<AppState>,
+    app: Data<AppState>,
 ) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
         let stop = if query.own { OperatorCommand::Interrupt } else { OperatorCommand::Stop };
-        let stopped = site.order_done(&relayed, &OperatorCommand::To(run, Box::new(stop))).await;
+        let stopped = app.order_done(&relayed, &OperatorCommand::To(run, Box::new(stop))).await;
         let ends_anyway = match &stopped {
             Err(LeaderFailure::Control(ControlError::Refused(Refusal::RunIsStopping))) => true,
             Err(LeaderFailure::Control(ControlError::Refused(Refusal::NoSuchRun))) => {
-                site.cluster().queue_status(run).await?.is_some()
+                app.cluster().queue_status(run).await?.is_some()
             }
             _ => false,
         };
         if ends_anyway { Ok(HttpResponse::Ok().json(Done { done: true })) } else { stopped }
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// Forgets the statistics of a run so far.
-pub(super) async fn reset(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+pub(super) async fn reset(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
-    site.ordered(&relayed, OperatorCommand::To(run, Box::new(OperatorCommand::Reset))).await
+    app.ordered(&relayed, OperatorCommand::To(run, Box::new(OperatorCommand::Reset))).await
 }
 
 /// Changes the users of a run, unless it follows a load shape: an edit would cut off the rest of it.
-pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let order = OperatorCommand::To(run, Box::new(edit_order(relayed.parsed()?)?));
     let local = async || {
         // The run may just have been started.
-        site.cluster().read_barrier().await?;
-        let view = site.cluster().latest_view(run).await?;
+        app.cluster().read_barrier().await?;
+        let view = app.cluster().latest_view(run).await?;
         // Of a run that is over, the masters may have another scenario by now.
         if view.is_some_and(|view| goes_on(view.status))
-            && let Some(shape) = site.first_shape(site.cluster().scenario_of(run).await?).await?
+            && let Some(shape) = app.first_shape(app.cluster().scenario_of(run).await?).await?
         {
             let reason = format!("the run follows the load shape {shape}, and its load cannot be edited");
             return Err(Failure::new(StatusCode::CONFLICT, "follows_shape", reason).into());
         }
-        site.order_done(&relayed, &order).await
+        app.order_done(&relayed, &order).await
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
 /// Changes what people say of a run.
-pub(super) async fn describe(request: HttpRequest, payload: Payload, id: Path<String>, site: Data<AppState>) -> Answer {
+pub(super) async fn describe(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let said: DescribeRun = relayed.parsed()?;
     let label = trimmed("a label", said.label.as_deref(), ENDPOINT_NAME_CHARS_MAX)?;
     let notes = trimmed("notes", said.notes.as_deref(), limits::RUN_NOTES_CHARS_MAX)?;
-    site.ordered(&relayed, OperatorCommand::Describe(run, RunWords { label, notes })).await
+    app.ordered(&relayed, OperatorCommand::Describe(run, RunDescription { label, notes })).await
 }
 
 /// A text without the space around it, unless it is too long even so.

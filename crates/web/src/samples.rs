@@ -22,14 +22,14 @@ pub(super) async fn of_run(
     request: HttpRequest,
     id: Path<String>,
     filter: Query<Filter>,
-    site: Data<AppState>,
+    app: Data<AppState>,
 ) -> Result<HttpResponse, Failure> {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let filter = [&filter.method, &filter.name, &filter.error].map(Option::as_deref);
     let local = async || {
-        site.cluster().read_barrier().await?;
-        let view = site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
-        Ok(HttpResponse::Ok().json((site.setup.renderers.samples)(&view, filter)))
+        app.cluster().read_barrier().await?;
+        let view = app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
+        Ok(HttpResponse::Ok().json((app.setup.renderers.samples)(&view, filter)))
     };
-    site.at_leader(&Relayed::reading(&request), WEB_HOLD, local).await
+    app.at_leader(&Relayed::reading(&request), WEB_HOLD, local).await
 }

@@ -27,7 +27,7 @@ const BODY_BYTES_MAX: usize = 2 * limits::SCENARIO_BYTES_MAX;
 
 /// What a run of the masters' own scenario would be, as this master has applied it. Its text is for operators alone: it may
 /// say passwords for the target.
-pub(super) async fn of_masters(request: HttpRequest, site: Data<AppState>) -> Answer {
+pub(super) async fn of_masters(request: HttpRequest, app: Data<AppState>) -> Answer {
     let none = || {
         Failure::new(
             StatusCode::NOT_FOUND,
@@ -35,8 +35,8 @@ pub(super) async fn of_masters(request: HttpRequest, site: Data<AppState>) -> An
             "the masters have no scenario; write one on the Scenario page, or start them with -f",
         )
     };
-    let bundle = site.cluster().scenario().await?.ok_or_else(none)?;
-    let mut outline = site.outline_for_form(bundle).await?;
+    let bundle = app.cluster().scenario().await?.ok_or_else(none)?;
+    let mut outline = app.outline_for_form(bundle).await?;
     if Caller::from_request(&request).role == Role::Viewer {
         outline["text"] = Value::Null;
     }
@@ -44,16 +44,16 @@ pub(super) async fn of_masters(request: HttpRequest, site: Data<AppState>) -> An
 }
 
 /// What a run of this text would be, or what is wrong with it.
-pub(super) async fn check(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn check(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, BODY_BYTES_MAX).await?;
-    let bundle = site.with_text(relayed.parsed()?).await?;
-    Ok(HttpResponse::Ok().json(site.outline(bundle).await?))
+    let bundle = app.with_text(relayed.parsed()?).await?;
+    Ok(HttpResponse::Ok().json(app.outline(bundle).await?))
 }
 
 /// Keeps a scenario for runs that bring none, if it is one.
-pub(super) async fn keep(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    let (relayed, _permit) = site.with_bundle(&request, payload).await?;
-    site.at_leader(&relayed, WEB_START_WAIT, async || site.keep(&relayed).await).await
+pub(super) async fn keep(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    let (relayed, _permit) = app.with_bundle(&request, payload).await?;
+    app.at_leader(&relayed, WEB_START_WAIT, async || app.keep(&relayed).await).await
 }
 
 impl AppState {

@@ -21,16 +21,16 @@ use crate::relayed::Relayed;
 
 type Answer = Result<HttpResponse, Failure>;
 
-pub(super) async fn list(request: HttpRequest, site: Data<AppState>) -> Answer {
-    let (relayed, library) = (Relayed::reading(&request), site.library().await?);
+pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
+    let (relayed, library) = (Relayed::reading(&request), app.library().await?);
     let local = async || {
-        site.cluster().read_barrier().await?;
+        app.cluster().read_barrier().await?;
         Ok(HttpResponse::Ok().json(library.schedules().await?))
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
-pub(super) async fn add(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(super) async fn add(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let AddSchedule { name, scenario, cron, timezone, load, user } = relayed.parsed()?;
     let name: Arc<str> = schedule_name(&name).map_err(Failure::bad_request)?.into();
@@ -42,45 +42,45 @@ pub(super) async fn add(request: HttpRequest, payload: Payload, site: Data<AppSt
         owner: relayed.caller.owner(user.as_deref()),
     };
     let recurrence = Recurrence::parse(&spec.cron, &spec.timezone).map_err(Failure::bad_request)?;
-    if site.made_apart(move || recurrence.next_after(now_unix_ms())).await?.is_none() {
+    if app.made_apart(move || recurrence.next_after(now_unix_ms())).await?.is_none() {
         return Err(Failure::bad_request(format!("the cron expression {:?} never fires", spec.cron)));
     }
-    let library = site.library().await?;
+    let library = app.library().await?;
     let local = async || {
-        site.cluster().read_barrier().await?;
-        if site.cluster().outcome_of(relayed.request_key()).await?.is_none() {
+        app.cluster().read_barrier().await?;
+        if app.cluster().outcome_of(relayed.request_key()).await?.is_none() {
             // What would fail each occurrence fails now.
             let (named, _) = library.named_scenario(Arc::clone(&spec.scenario)).await?;
             let start = start_of(&spec, named.saved).map_err(Failure::bad_request)?;
-            check_end(site.spec(&relayed, start).await?).map_err(Failure::bad_request)?;
+            check_end(app.spec(&relayed, start).await?).map_err(Failure::bad_request)?;
             library
                 .change_schedule(Arc::clone(&name), ScheduleChange::Add(spec.clone()), relayed.request_key())
                 .await?;
         }
         Ok(HttpResponse::Ok().json(Done { done: true }))
     };
-    site.at_leader(&relayed, WEB_START_WAIT, local).await
+    app.at_leader(&relayed, WEB_START_WAIT, local).await
 }
 
-pub(super) async fn pause(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    change(&request, payload, &site, ScheduleChange::SetPaused(true)).await
+pub(super) async fn pause(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    change(&request, payload, &app, ScheduleChange::SetPaused(true)).await
 }
 
-pub(super) async fn resume(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    change(&request, payload, &site, ScheduleChange::SetPaused(false)).await
+pub(super) async fn resume(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    change(&request, payload, &app, ScheduleChange::SetPaused(false)).await
 }
 
-pub(super) async fn delete(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
-    change(&request, payload, &site, ScheduleChange::Delete).await
+pub(super) async fn delete(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
+    change(&request, payload, &app, ScheduleChange::Delete).await
 }
 
-async fn change(request: &HttpRequest, payload: Payload, site: &AppState, change: ScheduleChange) -> Answer {
+async fn change(request: &HttpRequest, payload: Payload, app: &AppState, change: ScheduleChange) -> Answer {
     let relayed = Relayed::changing(request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let name = schedule_name(&relayed.parsed::<ScheduleName>()?.name).map_err(Failure::bad_request)?;
-    let library = site.library().await?;
+    let library = app.library().await?;
     let local = async || {
         library.change_schedule(name.as_str().into(), change.clone(), relayed.request_key()).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
     };
-    site.at_leader(&relayed, WEB_HOLD, local).await
+    app.at_leader(&relayed, WEB_HOLD, local).await
 }

@@ -38,8 +38,8 @@ struct EndpointQuery {
     name: String,
 }
 
-async fn endpoint_series(id: Path<String>, query: Query<EndpointQuery>, site: Data<AppState>) -> Answer {
-    let (view, EndpointQuery { method, name }) = (view_of(&id, &site).await?, query.into_inner());
+async fn endpoint_series(id: Path<String>, query: Query<EndpointQuery>, app: Data<AppState>) -> Answer {
+    let (view, EndpointQuery { method, name }) = (view_of(&id, &app).await?, query.into_inner());
     let missing = format!("the run has no endpoint with method {method:?} and name {name:?}");
     respond(off_thread(move || TimeSeries::of_endpoint(&view, &method, &name)).await?, missing)
 }
@@ -50,8 +50,8 @@ struct WorkerQuery {
     tag: Option<String>,
 }
 
-async fn worker_series(id: Path<String>, query: Query<WorkerQuery>, site: Data<AppState>) -> Answer {
-    let (view, WorkerQuery { name, tag }) = (view_of(&id, &site).await?, query.into_inner());
+async fn worker_series(id: Path<String>, query: Query<WorkerQuery>, app: Data<AppState>) -> Answer {
+    let (view, WorkerQuery { name, tag }) = (view_of(&id, &app).await?, query.into_inner());
     let named = name.as_ref().map(|name| format!(" named {name:?}")).unwrap_or_default();
     let tagged = tag.as_ref().map(|tag| format!(" with tag {tag:?}")).unwrap_or_default();
     let series = off_thread(move || TimeSeries::of_workers(&view, name.as_deref(), tag.as_deref())).await?;
@@ -66,18 +66,18 @@ struct RankingQuery {
     limit: Option<u32>,
 }
 
-async fn ranking(id: Path<String>, query: Query<RankingQuery>, site: Data<AppState>) -> Answer {
-    let (view, RankingQuery { sort, tag, limit }) = (view_of(&id, &site).await?, query.into_inner());
+async fn ranking(id: Path<String>, query: Query<RankingQuery>, app: Data<AppState>) -> Answer {
+    let (view, RankingQuery { sort, tag, limit }) = (view_of(&id, &app).await?, query.into_inner());
     let limit = limit.unwrap_or(RANKING_LIMIT) as usize;
     Ok(HttpResponse::Ok().json(off_thread(move || WorkerRanking::rank(&view, sort, tag.as_deref(), limit)).await?))
 }
 
-async fn view_of(id: &str, site: &AppState) -> Result<Arc<RunView>, Failure> {
+async fn view_of(id: &str, app: &AppState) -> Result<Arc<RunView>, Failure> {
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
-    let latest = site.cluster().views().borrow().clone().filter(|view| view.run.id == run);
+    let latest = app.cluster().views().borrow().clone().filter(|view| view.run.id == run);
     match latest {
         Some(view) => Ok(view),
-        None => site.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run),
+        None => app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run),
     }
 }
 
@@ -92,8 +92,8 @@ fn respond(series: Option<TimeSeries>, missing: String) -> Answer {
 }
 
 /// The series of the observed queries, as this master has them.
-pub(super) async fn observed(id: Path<String>, site: Data<AppState>) -> Result<HttpResponse, Failure> {
+pub(super) async fn observed(id: Path<String>, app: Data<AppState>) -> Result<HttpResponse, Failure> {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
-    let view = site.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)?;
-    Ok(HttpResponse::Ok().json((site.setup.renderers.observed)(&view)))
+    let view = app.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)?;
+    Ok(HttpResponse::Ok().json((app.setup.renderers.observed)(&view)))
 }

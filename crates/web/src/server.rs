@@ -72,9 +72,9 @@ fn listen(listener: TcpListener, setup: WebSetup) -> io::Result<(Server, SocketA
         let front_end = setup.front_end.clone();
         let (specs, statistics) = (Arc::clone(&specs), Arc::clone(&statistics));
         let (broadcaster, security) = (Arc::clone(&broadcaster), Arc::clone(&security));
-        let site = AppState::new(setup.clone(), turns.clone(), specs, broadcaster, security, statistics);
+        let state = AppState::new(setup.clone(), turns.clone(), specs, broadcaster, security, statistics);
         App::new()
-            .app_data(Data::new(site))
+            .app_data(Data::new(state))
             .configure(|config| routes::configure(config, front_end.as_deref()))
             .wrap(from_fn(guard::admit))
             .wrap(from_fn(methods::answer))

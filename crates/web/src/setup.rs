@@ -65,7 +65,7 @@ pub enum Theme {
 
 /// What a document is made of.
 #[derive(Clone, Debug)]
-pub struct Shown {
+pub struct DocumentSource {
     /// The active or last run; `None` before the first.
     pub view: Option<Arc<RunView>>,
     /// Its scenario, as far as it is still known.
@@ -74,7 +74,7 @@ pub struct Shown {
 
 /// A document and the name under which it is saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Made {
+pub struct RenderedDocument {
     /// The document.
     pub text: String,
     /// A name that needs no quotes in a header.
@@ -82,7 +82,7 @@ pub struct Made {
 }
 
 /// Makes a document, or says why there is none. It may take long.
-pub type MakeDocument = Arc<dyn Fn(Document, &Shown) -> Result<Made, String> + Send + Sync>;
+pub type MakeDocument = Arc<dyn Fn(Document, &DocumentSource) -> Result<RenderedDocument, String> + Send + Sync>;
 
 /// Tells the metrics of this master in the text format of Prometheus.
 pub type ReadMetrics = Arc<dyn Fn() -> Pin<Box<dyn Future<Output = Vec<u8>> + Send>> + Send + Sync>;
@@ -110,7 +110,7 @@ pub struct Renderers {
     pub summary: fn(&RunView) -> Value,
     /// The answer of `/stats/requests`, also before the first run.
     pub stats_requests: fn(Option<&RunView>, &ClusterStatus) -> Value,
-    /// What the live feed tells of a run, but for its time series.
+    /// What the live feed tells of a run, except for its time series.
     pub live_run: fn(&RunView) -> Value,
     /// Points of a time series.
     pub series: fn(&[HistoryPoint]) -> Value,
@@ -145,7 +145,7 @@ pub struct WebSetup {
     pub load: RunParams,
     /// Whether `/swarm` and `/user` choose and change user classes.
     pub has_class_picker: bool,
-    /// The folder of another front end, which is served in place of the web pages.
+    /// The directory of another front end, which is served in place of the web pages.
     pub front_end: Option<PathBuf>,
     /// Answers requests that no route of ours matches.
     pub custom_routes: Option<CustomRoutes>,
@@ -170,7 +170,7 @@ pub struct WebSetup {
 }
 
 impl WebSetup {
-    /// How long a master of a group with this election time-out is ready without a leader: longer than any election that
+    /// How long a master of a group with this election timeout is ready without a leader: longer than any election that
     /// ends, or balancers would take all masters out at once.
     #[must_use]
     pub fn ready_grace_for(election_timeout: Duration) -> Duration {

@@ -1,7 +1,7 @@
 //! Locust's statistics, computed once for all requests that come at about the same time.
 //!
-//! With many endpoints they take long to make, and whoever watches asks for them again and again: what was told last is told
-//! again while newer ones are being made, on another thread.
+//! With many endpoints they take long to make, and a client that watches asks for them again and again: what was told
+//! last is told again while newer ones are being made, on another thread.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -29,7 +29,7 @@ struct RunStatistics {
 }
 
 /// What is told again.
-struct Again {
+struct CachedResponse {
     body: Bytes,
     /// Whether newer ones should be made now.
     is_due: bool,
@@ -37,7 +37,7 @@ struct Again {
 
 impl Statistics {
     /// The same again, if nothing has happened to the run since but more requests, and not for long.
-    fn again(&self, view: &Arc<RunView>) -> Option<Again> {
+    fn again(&self, view: &Arc<RunView>) -> Option<CachedResponse> {
         let mut told = self.told();
         let known = told.as_mut()?;
         let age = known.at.elapsed();
@@ -48,7 +48,7 @@ impl Statistics {
         let is_old = !Arc::ptr_eq(&known.view, view) || age > limits::WEB_STATISTICS_AGE_MAX / 2;
         let is_due = is_old && !known.is_being_replaced;
         known.is_being_replaced |= is_due;
-        Some(Again { body: known.body.clone(), is_due })
+        Some(CachedResponse { body: known.body.clone(), is_due })
     }
 
     fn keep(&self, told: Option<RunStatistics>) {
@@ -67,23 +67,23 @@ fn has_only_grown(known: &RunView, view: &RunView) -> bool {
 }
 
 /// The statistics of a run as this master has applied it.
-pub(super) async fn render_view(view: Option<Arc<RunView>>, site: &Data<AppState>) -> Result<Bytes, ControlError> {
-    match view.as_ref().and_then(|view| site.statistics.again(view)) {
-        Some(Again { body, is_due }) => {
+pub(super) async fn render_view(view: Option<Arc<RunView>>, app: &Data<AppState>) -> Result<Bytes, ControlError> {
+    match view.as_ref().and_then(|view| app.statistics.again(view)) {
+        Some(CachedResponse { body, is_due }) => {
             if is_due {
-                let (view, site) = (view, site.clone());
-                // If it fails, those that there are grow too old, and whoever asks hears why.
-                actix_rt::spawn(async move { made(view, &site).await.map(drop) });
+                let (view, app) = (view, app.clone());
+                // If it fails, those that there are grow too old, and a client that asks hears why.
+                actix_rt::spawn(async move { made(view, &app).await.map(drop) });
             }
             Ok(body)
         }
-        None => made(view, site).await,
+        None => made(view, app).await,
     }
 }
 
-async fn made(view: Option<Arc<RunView>>, site: &AppState) -> Result<Bytes, ControlError> {
-    let (status, make) = (site.cluster().status().await?, site.setup.renderers.stats_requests);
-    let (at, shown, has_front_end) = (Instant::now(), view.clone(), site.setup.front_end.is_some());
+async fn made(view: Option<Arc<RunView>>, app: &AppState) -> Result<Bytes, ControlError> {
+    let (status, make) = (app.cluster().status().await?, app.setup.renderers.stats_requests);
+    let (at, shown, has_front_end) = (Instant::now(), view.clone(), app.setup.front_end.is_some());
     let made = web::block(move || {
         let statistics = make(shown.as_deref(), &status);
         let told = if has_front_end { until_its_end(statistics) } else { statistics };
@@ -91,7 +91,7 @@ async fn made(view: Option<Arc<RunView>>, site: &AppState) -> Result<Bytes, Cont
     });
     let body = made.await.map_err(|_| ControlError::Unavailable)?;
     let told = view.filter(|view| matches!(view.status, Status::Spawning | Status::Running));
-    site.statistics.keep(told.map(|view| RunStatistics { view, at, body: body.clone(), is_being_replaced: false }));
+    app.statistics.keep(told.map(|view| RunStatistics { view, at, body: body.clone(), is_being_replaced: false }));
     Ok(body)
 }
 

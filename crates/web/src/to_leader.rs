@@ -11,7 +11,7 @@ use crate::cluster_handle::{ControlError, Role, WebAddress};
 use crate::failure::Failure;
 use crate::forward::{self, Unanswered};
 use crate::limits;
-use crate::metrics::{self, Counted};
+use crate::metrics::{self, GaugeGuard};
 use crate::relayed::Relayed;
 
 /// What a leader answers. What fails and may pass is tried again.
@@ -40,7 +40,7 @@ impl From<Failure> for LeaderFailure {
 
 impl AppState {
     /// Carries a request out where the leader is; `answer_wait` is how long a leader may take for it. `local` is what to
-    /// do when this master leads. A request is tried again while there is time, as its key allows, until somebody has
+    /// do when this master leads. A request is tried again while there is time, as its key allows, until a leader has
     /// answered it.
     pub(super) async fn at_leader(
         &self,
@@ -89,7 +89,7 @@ impl AppState {
             if Instant::now() + limits::WEB_HOLD_STEP > held_until {
                 return Err(failure);
             }
-            held.get_or_insert_with(Counted::held);
+            held.get_or_insert_with(GaugeGuard::held);
             sleep(limits::WEB_HOLD_STEP).await;
         }
     }

@@ -31,7 +31,6 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
 /// Encodings that files are kept in, the smaller first, with the ending of their names.
 const ENCODINGS: [(&str, &str); 2] = [("br", ".br"), ("gzip", ".gz")];
 
-/// The page.
 pub(super) async fn page(request: HttpRequest) -> Result<HttpResponse, Failure> {
     // Always asked for again: it names the files of this build.
     answer("index.html", "no-cache", &request)
@@ -48,17 +47,16 @@ pub(super) async fn asset(
     name: web::Path<String>,
     request: HttpRequest,
     payload: web::Payload,
-    site: web::Data<AppState>,
+    app: web::Data<AppState>,
 ) -> Result<HttpResponse, Failure> {
     if let Ok(file) = answer(&format!("assets/{name}"), "public, max-age=31536000, immutable", &request) {
         return Ok(file);
     }
     let reason = "this master has the web pages of another build";
-    let custom = custom_routes::answer(&request, payload, &site).await?;
+    let custom = custom_routes::answer(&request, payload, &app).await?;
     custom.ok_or_else(|| Failure::new(StatusCode::SERVICE_UNAVAILABLE, "other_build", reason))
 }
 
-/// The icon.
 pub(super) async fn icon(request: HttpRequest) -> Result<HttpResponse, Failure> {
     answer("icon.svg", "no-cache", &request)
 }
@@ -112,7 +110,7 @@ fn media_type(path: &str) -> Option<&'static str> {
     }
 }
 
-/// The files of the pages: those right in the folder, and those in the folders of it.
+/// The files of the pages: those right in the directory, and those in the directories of it.
 fn all_files() -> impl Iterator<Item = &'static File<'static>> {
     FILES.files().chain(FILES.dirs().flat_map(Dir::files))
 }

@@ -23,9 +23,9 @@ use crate::to_leader::Local;
 pub(super) async fn change(
     request: HttpRequest,
     payload: Payload,
-    site: Data<AppState>,
+    app: Data<AppState>,
 ) -> Result<HttpResponse, Failure> {
-    if !site.setup.has_class_picker {
+    if !app.setup.has_class_picker {
         let reason = "user classes can be changed when masters are started with --class-picker";
         return Err(Failure::new(StatusCode::NOT_IMPLEMENTED, "not_supported", reason));
     }
@@ -34,7 +34,7 @@ pub(super) async fn change(
         serde_json::from_slice(&relayed.body).map_err(|error| Failure::bad_request(error.to_string()))?;
     let change = settings.change().map_err(Failure::bad_request)?;
     let change = ClassChange { host_was_shown: change.host.is_some(), ..change };
-    site.at_leader(&relayed, WEB_HOLD, async || site.change_class(&relayed, change.clone()).await).await
+    app.at_leader(&relayed, WEB_HOLD, async || app.change_class(&relayed, change.clone()).await).await
 }
 
 impl AppState {

@@ -20,11 +20,10 @@ pub enum ChunkContent {
     Give(ChunkHash),
     /// Which of these do you lack?
     Compare(Vec<ChunkHash>),
-    /// Keep this one.
     Keep(ByteBuf),
     /// The answer: these are not here. After [`Self::Keep`] nothing is lacking once it is on disk; the chunk is if it
     /// is not taken.
     Lacking(Vec<ChunkHash>),
-    /// The answer: this is it. Whoever asked has to look whether it is.
+    /// The answer: this is it. The peer that asked has to look whether it is.
     Found(ByteBuf),
 }

@@ -17,7 +17,6 @@ pub const HEADER_BYTES: usize = 10;
 /// all of the buffer.
 const COPIED_BYTES_MAX: usize = 16 * 1024;
 
-/// What a frame is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum FrameKind {
@@ -25,7 +24,6 @@ pub enum FrameKind {
     Hello = 1,
     /// Prove it.
     Challenge = 2,
-    /// The proof.
     Proof = 3,
     /// Welcome, and who answers.
     Accepted = 4,
@@ -37,7 +35,7 @@ pub enum FrameKind {
     FromWorker = 7,
     /// A [`super::Leadership`].
     Leadership = 8,
-    /// Is somebody there?
+    /// A ping: asks whether the peer is still there.
     Ping = 9,
     /// Yes.
     Pong = 10,
@@ -84,7 +82,6 @@ impl FrameKind {
 /// One message on the wire.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frame {
-    /// What it is.
     pub kind: FrameKind,
     /// The protocol version that its body is written in.
     pub version: u8,

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 /// Identifies one execution of a hook.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JobId {
-    /// The run.
     pub run: RunId,
     /// 1, 2, 3, … within the run.
     pub seq: u32,
@@ -19,9 +18,7 @@ pub struct JobId {
 /// All that a worker needs for a hook. It may have left the run, or never have been in it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HookOrder {
-    /// The job.
     pub job: JobId,
-    /// Which hook.
     pub hook: Hook,
     /// The scenario; `None` where workers have their own.
     pub bundle: Option<Arc<Bundle>>,
@@ -40,11 +37,9 @@ pub enum HookMessage {
     Settled(JobId),
     /// The values that users read. Answered by [`HookReport::HasValues`].
     Values {
-        /// The run.
         run: RunId,
         /// A higher version replaces a lower one.
         version: u32,
-        /// The values.
         values: HookValues,
     },
 }
@@ -55,10 +50,5 @@ pub enum HookReport {
     /// The result of a job. Repeated until it is [settled](HookMessage::Settled).
     Ended(JobId, HookOutcome),
     /// The worker's users read this version of the values.
-    HasValues {
-        /// The run.
-        run: RunId,
-        /// The version.
-        version: u32,
-    },
+    HasValues { run: RunId, version: u32 },
 }

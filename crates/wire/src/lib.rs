@@ -10,7 +10,7 @@
 //! - [`master_side`]: between the host of master-side code, the leader and workers
 //! - [`hooks`]: about setup and teardown
 //! - [`excess`]: what is more than a worker says
-//! - [`refused`]: who was not let in
+//! - [`refused`]: who was rejected
 
 pub mod body;
 pub mod chunks;
@@ -35,7 +35,7 @@ use akrida_model::rows::ranges::RowRange;
 use akrida_model::settings::Capabilities;
 use akrida_model::stats::delta::Delta;
 use akrida_model::stop_reason::StopReason;
-use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use serde::{Deserialize, Serialize};
 
 use self::hooks::{HookMessage, HookReport};
@@ -46,10 +46,7 @@ use self::packed_delta::PackedDelta;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Leadership {
     /// The master leads since this term.
-    Leads {
-        /// Its term.
-        term: u64,
-    },
+    Leads { term: u64 },
     /// The master does not lead.
     Follows {
         /// The term that it knows.
@@ -60,7 +57,6 @@ pub enum Leadership {
 /// Where a master is, as every master announces it to every worker: those that were added may be in nobody's file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MasterEndpoint {
-    /// Its name.
     pub name: Arc<str>,
     /// Its host name or address.
     pub host: Arc<str>,
@@ -87,7 +83,6 @@ pub enum ToWorker {
     Begin(Box<Assignment>),
     /// The run starts, or has started.
     Launch {
-        /// Which run.
         run: RunId,
         /// Plan time when this was sent; negative before its start.
         plan_us: i64,
@@ -95,7 +90,6 @@ pub enum ToWorker {
     /// The slots that the worker owns from now on. It stops the users of those that it no longer owns, says
     /// [`FromWorker::Released`] when none of them is left, and starts those of new ones. Said again until then.
     Slots {
-        /// Which run.
         run: RunId,
         /// The number of this distribution of the slots; a lower one than the last is out of date.
         epoch: u64,
@@ -104,7 +98,6 @@ pub enum ToWorker {
     },
     /// The plan or the statistics segment of the run has changed.
     Update {
-        /// Which run.
         run: RunId,
         /// The plan as it is now.
         plan: Plan,
@@ -113,7 +106,6 @@ pub enum ToWorker {
     },
     /// Deltas up to this one are safe.
     Acknowledge {
-        /// Which run.
         run: RunId,
         /// What may be dropped.
         seq: Seq,
@@ -127,7 +119,6 @@ pub enum ToWorker {
     },
     /// Rows of a `unique` feeder; none when no row is left.
     Rows {
-        /// Which run.
         run: RunId,
         /// Which feeder, in the order of the scenario.
         feeder: u32,
@@ -137,18 +128,10 @@ pub enum ToWorker {
         rows: Vec<RowRange>,
     },
     /// Follows a [`FromWorker::ExchangeRows`].
-    RowReply {
-        /// Which run.
-        run: RunId,
-        /// The reply.
-        reply: RowReply,
-    },
+    RowReply { run: RunId, reply: RowReply },
     /// The run is over for this worker, or was never its: stop all users and forget it.
-    Leave {
-        /// Which run.
-        run: RunId,
-    },
-    /// The masters end because their run is over: the worker ends too, in good order. Said again until it is gone.
+    Leave { run: RunId },
+    /// The masters end because their run is over: the worker ends too, gracefully. Said again until it is gone.
     Quit,
     /// The worker is not wanted now, and why: it forgets the run that it is in, and greets the leader again later.
     NotNow {
@@ -167,16 +150,13 @@ pub enum ToWorker {
     Hook(HookMessage),
     /// A segment from the host of the run's master-side code.
     MasterSide {
-        /// The run.
         run: RunId,
         /// The host's epoch.
         epoch: u64,
-        /// The segment.
         segment: Segment,
     },
     /// Seal deltas at this width. Repeated by a leader that has been behind.
     IntervalWidth {
-        /// The run.
         run: RunId,
         /// The order.
         width: IntervalWidth,
@@ -192,35 +172,25 @@ pub struct IntervalWidth {
     pub from_s: u64,
 }
 
-/// What a worker tells a master. Who says it, and in which life, is known from the link.
+/// What a worker tells a master. Who says it, and in which incarnation, is known from the link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromWorker {
     /// The first message to a leader.
     Hello(Greeting),
     /// Ready for a run: its scenario is compiled and its data read.
-    Ready {
-        /// Which run.
-        run: RunId,
-    },
+    Ready { run: RunId },
     /// The worker cannot take part in a run.
-    CannotRun {
-        /// Which run.
-        run: RunId,
-        /// Why.
-        reason: Arc<str>,
-    },
+    CannotRun { run: RunId, reason: Arc<str> },
     /// The worker lives. Answered by [`ToWorker::HeartbeatHeard`].
     Heartbeat {
         /// The worker's own monotonic clock.
         sent_us: u64,
         /// The run that it is in.
         running: Option<Running>,
-        /// How it is.
-        vitals: Vitals,
+        vitals: WorkerHealth,
     },
     /// No user is left in the slots that the worker does not own in this distribution or an earlier one.
     Released {
-        /// Which run.
         run: RunId,
         /// Which distribution.
         epoch: u64,
@@ -230,20 +200,17 @@ pub enum FromWorker {
     /// The run cannot go on here and should stop everywhere. Said again while the plan goes on. If it is
     /// [`StopReason::Quit`], its users have ended by themselves: it stops when those of all workers have.
     StopRun {
-        /// Which run.
         run: RunId,
         /// Since when, in plan time.
         at_us: u64,
-        /// Why.
         reason: StopReason,
     },
     /// More rows of a `unique` feeder. Said again, with the same number, until it is answered.
     LeaseRows {
-        /// Which run.
         run: RunId,
         /// Which feeder, in the order of the scenario.
         feeder: u32,
-        /// 1, 2, 3, … of this feeder, in this life of the worker.
+        /// 1, 2, 3, … of this feeder, in this incarnation of the worker.
         request: u64,
         /// Leased rows that were used and that no user has any more.
         used: Vec<RowRange>,
@@ -252,41 +219,28 @@ pub enum FromWorker {
     },
     /// The worker is done with a `unique` feeder.
     CloseRows {
-        /// Which run.
         run: RunId,
-        /// Which feeder.
         feeder: u32,
         /// What it did not use.
         unused: Vec<RowRange>,
     },
     /// Leases and returns rows, in a run with [`Assignment::shares_rows`]. Repeated until it is answered.
-    ExchangeRows {
-        /// Which run.
-        run: RunId,
-        /// The request.
-        request: Box<RowExchange>,
-    },
+    ExchangeRows { run: RunId, request: Box<RowExchange> },
     /// The last lines of the worker's log, oldest first, to be shown by masters. Said again to a new leader.
-    Log {
-        /// The lines.
-        lines: Vec<Arc<str>>,
-    },
-    /// The worker leaves in good order: its users are stopped and its last delta is safe.
+    Log { lines: Vec<Arc<str>> },
+    /// The worker leaves gracefully: its users are stopped and its last delta is safe.
     Goodbye,
     /// About the setup, a refresh or the teardown of a run.
     Hook(HookReport),
     /// A segment for the host of the run's master-side code.
     MasterSide {
-        /// The run.
         run: RunId,
         /// The epoch of the host that it is for.
         epoch: u64,
-        /// The segment.
         segment: Segment,
     },
     /// A warning for the run's output and report. Repeated while the worker is in the run.
     Warning {
-        /// The run.
         run: RunId,
         /// One line.
         text: Arc<str>,
@@ -301,7 +255,6 @@ pub enum FromWorker {
 /// What a worker tells a leader first.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Greeting {
-    /// What it is.
     pub profile: WorkerProfile,
     /// The run that it is in.
     pub running: Option<Running>,
@@ -318,7 +271,6 @@ layout!(Greeting { profile, running, greeted_us } since 6 { capabilities });
 /// Plan time as the leader knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlanTime {
-    /// Of which run.
     pub run: RunId,
     /// Microseconds; negative before the first user starts.
     pub plan_us: i64,
@@ -327,7 +279,6 @@ pub struct PlanTime {
 /// Where a worker is in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Running {
-    /// Which run.
     pub run: RunId,
     /// Its plan time when this was sent; `None` before the launch.
     pub plan_us: Option<u64>,

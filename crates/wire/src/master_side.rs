@@ -18,7 +18,6 @@ use serde_bytes::ByteBuf;
 pub struct Segment {
     /// The number of the first message, from 0.
     pub first: u64,
-    /// The messages.
     pub messages: Vec<ByteBuf>,
     /// How many messages the sender has received.
     pub received: u64,
@@ -27,11 +26,9 @@ pub struct Segment {
 /// What a host sends to the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FromHost {
-    /// The run.
     pub run: RunId,
     /// The sender.
     pub host: HostId,
-    /// The request.
     pub request: HostRequest,
 }
 
@@ -51,7 +48,6 @@ pub enum HostRequest {
         epoch: u64,
         /// 1, 2, 3, … within the epoch.
         seq: u64,
-        /// The action.
         action: HostAction,
     },
     /// A segment for a worker.
@@ -60,7 +56,6 @@ pub enum HostRequest {
         epoch: u64,
         /// The worker's position in the run.
         position: usize,
-        /// The segment.
         segment: Segment,
     },
 }
@@ -72,13 +67,11 @@ pub enum ToHost {
     Status(Box<HostStatus>),
     /// A segment from a worker.
     Relay {
-        /// The run.
         run: RunId,
         /// The epoch that the worker addressed.
         epoch: u64,
         /// The worker's position in the run.
         position: usize,
-        /// The segment.
         segment: Segment,
     },
     /// The leader does not have this run, or no longer as its current one.
@@ -88,7 +81,6 @@ pub enum ToHost {
 /// A run, as far as its master side needs to know it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostStatus {
-    /// The run.
     pub run: RunId,
     /// The log index of the state that this shows: a status with a lower one is outdated.
     pub index: u64,
@@ -108,7 +100,6 @@ pub struct HostStatus {
     pub plan_us: Option<i64>,
     /// The target of the current stage, or of an edit that is about to take effect.
     pub users: u64,
-    /// Its rate.
     pub rate: SpawnRate,
     /// How many edits of the load came from others than a host.
     pub operator_edits: u64,
@@ -123,7 +114,6 @@ pub struct HostStatus {
 pub struct HostedWorker {
     /// Its position in the run.
     pub position: usize,
-    /// Its name.
     pub name: WorkerId,
     /// Whether it has prepared the run.
     pub is_ready: bool,

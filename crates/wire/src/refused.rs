@@ -28,7 +28,6 @@ struct Tally {
 pub struct RefusedCaller {
     /// Who: an address, or a name.
     pub caller: Arc<str>,
-    /// Why.
     pub reason: Arc<str>,
     /// How often, since it was not refused for [`limits::REFUSED_SHOWN`].
     pub times: u64,

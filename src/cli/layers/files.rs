@@ -74,7 +74,8 @@ fn content(place: &SearchPath) -> Result<Option<String>, Problem> {
     };
     match read_up_to(&place.path, CONFIG_BYTES_MAX) {
         Ok(bytes) => text_of(&place.name, &bytes).map(Some),
-        // One in a folder that we may not enter is not ours either: services often run with the home folder of root.
+        // One in a directory that we may not enter is not ours either: services often run with the home directory of
+        // root.
         Err(_) if place.asked_for.is_none() && !place.path.exists() => Ok(None),
         Err(error) => Err(problem(format!("cannot be read: {error}"))),
     }

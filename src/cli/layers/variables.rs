@@ -45,7 +45,7 @@ fn read_one(option: &'static OptionSpec, name: &str, environment: &Environment, 
     }
 }
 
-/// Whether Kubernetes set this variable for a service, and not somebody for this program.
+/// Whether Kubernetes set this variable for a service, and not an operator for this program.
 fn is_a_service(name: &str, text: &OsStr) -> bool {
     let is_address = |text: &str| ["tcp://", "udp://", "sctp://"].iter().any(|scheme| text.starts_with(scheme));
     name.ends_with("_PORT") && text.to_str().is_some_and(is_address)

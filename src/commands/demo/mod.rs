@@ -1,6 +1,6 @@
 //! `akrida demo`: three masters, two workers and a target on loopback, with nothing configured. The leader is killed
-//! half-way, and the result is held against what the target counted. For whoever watches it on a terminal, the pages
-//! stay until Ctrl-C.
+//! half-way, and the result is held against what the target counted. For an operator who watches it on a terminal, the
+//! pages stay until Ctrl-C.
 
 mod failover;
 mod pages;
@@ -100,7 +100,7 @@ fn options() -> anyhow::Result<Box<RunOptions>> {
     let typed = ["akrida", "-f", "demo.yml", "--headless", "--processes", "1", "-u", USERS, "-r", "25", "-t", RUN_TIME];
     match cli::parse(typed.map(OsString::from), &surroundings()) {
         Ok(Invocation::Run(mut options)) => {
-            // Whoever looks at its pages may stop it there.
+            // An operator who looks at its pages may stop it there.
             options.params.may_be_stopped = true;
             Ok(options)
         }

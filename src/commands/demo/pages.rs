@@ -1,4 +1,4 @@
-//! The web pages of the demo, for whoever watches it on a terminal.
+//! The web pages of the demo, for an operator who watches it on a terminal.
 
 use std::io::{self, IsTerminal};
 

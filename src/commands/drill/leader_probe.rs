@@ -33,7 +33,7 @@ pub(super) struct Probe {
     at: Instant,
     /// Its place in the list of masters.
     place: usize,
-    sight: Observation,
+    snapshot: Observation,
 }
 
 #[derive(Clone, Debug)]
@@ -51,7 +51,7 @@ enum Observation {
     },
 }
 
-/// A look at which somebody led.
+/// A look at which a master led.
 struct Lead {
     at: Instant,
     term: u64,
@@ -82,7 +82,7 @@ impl LeaderProbe {
         Self { looking: masters.iter().enumerate().map(look).collect(), seen: Rc::clone(&seen) }
     }
 
-    /// The longest time between two looks at which somebody led, from an instant on.
+    /// The longest time between two looks at which a master led, from an instant on.
     pub(super) fn leaderless_since(&self, since: Instant) -> Duration {
         let mut led_at = since;
         let mut longest = Duration::ZERO;
@@ -103,18 +103,18 @@ impl LeaderProbe {
         leads.retain(|lead| lead.workers.is_some());
         let from_term = from_term.min(leads.last().filter(has_all)?.term);
         leads.retain(|lead| lead.term >= from_term);
-        // If the lead goes back to a better master afterwards, that is no cost of the fault.
+        // If leadership goes back to a better master afterwards, that is no cost of the fault.
         let mut terms = leads.chunk_by(|one, next| one.term == next.term);
         terms.find_map(|of_term| of_term.iter().rev().take_while(has_all).last()).map(|lead| lead.at - since)
     }
 
-    /// When somebody was seen leading after an instant. One that was frozen still believes for a moment that it leads,
+    /// When a master was seen leading after an instant. One that was frozen still believes for a moment that it leads,
     /// though others have gone over to the next: older terms count no more.
     fn leaders_since(&self, since: Instant) -> Vec<Lead> {
         let mut newest = 0;
         let mut leaders = Vec::new();
         for look in self.seen.borrow().iter().filter(|look| look.at >= since) {
-            if let Observation::Leads { term, workers, .. } = look.sight
+            if let Observation::Leads { term, workers, .. } = look.snapshot
                 && term >= newest
             {
                 newest = term;
@@ -128,12 +128,13 @@ impl LeaderProbe {
     pub(super) fn is_back_since(&self, since: Instant, place: usize) -> bool {
         let seen = self.seen.borrow();
         let mut of_it = seen.iter().filter(|look| look.place == place && look.at >= since);
-        of_it.any(|look| matches!(look.sight, Observation::Silent)) && of_it.next_back().is_some_and(Probe::is_answer)
+        of_it.any(|look| matches!(look.snapshot, Observation::Silent))
+            && of_it.next_back().is_some_and(Probe::is_answer)
     }
 
     /// The master that was seen leading last.
     pub(super) fn leader(&self) -> Option<String> {
-        self.seen.borrow().iter().rev().find_map(|look| match &look.sight {
+        self.seen.borrow().iter().rev().find_map(|look| match &look.snapshot {
             Observation::Leads { name, .. } => Some(name.clone()),
             _ => None,
         })
@@ -142,7 +143,7 @@ impl LeaderProbe {
 
 impl Probe {
     fn is_answer(&self) -> bool {
-        !matches!(self.sight, Observation::Silent)
+        !matches!(self.snapshot, Observation::Silent)
     }
 }
 
@@ -157,7 +158,7 @@ async fn look_at(place: usize, master: MasterUrl, seen: Rc<RefCell<Vec<Probe>>>)
     let mut asked: Option<(Instant, usize)> = None;
     let mut most = 0;
     loop {
-        let sight = match led_by(&client, &master).await {
+        let snapshot = match led_by(&client, &master).await {
             Some(Ok((name, term))) => {
                 let is_due = asked.is_none_or(|(at, attached)| attached < most || at.elapsed() >= WORKERS_EVERY);
                 let workers = if is_due { workers_of(&client, &master).await } else { None };
@@ -170,7 +171,7 @@ async fn look_at(place: usize, master: MasterUrl, seen: Rc<RefCell<Vec<Probe>>>)
             Some(Err(())) => Observation::Follows,
             None => Observation::Silent,
         };
-        seen.borrow_mut().push(Probe { at: Instant::now(), place, sight });
+        seen.borrow_mut().push(Probe { at: Instant::now(), place, snapshot });
         sleep(LOOK_EVERY).await;
     }
 }
@@ -202,7 +203,7 @@ mod tests {
         let leads = |&(ms, term, attached): &(u64, u64, usize)| Probe {
             at: since + Duration::from_millis(ms),
             place: 0,
-            sight: Observation::Leads { name: "m".into(), term, workers: Some(Workers { attached, losses: 0 }) },
+            snapshot: Observation::Leads { name: "m".into(), term, workers: Some(Workers { attached, losses: 0 }) },
         };
         let leader_probe =
             LeaderProbe { seen: Rc::new(RefCell::new(looks.iter().map(leads).collect())), looking: Vec::new() };

@@ -13,10 +13,10 @@ use akrida_target_server::{Target, TargetOptions, start};
 use anyhow::{Context, bail};
 use tokio::time::{Instant, sleep};
 
-use super::course::Course;
+use super::runner::DrillRunner;
 use super::{record, turns};
 use crate::cli::DrillCommand;
-use crate::drill::{Counted, Goals, Outcome, table};
+use crate::drill::{DrillOutcome, Goals, RequestCounts, table};
 use crate::local_cluster::{Layout, LocalCluster, scenario_for};
 
 /// An even load, so that every request that is missing shows.
@@ -40,13 +40,18 @@ const RUN_WAIT: Duration = Duration::from_secs(60);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// Does the drills, each with a run of its own, whose result is held against the count of the target.
-pub(super) async fn drill(command: &DrillCommand, goals: &Goals, outcomes: &mut Vec<Outcome>) -> anyhow::Result<()> {
+pub(super) async fn drill(
+    command: &DrillCommand,
+    goals: &Goals,
+    outcomes: &mut Vec<DrillOutcome>,
+) -> anyhow::Result<()> {
     let target = start(TargetOptions { latency: LATENCY.parse()?, workers: 1, ..TargetOptions::default() })?;
     print_to_stderr("starting three masters, four workers and a target on this machine\n\n");
     let cluster = Rc::new(LocalCluster::start(LAYOUT).await?);
     cluster.supervise();
     let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
-    let course = Course::prepare(Rc::clone(&client), cluster.masters(), turns(command).map(|(_, drill)| drill)).await?;
+    let course =
+        DrillRunner::prepare(Rc::clone(&client), cluster.masters(), turns(command).map(|(_, drill)| drill)).await?;
     let site = LocalSetup { client, course, target };
     print_all(table::head())?;
     for (round, drill) in turns(command) {
@@ -59,12 +64,12 @@ pub(super) async fn drill(command: &DrillCommand, goals: &Goals, outcomes: &mut 
 
 struct LocalSetup {
     client: Rc<ClusterClient>,
-    course: Course,
+    course: DrillRunner,
     target: Target,
 }
 
 impl LocalSetup {
-    async fn drill(&self, drill: akrida_api::Drill, round: u32, goals: &Goals) -> anyhow::Result<Outcome> {
+    async fn drill(&self, drill: akrida_api::Drill, round: u32, goals: &Goals) -> anyhow::Result<DrillOutcome> {
         let received_before = (self.target.counter())();
         let bundle = scenario_for("drill.yml", SCENARIO, &self.target.url());
         let start = StartRun { bundle: Some(Arc::new(bundle)), ..StartRun::default() };
@@ -93,10 +98,10 @@ impl LocalSetup {
 }
 
 /// The result against what the target has received. Requests that were cut off at the end may or may not have come.
-fn counted(view: &RunView, received: u64) -> Counted {
+fn counted(view: &RunView, received: u64) -> RequestCounts {
     let audit = view.incidents.audit;
     let (least, most) = (view.http_exchanges, view.http_exchanges + view.interrupted);
-    Counted {
+    RequestCounts {
         lost: received.saturating_sub(most).max(audit.lost()),
         doubled: least.saturating_sub(received).max(audit.doubled()),
         received: Some(received),

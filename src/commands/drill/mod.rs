@@ -8,12 +8,12 @@
 //! - `plan`: whom a drill takes away
 //! - `roster`: which master is at which address
 
-mod course;
 mod leader_probe;
 mod listener;
 mod local;
 mod plan;
 mod roster;
+mod runner;
 
 use std::rc::Rc;
 
@@ -27,9 +27,9 @@ use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::file::{check_writable, replace};
 use anyhow::Context;
 
-use self::course::Course;
+use self::runner::DrillRunner;
 use crate::cli::DrillCommand;
-use crate::drill::{Goals, Outcome, json, table};
+use crate::drill::{DrillOutcome, Goals, json, table};
 
 /// Does the drills, prints a line for each, and judges them.
 pub(super) fn run(command: DrillCommand) -> anyhow::Result<Exit> {
@@ -67,10 +67,10 @@ async fn on_cluster(
     masters: Vec<MasterUrl>,
     command: &DrillCommand,
     goals: &Goals,
-    outcomes: &mut Vec<Outcome>,
+    outcomes: &mut Vec<DrillOutcome>,
 ) -> anyhow::Result<()> {
     let client = Rc::new(ClusterClient::new(masters.clone(), RetryPolicy::default()));
-    let course = Course::prepare(Rc::clone(&client), masters, turns(command).map(|(_, drill)| drill)).await?;
+    let course = DrillRunner::prepare(Rc::clone(&client), masters, turns(command).map(|(_, drill)| drill)).await?;
     print_all(table::head())?;
     for (round, drill) in turns(command) {
         let context = || format!("{drill}, round {round}");
@@ -88,7 +88,7 @@ async fn on_cluster(
 }
 
 /// Keeps a finished drill, whatever becomes of the later ones, and prints its line.
-fn record(outcome: Outcome, goals: &Goals, outcomes: &mut Vec<Outcome>) -> anyhow::Result<()> {
+fn record(outcome: DrillOutcome, goals: &Goals, outcomes: &mut Vec<DrillOutcome>) -> anyhow::Result<()> {
     let row = table::row(&outcome, goals);
     outcomes.push(outcome);
     print_all(row)

@@ -133,16 +133,16 @@ pub(super) fn start_run(options: &RunOptions, bundle: Arc<Bundle>) -> StartRun {
 
 /// How a run on a cluster ended.
 #[derive(Debug)]
-pub(super) struct Ended {
+pub(super) struct RunEnd {
     /// What it means for the exit code.
     pub(super) exit: Exit,
     /// Its figures; `None` if it was not followed to its end.
     pub(super) view: Option<Arc<RunView>>,
-    /// Whether whoever followed it has stopped it.
+    /// Whether the operator who followed it has stopped it.
     pub(super) is_stopped_from_here: bool,
 }
 
-impl Ended {
+impl RunEnd {
     fn without_result(exit: Exit) -> Self {
         Self { exit, view: None, is_stopped_from_here: false }
     }
@@ -156,16 +156,16 @@ pub(super) async fn run_scenario(
     files: &[LargeFile],
     (test, scenario, host): (&Arc<dyn Test>, &Scenario, Option<&dyn Host>),
     options: &RunOptions,
-) -> anyhow::Result<Ended> {
+) -> anyhow::Result<RunEnd> {
     let mut outputs = Outputs::open(test, options)?;
     let mut signals = Signals::listen()?;
     if let Some(exit) = without_workers(&client, start, options, &mut signals).await {
-        return Ok(Ended::without_result(exit));
+        return Ok(RunEnd::without_result(exit));
     }
     let started =
         match submit(&mut signals, async |interrupt| start_in_turn(&client, start, files, interrupt).await).await {
             Ok(started) => started,
-            Err(exit) => return Ok(Ended::without_result(exit)),
+            Err(exit) => return Ok(RunEnd::without_result(exit)),
         };
     let run = started.run;
     tracing::info!(%run, "started on the cluster");
@@ -183,19 +183,19 @@ pub(super) async fn run_scenario(
             let said = hosting::judge(host, &view).await;
             let is_stopped_from_here = followed.is_stopped_from_here();
             let exit = conclude(&view, scenario, said, is_stopped_from_here, &mut outputs, options)?;
-            Ok(Ended { exit, view: Some(view), is_stopped_from_here })
+            Ok(RunEnd { exit, view: Some(view), is_stopped_from_here })
         }
         Ok(None) => {
             print_to_stderr(&format!(
                 "akrida: exiting; 'akrida runs stop {run}' stops the run if it is still active\n"
             ));
-            Ok(Ended::without_result(Exit::Failed { code: 1 }))
+            Ok(RunEnd::without_result(Exit::Failed { code: 1 }))
         }
         Err(error) => {
             // The run is lost to us, or something is wrong on this side.
             let Some(reason) = followed.lost() else { return Err(error) };
             print_to_stderr(&format!("akrida: run {run} could not be followed to its end: {reason}\n"));
-            Ok(Ended::without_result(Exit::Failed { code: 1 }))
+            Ok(RunEnd::without_result(Exit::Failed { code: 1 }))
         }
     }
 }

@@ -1,4 +1,4 @@
-//! A home folder, a current folder and variables for one test.
+//! A home directory, a current directory and variables for one test.
 
 use std::ffi::OsString;
 use std::num::NonZeroUsize;
@@ -8,7 +8,7 @@ use akrida::cli::{
     parse_with_claims,
 };
 
-/// The surroundings of one parse, in a folder of their own.
+/// The surroundings of one parse, in a directory of their own.
 pub(crate) struct Surroundings {
     folder: tempfile::TempDir,
     environment: Environment,
@@ -45,7 +45,7 @@ impl Surroundings {
         self
     }
 
-    /// With a home folder that nobody can enter, not even root: a link to itself.
+    /// With a home directory that nobody can enter, not even root: a link to itself.
     pub(crate) fn closed_home(self) -> Self {
         let home = self.folder.path().join("home");
         std::fs::remove_dir(&home).unwrap();

@@ -42,7 +42,7 @@ pub(crate) struct Cluster {
     links: Links,
     disks: BTreeMap<String, Disk>,
     running: BTreeMap<String, Running>,
-    /// When the last of the names gets the lead back, which has the highest priority.
+    /// When the last of the names gets leadership back, which has the highest priority.
     pub(crate) fail_back: Option<FailBackAfter>,
     next: u64,
 }
@@ -125,7 +125,7 @@ impl Cluster {
         self.machine(name).leads()
     }
 
-    /// Gives the lead to a master, whoever has it.
+    /// Gives leadership to a master, whoever has it.
     pub(crate) async fn transfer(&self, to: &str) {
         let id = self.status(to).id;
         while !self.leads(to) {
@@ -135,7 +135,7 @@ impl Cluster {
         }
     }
 
-    /// Has a master that leads give the lead away, as before it ends.
+    /// Has a master that leads give leadership away, as before it ends.
     pub(crate) async fn hand_over(&self, from: &str) {
         self.running[from].handle.hand_over().expect("room");
         self.until("it leads no more", |cluster| !cluster.leads(from)).await;
@@ -145,7 +145,7 @@ impl Cluster {
         self.running[at].handle.replace(name).await.expect("an answer")
     }
 
-    /// As an operator would: asks whoever leads, again if the lead changes, until all three have a vote.
+    /// As an operator would: asks whoever leads, again if leadership changes, until all three have a vote.
     pub(crate) async fn replace_until_done(&self, name: &str) {
         let joiner = self.status(name).id;
         let is_done = |cluster: &Self, leader: &str| {

@@ -27,7 +27,7 @@ fn a_master_goes_on_from_the_snapshot_before_if_the_newest_is_damaged() {
     assert_eq!(Master::start(folder.path()).state, state);
 }
 
-/// The snapshots in a folder by the index of their last entry.
+/// The snapshots in a directory by the index of their last entry.
 fn snapshots(folder: &Path) -> Vec<(u64, PathBuf)> {
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let mut found: Vec<(u64, PathBuf)> = paths.filter_map(|path| Some((index_of(&path)?, path))).collect();

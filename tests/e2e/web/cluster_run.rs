@@ -13,7 +13,7 @@ use super::fake_master::{Master, SCENARIO};
 use crate::support::akrida::program;
 use crate::support::raw_http::get;
 
-/// A folder with a scenario, and a cluster of a leader and a follower.
+/// A directory with a scenario, and a cluster of a leader and a follower.
 struct Place {
     folder: TempDir,
     leader: Master,

@@ -139,7 +139,7 @@ fn a_leader_that_is_gone_is_replaced_in_mid_request() {
     follower.fake.follows(Some(port));
     thread::scope(|scope| {
         let held = scope.spawn(|| follower.post("/api/v1/runs", &[], b"{}"));
-        // Takes the request and dies without an answer: nobody knows whether it was carried out.
+        // Takes the request and dies without an answer: nobody knows whether it was executed.
         let (mut taken, _) = gone.accept().unwrap();
         let _ = taken.read(&mut [0; 1_024]).unwrap();
         drop((taken, gone));

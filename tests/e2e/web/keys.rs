@@ -1,4 +1,4 @@
-//! A repeated request is carried out once.
+//! A repeated request is executed once.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Access control: who is let in, to what, and how they prove who they are.
+//! Access control: who is admitted, to what, and how they prove who they are.
 
 use std::collections::BTreeSet;
 use std::thread;

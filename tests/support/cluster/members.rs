@@ -55,7 +55,7 @@ impl Cluster {
         &self.masters[master].name
     }
 
-    /// The folder of data of a master.
+    /// The directory of data of a master.
     pub fn data(&self, master: usize) -> PathBuf {
         self.folder().join("data").join(self.name(master))
     }

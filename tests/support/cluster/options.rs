@@ -24,15 +24,16 @@ pub struct Options {
     pub arguments: Vec<String>,
     /// More variables of a master or worker: its name, that of the variable, and the value.
     pub variables: Vec<[String; 3]>,
-    /// The folder of the masters' data.
+    /// The directory of the masters' data.
     pub data_dir: PathBuf,
     /// A network in which each master is a host of its own; without one, all are on this host.
     pub network: Option<Rc<Network>>,
-    /// Name and password with which the test signs in: of the only one whom the masters let in, unless `people` are named.
+    /// Name and password with which the test signs in: of the only one whom the masters admitted, unless `people` are
+    /// named.
     pub login: Option<String>,
-    /// More people whom they let in, as `auth_users` of the configuration lists them.
+    /// More people whom they admitted, as `auth_users` of the configuration lists them.
     pub people: String,
-    /// A folder with the certificates of [`crate::support::certificates`], if masters speak HTTPS.
+    /// A directory with the certificates of [`crate::support::certificates`], if masters speak HTTPS.
     pub https: Option<PathBuf>,
     /// What workers know in place of the secret of the masters.
     pub worker_secret: Option<&'static str>,

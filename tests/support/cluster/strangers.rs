@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{Cluster, Node};
 
-/// A process in the folder of a cluster that is none of its masters and workers. It is killed when it is dropped.
+/// A process in the directory of a cluster that is none of its masters and workers. It is killed when it is dropped.
 #[derive(Debug)]
 pub struct Stranger {
     node: Node,

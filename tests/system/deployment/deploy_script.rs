@@ -23,7 +23,7 @@ case \"$*\" in
 esac
 ";
 
-/// Runs the script that deploys, with that kubectl, which has its log in this folder.
+/// Runs the script that deploys, with that kubectl, which has its log in this directory.
 fn deploy(folder: &Path, variables: &[(&str, &str)]) -> Output {
     let kubectl = folder.join("kubectl");
     fs::write(&kubectl, KUBECTL).unwrap();

@@ -10,7 +10,7 @@ use crate::support::cluster::{Cluster, Options};
 use crate::support::raw_http::{self, Reply};
 use crate::support::target::Target;
 
-/// What both run: requests that pass, requests that fail, and a task that cannot be carried out.
+/// What both run: requests that pass, requests that fail, and a task that cannot be executed.
 const SCENARIO: &str = "users:
   Visitor:
     wait_time: 50ms

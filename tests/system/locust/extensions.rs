@@ -71,7 +71,7 @@ class Member(FastHttpUser):
         note('rows', accounts.next()['id'])
 ";
 
-/// A folder with a locustfile of this code, and `accounts.csv` with the ids from 0.
+/// A directory with a locustfile of this code, and `accounts.csv` with the ids from 0.
 pub(super) fn with_code(code: &str, rows: u64) -> Akrida {
     let akrida = with_locustfile("");
     let prelude = PRELUDE.replace("NOTES", akrida.folder().to_str().unwrap());

@@ -105,7 +105,7 @@ class Caller(User):
         self.environment.events.request.fire(request_type="CALL", name="called", response_time=took_ms, **told)
 "#;
 
-/// A folder with this locustfile.
+/// A directory with this locustfile.
 pub(super) fn with_locustfile(text: &str) -> Akrida {
     let akrida = Akrida::with_scenario("");
     fs::write(akrida.folder().join("locustfile.py"), text).unwrap();

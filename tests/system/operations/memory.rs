@@ -30,7 +30,7 @@ mod extended {
         let target = Target::start(&[]);
         let mut cluster = Cluster::start(&watched(1), &["worker-1"]);
         let [worker, health] = cluster.watched_worker(0);
-        // The list of workers may still show the life before.
+        // The list of workers may still show the incarnation before.
         let await_worker = |cluster: &Cluster| {
             cluster.await_that("a worker that is ready", || (status(&health, "/ready") == Some(200)).then_some(()));
         };

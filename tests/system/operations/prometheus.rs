@@ -87,7 +87,7 @@ fn each_panel_can_show_one_cluster_of_several() {
     }
 }
 
-/// Runs a tool in the folder of the shipped files; it finds nothing wrong.
+/// Runs a tool in the directory of the shipped files; it finds nothing wrong.
 fn accepts(program: &str, arguments: &[&str]) -> String {
     let output = Command::new(program).args(arguments).current_dir(shipped()).output();
     let output = output.expect("it is there; scripts/install-test-tools.sh installs it");

@@ -5,7 +5,7 @@ use akrida_cluster::limits::NO_LEADER_EVERY;
 use akrida_cluster::worker::Input;
 use akrida_os::cpu::TreeMeter;
 use akrida_os::memory;
-use akrida_state::worker::Vitals;
+use akrida_state::worker::WorkerHealth;
 use akrida_wire::FromWorker;
 
 use super::{Load, WorkerActor};
@@ -30,10 +30,10 @@ impl WorkerActor {
         self.vitals.is_draining = true;
     }
 
-    pub(super) fn vitals(&self) -> Vitals {
+    pub(super) fn vitals(&self) -> WorkerHealth {
         let of_users = self.load.as_ref().map_or(0, Load::memory_bytes);
         let memory_bytes = memory::resident_bytes().saturating_add(of_users);
-        Vitals { memory_bytes, memory_limit_bytes: self.memory_limit_bytes, ..self.vitals }
+        WorkerHealth { memory_bytes, memory_limit_bytes: self.memory_limit_bytes, ..self.vitals }
     }
 
     /// Lets no more users start while memory is short: at the whole of it the kernel would kill the process, and its users

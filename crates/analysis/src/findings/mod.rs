@@ -23,9 +23,9 @@ const PHASES: [&str; 4] = ["connecting", "the TLS handshake", "waiting for the f
 /// A sentence that the data supports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Finding {
-    /// What was found.
+    /// The category of the finding, for programs.
     pub kind: FindingKind,
-    /// The sentence.
+    /// The finding as one sentence.
     pub text: String,
     /// The chart or table that shows it.
     pub evidence: Evidence,

@@ -24,7 +24,6 @@ use writer::Writer;
 /// The ways to sign in, as long as anybody has to.
 const WAYS_IN: [&str; 3] = ["token", "login", "session"];
 
-/// The document.
 #[must_use]
 pub fn document() -> Value {
     let mut writer = Writer::default();

@@ -6,7 +6,7 @@ use utoipa::openapi::schema::{AdditionalProperties, ArrayBuilder, Object, Object
 
 use crate::limits;
 
-/// What somebody may do.
+/// What a user may do.
 pub(crate) fn role() -> Object {
     let words = [Role::Viewer, Role::Tester, Role::Operator].map(|word| serde_json::to_value(word).unwrap_or_default());
     ObjectBuilder::new().schema_type(Type::String).enum_values(Some(words)).build()

@@ -13,10 +13,10 @@ use utoipa::{PartialSchema, ToSchema};
 use super::of_core;
 use crate::{ApiError, IDEMPOTENCY_KEY, JSON};
 
-/// Whoever asks for anything may hear these.
+/// A client that asks for anything may hear these.
 const ALWAYS: [u16; 3] = [401, 403, 503];
 
-/// Whoever changes something may hear these, too.
+/// A client that changes something may hear these, too.
 const OF_CHANGES: [u16; 5] = [400, 409, 413, 415, 422];
 
 /// Operations so far.

@@ -21,7 +21,6 @@ pub struct Gathering {
 /// A request for a chunk. It goes back to [`Gathering::complete`].
 #[derive(Debug)]
 pub struct Fetch {
-    /// The chunk.
     pub chunk: ChunkHash,
     /// The master to ask.
     pub master: Arc<str>,

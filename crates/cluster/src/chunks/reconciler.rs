@@ -18,7 +18,6 @@ pub struct Reconciler {
 /// Chunks that a disk is to hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Inventory {
-    /// The chunks.
     pub chunks: Vec<ChunkHash>,
     /// Counted before the search, so that a chunk that is removed during it causes another one.
     damaged: u64,

@@ -1,4 +1,4 @@
-//! What the leader does on each tick: time-outs, reminders and the end of a run.
+//! What the leader does on each tick: timeouts, reminders and the end of a run.
 
 use std::cell::LazyCell;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 use akrida_wire::PlanTime;
 
-use super::plan_clock::Known;
+use super::plan_clock::ReportedTimes;
 use super::{At, Coordinator, Output};
 use crate::limits;
 
@@ -70,7 +70,7 @@ impl Coordinator {
         is_due
     }
 
-    /// A leader that stood still has heard nobody meanwhile, and that is no silence of the workers. Like a new leader it
+    /// A leader that stalled has heard nobody meanwhile, and that is no silence of the workers. Like a new leader it
     /// gives them the time to find it.
     fn excuse_own_pause(&mut self, at: At<'_>) {
         let before_us = std::mem::replace(&mut self.ticked_us, at.now.mono_us);
@@ -102,7 +102,7 @@ impl Coordinator {
         {
             self.control(id, at)
                 .clock
-                .settle(Known { live: run.live().count(), until_us: run.stats().until_us }, at.now);
+                .settle(ReportedTimes { live: run.live().count(), until_us: run.stats().until_us }, at.now);
         }
     }
 
@@ -122,7 +122,7 @@ impl Coordinator {
         outputs
     }
 
-    /// Has it noted that this leader took the lead in mid-run, as soon as it knows when that was.
+    /// Has it noted that this leader became leader in mid-run, as soon as it knows when that was.
     fn note_takeover(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let (id, took_over) = (run.id(), self.control(run.id(), at).took_over);
         let Some(at_us) = self.plan_us(id, self.led_us).filter(|_| took_over) else { return Vec::new() };
@@ -174,7 +174,7 @@ impl Coordinator {
         let Some(now_us) = self.plan_now_us(run.id(), at) else { return Vec::new() };
         let due = match run.phase() {
             RunPhase::Active => end_of_plan(run, now_us).or_else(|| due_while_active(run, self.confirmed_us(run, at)?)),
-            // Workers must have had the time to find a leader that has only just taken the lead.
+            // Workers must have had the time to find a leader that has only just become leader.
             RunPhase::Stopping if !is_over(self.led_us, LAST_DELTAS_WAIT, at) => None,
             RunPhase::Stopping if self.is_any_on_its_way(run, at) => None,
             RunPhase::Stopping => due_while_stopping(run, now_us),

@@ -13,9 +13,10 @@ pub(super) struct DuplicateWorker {
 }
 
 impl Coordinator {
-    /// The answer to a life of a worker while another one is there: its link is up, and it was heard within two
-    /// heartbeats. A new leader gives the life that is registered as much time to be heard of. Whoever starts again after
-    /// its process was killed finds the link of its life before ended, and is let in at once.
+    /// The answer to an incarnation of a worker while another one is there: its link is up, and it was heard within two
+    /// heartbeats. A new leader gives the incarnation that is registered as much time to be heard of. A process that
+    /// starts again after its process was killed finds the link of its previous incarnation ended, and is admitted at
+    /// once.
     pub(super) fn turn_away_rival(
         &mut self,
         worker: &WorkerId,
@@ -24,10 +25,10 @@ impl Coordinator {
     ) -> Option<Vec<Output>> {
         let other = self.sessions.get(worker).filter(|session| session.incarnation != incarnation)?;
         let silent_us = at.now.mono_us.saturating_sub(other.heard_us);
-        let patience = self.settings.heartbeat * limits::RIVAL_HEARTBEATS;
+        let wait_max = self.settings.heartbeat * limits::RIVAL_HEARTBEATS;
         let is_present = at.state.worker(worker).is_some_and(|known| known.is_present);
         let was_given_up = !other.was_heard && !is_present;
-        if was_given_up || other.link_has_ended || silent_us >= patience.as_micros() as u64 {
+        if was_given_up || other.link_has_ended || silent_us >= wait_max.as_micros() as u64 {
             return None;
         }
         let reason = if other.was_heard {

@@ -1,4 +1,4 @@
-//! Carries out the effects of an applied command.
+//! Executes the effects of an applied command.
 
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_state::Effect;

@@ -64,7 +64,7 @@ impl Coordinator {
     }
 
     /// Since when the users of all workers have ended by themselves, if those of one have at this time. `None` as long as
-    /// somebody goes on.
+    /// a worker goes on.
     fn idle_everywhere(&self, run: &Run, at_us: u64) -> Option<u64> {
         let mut since = run.live().map(|(_, participant)| self.idle_since_us(&participant.worker, run));
         since.try_fold(at_us, |latest, at_us| Some(latest.max(at_us?)))

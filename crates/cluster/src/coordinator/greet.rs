@@ -197,7 +197,8 @@ impl Coordinator {
     }
 }
 
-/// Whether a worker's life is rightly in a run: it takes part, or is done and only waits to hear that all of it is safe.
+/// Whether a worker's incarnation is rightly in a run: it takes part, or is done and only waits to hear that all of it
+/// is safe.
 pub(super) fn belongs(worker: &WorkerId, incarnation: Incarnation, id: RunId, at: At<'_>) -> bool {
     let participant = at.run(id).and_then(|run| run.participant(worker, incarnation));
     participant.is_some_and(|(_, known)| known.is_held())

@@ -35,7 +35,7 @@ use std::time::Duration;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::rate::SpawnRate;
-use akrida_state::command::{Command, RunSpec, RunWords};
+use akrida_state::command::{Command, RunDescription, RunSpec};
 use akrida_state::limits::{LOST_AFTER, REBALANCE_EVERY};
 use akrida_state::master_side::HostId;
 use akrida_state::participant::Participant;
@@ -59,7 +59,7 @@ use crate::limits;
 #[derive(Debug, Default)]
 pub struct Coordinator {
     settings: Settings,
-    /// When it took the lead, or went on after it had stood still, by its monotonic clock.
+    /// When it became leader, or went on after it had stalled, by its monotonic clock.
     led_us: u64,
     /// When it looked at the clock last.
     ticked_us: u64,
@@ -132,20 +132,17 @@ pub struct Now {
 pub enum Input {
     /// A worker said something.
     Message {
-        /// Which worker.
         worker: WorkerId,
-        /// Which life of it.
+        /// Which incarnation of it.
         incarnation: Incarnation,
-        /// What.
         message: FromWorker,
     },
     /// A host of master-side code has sent a request.
     Host(FromHost),
     /// The link of a worker ended.
     Unlinked {
-        /// Which worker.
         worker: WorkerId,
-        /// Which life of it.
+        /// Which incarnation of it.
         incarnation: Incarnation,
         /// Whether its process is certainly gone.
         died: bool,
@@ -198,7 +195,7 @@ pub enum OperatorCommand {
     /// Keep this scenario for runs that bring none.
     SetScenario(Arc<Bundle>),
     /// Change what people say of a run, also of one of the past.
-    Describe(RunId, RunWords),
+    Describe(RunId, RunDescription),
     /// Let a worker come back that was lost too often.
     Readmit(WorkerId),
     /// Do something to this run, and to no other that may be active meanwhile.
@@ -210,9 +207,9 @@ pub enum OperatorCommand {
 pub enum Output {
     /// Propose a command.
     Propose(Command),
-    /// Tell a worker something, in the life that this leader speaks with: see [`Coordinator::life_of`].
+    /// Tell a worker something, in the incarnation that this leader speaks with: see [`Coordinator::life_of`].
     Send(WorkerId, ToWorker),
-    /// Tell a certain life of a worker something, and no other.
+    /// Tell a certain incarnation of a worker something, and no other.
     SendTo(WorkerId, Incarnation, ToWorker),
     /// Send to a host of master-side code, the way its last request came.
     SendToHost(HostId, ToHost),
@@ -236,7 +233,7 @@ impl<'a> At<'a> {
         self.runs().find(|run| run.id() == id)
     }
 
-    /// The place of a worker's life in a run that goes on, if it takes part or gets ready to.
+    /// The place of a worker's incarnation in a run that goes on, if it takes part or gets ready to.
     fn place(self, worker: &WorkerId, incarnation: Incarnation) -> Option<(&'a Run, usize, &'a Participant)> {
         self.runs().find_map(|run| {
             let (position, participant) = run.participant(worker, incarnation)?;
@@ -247,7 +244,7 @@ impl<'a> At<'a> {
 
 impl Coordinator {
     /// A master that has just become leader: its own first entry is applied to `state`. Whatever leaders before it were
-    /// about to do is derived afresh. The clocks that count silence start anew: a change of leader looks like no loss.
+    /// about to do is derived again. The clocks that count silence start again: a change of leader looks like no loss.
     #[must_use]
     pub fn lead(settings: Settings, now: Now, state: &ClusterState) -> Self {
         let present = state.workers().filter(|(_, worker)| worker.is_present);
@@ -301,13 +298,14 @@ impl Coordinator {
         }
     }
 
-    /// The life of a worker that this leader speaks with.
+    /// The incarnation of a worker that this leader speaks with.
     #[must_use]
     pub fn life_of(&self, worker: &WorkerId) -> Option<Incarnation> {
         self.sessions.get(worker).map(|session| session.incarnation)
     }
 
-    /// A worker's life has said something that is taken later: it is not silent, unless that will count as not heard.
+    /// A worker's incarnation has said something that is taken later: it is not silent, unless that will count as not
+    /// heard.
     pub fn hears_of(
         &mut self,
         worker: &WorkerId,
@@ -324,7 +322,7 @@ impl Coordinator {
         }
     }
 
-    /// Whether it was proposed to give a worker's life up, and that is not applied yet.
+    /// Whether it was proposed to give a worker's incarnation up, and that is not applied yet.
     fn is_being_lost(&self, worker: &WorkerId, incarnation: Incarnation) -> bool {
         self.under_way.contains(&Intent::Lose(worker.clone(), incarnation))
     }

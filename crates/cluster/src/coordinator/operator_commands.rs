@@ -12,7 +12,6 @@ use super::{At, Coordinator, Now, OperatorCommand};
 /// What a leader does with an operator's command.
 #[derive(Debug)]
 pub enum Decision {
-    /// It proposes this.
     Propose(Command),
     /// It does not know plan time yet. The command, bound to its run, is to be submitted again.
     Hold(OperatorCommand),
@@ -22,7 +21,7 @@ impl Coordinator {
     /// The command that an operator's order comes to.
     ///
     /// # Errors
-    /// Why the order cannot be carried out now. Nothing is to be proposed then.
+    /// Why the order cannot be executed now. Nothing is to be proposed then.
     pub fn order(&self, order: OperatorCommand, now: Now, state: &ClusterState) -> Result<Decision, Refusal> {
         let at = At { now, state };
         let command = match order {
@@ -94,7 +93,7 @@ impl Coordinator {
     }
 }
 
-/// One worker is enough. To wait for more is up to whoever starts a run.
+/// One worker is enough. To wait for more is up to the client that starts a run.
 fn may_start(spec: &RunSpec, at: At<'_>) -> Result<(), Refusal> {
     let tags = &spec.distribution.select_tags;
     match (at.state.check_start(spec), at.state.select_workers(&[]).count() as u64) {

@@ -49,7 +49,7 @@ impl Reading {
 
 /// What workers say about plan time, put together.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Known {
+pub(super) struct ReportedTimes {
     /// How many take part.
     pub(super) live: usize,
     /// Up to where there are statistics.
@@ -104,7 +104,7 @@ impl PlanClock {
     /// them wait for the launch, it is now. When nobody says anything, plan time goes on from the statistics.
     ///
     /// A report that the network has held back makes the clock late, never early. So a majority can move it forward later.
-    pub(super) fn settle(&mut self, known: Known, now: Now) {
+    pub(super) fn settle(&mut self, known: ReportedTimes, now: Now) {
         if self.is_settled() {
             return;
         }

@@ -6,7 +6,7 @@ use akrida_model::one_line::one_line;
 use akrida_state::command::Command;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
-use akrida_state::worker::{LossReason, Vitals};
+use akrida_state::worker::{LossReason, WorkerHealth};
 use akrida_wire::packed_delta::PackedDelta;
 use akrida_wire::{FromWorker, Running, ToWorker};
 
@@ -61,7 +61,7 @@ impl Coordinator {
         }
     }
 
-    /// A worker that is not registered in this life, or was lost.
+    /// A worker that is not registered in this incarnation, or was lost.
     fn hear_of_stranger(
         &mut self,
         worker: &WorkerId,
@@ -88,7 +88,7 @@ impl Coordinator {
         worker: &WorkerId,
         incarnation: Incarnation,
         running: Option<Running>,
-        vitals: Vitals,
+        vitals: WorkerHealth,
         at: At<'_>,
     ) -> Vec<Output> {
         if let Some(session) = self.sessions.get_mut(worker) {

@@ -2,12 +2,12 @@
 
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_model::settings::Capabilities;
-use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_wire::Running;
 
 use super::Now;
 
-/// A worker's life, as this leader has heard of it. Instants are of the leader's monotonic clock.
+/// A worker's incarnation, as this leader has heard of it. Instants are of the leader's monotonic clock.
 #[derive(Clone, Debug)]
 pub(super) struct Session {
     pub(super) incarnation: Incarnation,
@@ -22,12 +22,12 @@ pub(super) struct Session {
     pub(super) is_linked: bool,
     /// Whether its link has ended since it was last heard.
     pub(super) link_has_ended: bool,
-    pub(super) vitals: Option<Vitals>,
+    pub(super) vitals: Option<WorkerHealth>,
     /// Where it is, as it said last.
     pub(super) running: Option<Running>,
     /// The run that it is ready for.
     pub(super) ready: Option<RunId>,
-    pub(super) begun: Option<Begun>,
+    pub(super) begun: Option<Preparation>,
     /// The latest distribution of the slots that it confirmed, and of which run.
     confirmed: Option<(RunId, u64)>,
     pub(super) launch_sent_us: u64,
@@ -48,7 +48,7 @@ pub(super) struct Session {
 
 /// A run that a worker was told to get ready for.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Begun {
+pub(super) struct Preparation {
     pub(super) run: RunId,
     pub(super) first_us: u64,
     pub(super) sent_us: u64,
@@ -93,7 +93,7 @@ impl Session {
         self.link_has_ended = false;
     }
 
-    /// Whatever it was to say may have had nobody to hear it: its time begins anew.
+    /// Whatever it was to say may have had nobody to hear it: its time begins again.
     pub(super) fn await_again(&mut self, now: Now) {
         (self.heard_us, self.was_heard) = (now.mono_us, false);
         if let Some(begun) = &mut self.begun {
@@ -107,7 +107,7 @@ impl Session {
         if self.begun.is_none_or(|begun| begun.run != run) {
             self.delta_us = None;
         }
-        self.begun = Some(Begun { run, first_us, sent_us: now.mono_us });
+        self.begun = Some(Preparation { run, first_us, sent_us: now.mono_us });
     }
 
     /// It knows this distribution of the slots.
@@ -124,7 +124,6 @@ impl Session {
         self.ready == Some(run) || self.in_run(run).is_some_and(|running| running.plan_us.is_some())
     }
 
-    /// Where it is in a run.
     pub(super) fn in_run(&self, run: RunId) -> Option<Running> {
         self.running.filter(|running| running.run == run)
     }

@@ -30,7 +30,7 @@ use akrida_state::Entry;
 use akrida_state::command::Refusal;
 use akrida_state::limits::LAUNCH_AHEAD;
 use akrida_state::participant::ParticipantState;
-use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_wire::{Greeting, Running};
 
 use super::*;
@@ -139,7 +139,7 @@ impl Leader {
         Ok(())
     }
 
-    /// A worker greets; if it is a new life, the link of the one before has ended.
+    /// A worker greets; if it is a new incarnation, the link of the one before has ended.
     fn hello(&mut self, name: &str, incarnation: u64, running: Option<Running>) {
         let before = self.coordinator.life_of(&worker(name)).filter(|life| life.0 != incarnation);
         if let Some(before) = before {
@@ -166,7 +166,7 @@ impl Leader {
     }
 
     fn heartbeat(&mut self, name: &str, running: Option<Running>) {
-        self.say(name, FromWorker::Heartbeat { sent_us: 1, running, vitals: Vitals::default() });
+        self.say(name, FromWorker::Heartbeat { sent_us: 1, running, vitals: WorkerHealth::default() });
     }
 
     fn confirm_slots(&mut self, name: &str) {

@@ -6,7 +6,7 @@ use akrida_state::{Applied, ClusterState, Effect};
 
 use super::{At, Coordinator, Now};
 
-/// The work of a leader, since it took the lead.
+/// The work of a leader, since it became leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LeaderWork {
     /// Deltas that came once more after they had been taken. They count once.

@@ -58,7 +58,7 @@ impl Coordinator {
     }
 
     /// Whether a worker counts as there, and has not found this leader. One that has, and was not heard since this leader
-    /// stood still, has until its next heartbeats.
+    /// stalled, has until its next heartbeats.
     pub(super) fn is_awaited(&self, id: &WorkerId, worker: &Worker) -> bool {
         let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation);
         worker.is_present && session.is_some_and(|session| !session.was_heard && !session.is_linked)

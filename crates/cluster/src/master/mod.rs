@@ -26,8 +26,8 @@ use akrida_state::{Applied, ClusterState, Entry};
 use akrida_wire::master_side::{FromHost, ToHost};
 use akrida_wire::{FromWorker, Leadership, ToWorker};
 use bytes::Bytes;
-use orders::Order;
-use proposals::{Proposals, Waiting};
+use orders::QueuedCommand;
+use proposals::{PendingProposal, Proposals};
 use reads::{Reader, Reads};
 use unconfirmed::PendingConfirmations;
 
@@ -35,9 +35,9 @@ use crate::coordinator::{Coordinator, Input, Now, Output, Settings};
 use crate::limits;
 
 /// What became of an order.
-pub type Outcome = Result<Reply, CommandError>;
+pub type CommandResult = Result<Reply, CommandError>;
 
-/// Why an order was not carried out, or may not have been.
+/// Why an order was not executed, or may not have been.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CommandError {
     /// It was refused, and changed nothing.
@@ -46,13 +46,13 @@ pub enum CommandError {
     /// This master does not lead. Nothing was changed.
     #[error("this master is not the leader")]
     NotLeading,
-    /// The leader changed, or did not answer in time, before the order was known to be carried out. It may still be:
-    /// whoever repeats it with the same key does no harm.
+    /// The leader changed, or did not answer in time, before the order was known to be executed. It may still be:
+    /// a client that repeats it with the same key does no harm.
     #[error("the outcome of the command is not known yet")]
     Unknown,
 }
 
-/// A master without its log, its links and its clocks. An `A` stands for somebody who waits for an answer.
+/// A master without its log, its links and its clocks. An `A` stands for a client that waits for an answer.
 #[derive(Debug)]
 pub struct Master<A> {
     settings: Settings,
@@ -60,7 +60,7 @@ pub struct Master<A> {
     role: Role,
     proposals: Proposals<A>,
     /// Oldest first; at most `limits::COMMANDS_HELD_MAX`.
-    held: Vec<Order<A>>,
+    held: Vec<QueuedCommand<A>>,
     reads: Reads<A>,
     unconfirmed: PendingConfirmations,
 
@@ -82,19 +82,19 @@ pub enum Action<A> {
     Propose(ProposalId, Bytes),
     /// Ask the log for proof that this master leads. [`Master::readable`] is told of it by this number.
     Read(u64),
-    /// Tell one life of a worker something.
+    /// Tell one incarnation of a worker something.
     Tell(WorkerId, Incarnation, ToWorker),
     /// Send to a host of master-side code.
     SendToHost(HostId, ToHost),
     /// Tell all workers who leads, as [`Master::leadership`] has it.
     Announce,
-    /// Tell somebody what became of what he asked for.
-    Answer(A, Outcome),
+    /// Sends a client the result of its request.
+    Answer(A, CommandResult),
 }
 
 /// A command that was applied, and from which nothing has followed yet.
 #[derive(Debug)]
-pub struct Done<A> {
+pub struct AppliedCommand<A> {
     /// Whose proposal it was.
     pub proposal: ProposalId,
     /// What was done.
@@ -103,11 +103,11 @@ pub struct Done<A> {
     pub applied: Applied,
     /// Whether it is a request that was answered as it had been the first time.
     pub is_repeated: bool,
-    own: Option<Waiting<A>>,
+    own: Option<PendingProposal<A>>,
 }
 
-impl<A> Done<A> {
-    /// Whether this life of this master has proposed it.
+impl<A> AppliedCommand<A> {
+    /// Whether this incarnation of this master has proposed it.
     #[must_use]
     pub fn is_own(&self) -> bool {
         self.own.is_some()
@@ -115,7 +115,7 @@ impl<A> Done<A> {
 }
 
 impl<A> Master<A> {
-    /// A master that has applied nothing. `seed` differs with each life of its process.
+    /// A master that has applied nothing. `seed` differs with each incarnation of its process.
     #[must_use]
     pub fn new(settings: Settings, seed: u64) -> Self {
         Self {
@@ -188,7 +188,7 @@ impl<A> Master<A> {
     ///
     /// # Errors
     /// When it cannot be read. A master that cannot apply what the others apply must not go on.
-    pub fn apply(&mut self, Committed { index, record }: &Committed) -> Result<Option<Done<A>>, FormatError> {
+    pub fn apply(&mut self, Committed { index, record }: &Committed) -> Result<Option<AppliedCommand<A>>, FormatError> {
         if record.is_empty() {
             self.state.note(*index);
             return Ok(None);
@@ -199,18 +199,20 @@ impl<A> Master<A> {
         let is_repeated = entry.request.as_ref().is_some_and(|request| self.has_answered(request));
         let applied = self.state.apply(&entry);
         let own = self.proposals.take(proposal);
-        Ok(Some(Done { proposal, command: entry.command, applied, is_repeated, own }))
+        Ok(Some(AppliedCommand { proposal, command: entry.command, applied, is_repeated, own }))
     }
 
     /// Does what follows from an entry that was applied.
-    pub fn follow_up(&mut self, done: Option<Done<A>>, now: Now) {
+    pub fn follow_up(&mut self, done: Option<AppliedCommand<A>>, now: Now) {
         match done {
-            Some(Done { applied, own: Some(Waiting { command, asker, .. }), .. }) => {
+            Some(AppliedCommand { applied, own: Some(PendingProposal { command, asker, .. }), .. }) => {
                 self.answer(asker, applied.reply.clone().map_err(CommandError::Refused));
                 self.step(Input::Applied { command, applied }, now);
             }
             // While this master leads, it is its own, and was given up before.
-            Some(Done { command, applied, own: None, .. }) => self.step(Input::AppliedLate { command, applied }, now),
+            Some(AppliedCommand { command, applied, own: None, .. }) => {
+                self.step(Input::AppliedLate { command, applied }, now)
+            }
             None => {}
         }
         let ended = self.reads.applied(self.state.applied());
@@ -276,7 +278,7 @@ impl<A> Master<A> {
         self.ask_for_proof(now);
     }
 
-    /// A worker's life says something.
+    /// A worker's incarnation says something.
     pub fn hear(&mut self, worker: WorkerId, incarnation: Incarnation, message: FromWorker, now: Now) {
         let waits = self.gives_leases() && matches!(message, FromWorker::Hello(_));
         match &mut self.role {
@@ -300,19 +302,19 @@ impl<A> Master<A> {
         self.step(Input::RenewQueued(run), now);
     }
 
-    /// The link of a worker's life has ended; `died` if its process is certainly gone.
+    /// The link of a worker's incarnation has ended; `died` if its process is certainly gone.
     pub fn unlinked(&mut self, worker: WorkerId, incarnation: Incarnation, died: bool, now: Now) {
         self.unconfirmed.forget(&worker, incarnation);
         self.step(Input::Unlinked { worker, incarnation, died }, now);
     }
 
-    /// Whether a request was carried out before; it is answered as it was then.
+    /// Whether a request was executed before; it is answered as it was then.
     #[must_use]
     pub fn has_answered(&self, request: &RequestKey) -> bool {
         self.state.outcome_of(request).is_some()
     }
 
-    /// Somebody wants a command as it is. He is answered when it is applied.
+    /// A client proposes a command as it is, and is answered when it is applied.
     pub fn command(&mut self, command: Command, request: Option<RequestKey>, asker: A, now: Now) {
         match self.role {
             Role::Leads { .. } => self.propose(command, request, Some(asker), now),
@@ -320,7 +322,7 @@ impl<A> Master<A> {
         }
     }
 
-    /// Somebody wants proof that this master leads. He is answered when it is there, and everything is applied that was
+    /// A client wants leadership confirmed. It is answered once that is done, and everything is applied that was
     /// committed before he asked.
     pub fn prove(&mut self, asker: A, now: Now) {
         match self.role {
@@ -343,7 +345,7 @@ impl<A> Master<A> {
         }
     }
 
-    fn answer(&mut self, asker: Option<A>, outcome: Outcome) {
+    fn answer(&mut self, asker: Option<A>, outcome: CommandResult) {
         self.actions.extend(asker.map(|asker| Action::Answer(asker, outcome)));
     }
 
@@ -396,7 +398,7 @@ impl<A> Master<A> {
         self.actions.push(Action::Propose(proposal, record));
     }
 
-    fn give_up(&mut self, Waiting { command, asker, .. }: Waiting<A>, why: CommandError, now: Now) {
+    fn give_up(&mut self, PendingProposal { command, asker, .. }: PendingProposal<A>, why: CommandError, now: Now) {
         self.answer(asker, Err(why));
         self.step(Input::Dropped { command }, now);
     }

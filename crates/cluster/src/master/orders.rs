@@ -8,7 +8,7 @@ use crate::limits;
 
 /// An operator's command that is not proposed yet.
 #[derive(Debug)]
-pub(super) struct Order<A> {
+pub(super) struct QueuedCommand<A> {
     command: OperatorCommand,
     request: Option<RequestKey>,
     asker: A,
@@ -21,7 +21,7 @@ impl<A> Master<A> {
         // A later edit must not overtake an earlier one.
         self.retry_held(now);
         let deadline_us = now.mono_us.saturating_add(limits::COMMAND_HOLD.as_micros() as u64);
-        self.submit(Order { command, request, asker, deadline_us }, now);
+        self.submit(QueuedCommand { command, request, asker, deadline_us }, now);
     }
 
     pub(super) fn retry_held(&mut self, now: Now) {
@@ -36,7 +36,7 @@ impl<A> Master<A> {
         }
     }
 
-    fn submit(&mut self, Order { command, request, asker, deadline_us }: Order<A>, now: Now) {
+    fn submit(&mut self, QueuedCommand { command, request, asker, deadline_us }: QueuedCommand<A>, now: Now) {
         let Some(coordinator) = self.coordinator() else {
             return self.answer(Some(asker), Err(CommandError::NotLeading));
         };
@@ -47,7 +47,9 @@ impl<A> Master<A> {
         let may_wait = now.mono_us < deadline_us && self.held.len() < limits::COMMANDS_HELD_MAX;
         match coordinator.order(command, now, &self.state) {
             Ok(Decision::Propose(command)) => self.propose(command, request, Some(asker), now),
-            Ok(Decision::Hold(command)) if may_wait => self.held.push(Order { command, request, asker, deadline_us }),
+            Ok(Decision::Hold(command)) if may_wait => {
+                self.held.push(QueuedCommand { command, request, asker, deadline_us })
+            }
             // Clients retry on this error.
             Ok(Decision::Hold(_)) => self.answer(Some(asker), Err(CommandError::Unknown)),
             Err(refusal) => self.answer(Some(asker), Err(refusal.into())),

@@ -11,16 +11,16 @@ use bytes::Bytes;
 use crate::coordinator::Now;
 use crate::limits;
 
-/// Proposals of this life of a master, oldest first.
+/// Proposals of this incarnation of a master, oldest first.
 #[derive(Debug)]
 pub(super) struct Proposals<A> {
     next: ProposalId,
-    waiting: BTreeMap<ProposalId, Waiting<A>>,
+    waiting: BTreeMap<ProposalId, PendingProposal<A>>,
 }
 
 /// A proposal that waits.
 #[derive(Debug)]
-pub(super) struct Waiting<A> {
+pub(super) struct PendingProposal<A> {
     pub(super) command: Command,
     /// Who wants to know what becomes of it.
     pub(super) asker: Option<A>,
@@ -30,7 +30,8 @@ pub(super) struct Waiting<A> {
 }
 
 impl<A> Proposals<A> {
-    /// None yet. The ids of different lives of a master differ, so that an entry from before a restart is nobody's.
+    /// None yet. The ids of different incarnations of a master differ, so that an entry from before a restart is
+    /// nobody's.
     pub(super) fn new(seed: u64) -> Self {
         Self { next: ProposalId(seed), waiting: BTreeMap::new() }
     }
@@ -48,7 +49,7 @@ impl<A> Proposals<A> {
         let record = Record { proposal: id, time_ms: now.unix_ms, request, command: command.clone() };
         let bytes = Bytes::from(record.to_bytes());
         let batch = matches!(command, Command::MergeDeltas(_)).then(|| (bytes.clone(), record));
-        self.waiting.insert(id, Waiting { command, asker, since_us: now.mono_us, batch });
+        self.waiting.insert(id, PendingProposal { command, asker, since_us: now.mono_us, batch });
         (id, bytes)
     }
 
@@ -61,24 +62,23 @@ impl<A> Proposals<A> {
     }
 
     /// The proposal with this id, if it waits.
-    pub(super) fn get(&self, id: ProposalId) -> Option<&Waiting<A>> {
+    pub(super) fn get(&self, id: ProposalId) -> Option<&PendingProposal<A>> {
         self.waiting.get(&id)
     }
 
     /// The proposal with this id, which no longer waits then.
-    pub(super) fn take(&mut self, id: ProposalId) -> Option<Waiting<A>> {
+    pub(super) fn take(&mut self, id: ProposalId) -> Option<PendingProposal<A>> {
         self.waiting.remove(&id)
     }
 
     /// Those that have waited too long.
-    pub(super) fn take_overdue(&mut self, now_us: u64) -> Vec<Waiting<A>> {
+    pub(super) fn take_overdue(&mut self, now_us: u64) -> Vec<PendingProposal<A>> {
         let limit_us = limits::PROPOSAL_WAIT.as_micros() as u64;
-        let is_overdue = |waiting: &mut Waiting<A>| now_us.saturating_sub(waiting.since_us) > limit_us;
+        let is_overdue = |waiting: &mut PendingProposal<A>| now_us.saturating_sub(waiting.since_us) > limit_us;
         self.waiting.extract_if(.., |_, waiting| is_overdue(waiting)).map(|(_, waiting)| waiting).collect()
     }
 
-    /// All of them.
-    pub(super) fn take_all(&mut self) -> Vec<Waiting<A>> {
+    pub(super) fn take_all(&mut self) -> Vec<PendingProposal<A>> {
         std::mem::take(&mut self.waiting).into_values().collect()
     }
 

@@ -1,4 +1,4 @@
-//! Counts the workers that a master serves, or would serve as the leader. Raft moves the lead to where most are.
+//! Counts the workers that a master serves, or would serve as the leader. Raft moves leadership to where most are.
 
 use std::collections::BTreeMap;
 

@@ -10,20 +10,20 @@ use crate::limits;
 #[derive(Debug)]
 pub(super) struct Reads<A> {
     last: u64,
-    waiting: BTreeMap<u64, Waiting<A>>,
+    waiting: BTreeMap<u64, PendingRead<A>>,
 }
 
 /// What a read is for.
 #[derive(Debug)]
 pub(super) enum Reader<A> {
-    /// Somebody who asked.
+    /// A client that asked.
     Asker(A),
     /// What waits for the proof to be said to workers.
     Workers,
 }
 
 #[derive(Debug)]
-struct Waiting<A> {
+struct PendingRead<A> {
     reader: Reader<A>,
     /// What must be applied first, once it is known.
     index: Option<LogIndex>,
@@ -40,7 +40,7 @@ impl<A> Reads<A> {
     /// Takes note of a read and gives it a number.
     pub(super) fn add(&mut self, reader: Reader<A>, now_us: u64) -> u64 {
         self.last += 1;
-        self.waiting.insert(self.last, Waiting { reader, index: None, since_us: now_us });
+        self.waiting.insert(self.last, PendingRead { reader, index: None, since_us: now_us });
         self.last
     }
 
@@ -63,12 +63,11 @@ impl<A> Reads<A> {
         self.take(|waiting| now_us.saturating_sub(waiting.since_us) > limit_us)
     }
 
-    /// All of them.
     pub(super) fn take_all(&mut self) -> Vec<Reader<A>> {
         self.take(|_| true)
     }
 
-    fn take(&mut self, ends: impl Fn(&Waiting<A>) -> bool) -> Vec<Reader<A>> {
+    fn take(&mut self, ends: impl Fn(&PendingRead<A>) -> bool) -> Vec<Reader<A>> {
         self.waiting.extract_if(.., |_, waiting| ends(waiting)).map(|(_, waiting)| waiting.reader).collect()
     }
 }

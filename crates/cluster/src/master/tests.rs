@@ -4,7 +4,7 @@ use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::RunSpec;
-use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_wire::{Greeting, Running};
 
 use super::*;
@@ -80,7 +80,7 @@ impl Group {
     }
 
     fn beat(&mut self, sent_us: u64) {
-        self.say(FromWorker::Heartbeat { sent_us, running: None, vitals: Vitals::default() });
+        self.say(FromWorker::Heartbeat { sent_us, running: None, vitals: WorkerHealth::default() });
     }
 
     fn start(&mut self, asker: &'static str) {
@@ -231,7 +231,7 @@ impl Group {
         group
     }
 
-    fn tick_and_answer(&mut self) -> Vec<(&'static str, Outcome)> {
+    fn tick_and_answer(&mut self) -> Vec<(&'static str, CommandResult)> {
         self.master.tick(self.now);
         let answer = |action| match action {
             Action::Answer(asker, outcome) => Some((asker, outcome)),
@@ -245,7 +245,7 @@ impl Group {
 fn held_commands_take_effect_in_order_at_the_time_that_a_worker_reports() {
     let mut group = Group::holding();
     let running = Some(Running { run: RunId(9), plan_us: Some(40 * SECOND_US) });
-    group.say(FromWorker::Heartbeat { sent_us: 0, running, vitals: Vitals::default() });
+    group.say(FromWorker::Heartbeat { sent_us: 0, running, vitals: WorkerHealth::default() });
     assert_eq!(group.tick_and_answer(), [("reset", Ok(Reply::Done)), ("stop", Ok(Reply::Done))]);
     let run = group.master.state().run().expect("a run");
     assert_eq!((run.stats().since_us, run.plan().ends_at_us()), (40 * SECOND_US, Some(40 * SECOND_US)));

@@ -83,7 +83,7 @@ impl PendingConfirmations {
         self.gathered.entry((worker, life)).or_default().welcome = Some(welcome);
     }
 
-    /// The link of a worker's life is gone: there is nobody to be answered.
+    /// The link of a worker's incarnation is gone: there is nobody to be answered.
     pub(super) fn forget(&mut self, worker: &WorkerId, life: Incarnation) {
         let of = (worker.clone(), life);
         self.gathered.remove(&of);
@@ -115,7 +115,7 @@ impl<A> Master<A> {
     }
 
     /// The question under way is answered, or never will be. Without the proof all that waited for it is dropped: workers say
-    /// it again, to whoever leads.
+    /// it again, to the master that leads.
     pub(super) fn end_proof(&mut self, is_proved: bool, now: Now) {
         let held = self.unconfirmed.asked.take().filter(|_| is_proved);
         held.into_iter().flatten().for_each(|(of, held)| self.answer_worker(of, held, now));

@@ -153,7 +153,7 @@ impl HostSession {
         events
     }
 
-    /// Numbers the pending actions and messages afresh. The other side may have some of them already.
+    /// Numbers the pending actions and messages again. The other side may have some of them already.
     fn restart(&mut self, epoch: u64) {
         (self.epoch, self.applied, self.is_action_sent) = (Some(epoch), 0, false);
         for stream in self.streams.values_mut() {

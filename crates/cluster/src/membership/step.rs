@@ -46,7 +46,6 @@ pub enum Completion {
     State(StateExcerpt),
     /// [`Step::Replace`] found no master that asks to join; with the message for the operator.
     NoJoiner(String),
-    /// It failed.
     Failed(ChangeError),
 }
 
@@ -63,7 +62,7 @@ pub struct StateExcerpt {
     pub(super) cluster_version: u32,
     /// The result of an earlier request with the same key.
     pub(super) outcome: Option<Result<Reply, Refusal>>,
-    /// Whether the change of that key was carried out to its end.
+    /// Whether the change of that key was executed to its end.
     pub(super) is_complete: bool,
 }
 

@@ -7,7 +7,7 @@ use akrida_wire::{Leadership, MasterEndpoint, ToWorker};
 use bytes::Bytes;
 
 use crate::coordinator::Now;
-use crate::master::{Done, Master, Outcome};
+use crate::master::{AppliedCommand, CommandResult, Master};
 
 /// The clocks and the I/O of a master. No method waits.
 pub trait Host<A, L> {
@@ -33,7 +33,7 @@ pub trait Host<A, L> {
     fn send_to_host(&mut self, to: &HostId, message: ToHost);
 
     /// Answers a request.
-    fn answer(&mut self, asker: A, outcome: Outcome);
+    fn answer(&mut self, asker: A, outcome: CommandResult);
 
     /// Takes note of an event, for views, logs and metrics.
     fn observe(&mut self, notice: Notice<'_, A>, master: &Master<A>);
@@ -56,7 +56,7 @@ pub enum Notice<'a, A> {
     /// An entry is applied, and nobody has been answered yet.
     Applied {
         /// Its command and result; `None` for an entry that the log made for itself.
-        done: Option<&'a Done<A>>,
+        done: Option<&'a AppliedCommand<A>>,
         /// When applying it began, by the host's monotonic clock.
         began_us: u64,
     },
@@ -70,7 +70,6 @@ pub enum Notice<'a, A> {
     Message {
         /// The recipient.
         worker: &'a WorkerId,
-        /// The message.
         message: &'a ToWorker,
     },
 }

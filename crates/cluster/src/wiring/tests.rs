@@ -9,7 +9,7 @@ use akrida_wire::master_side::ToHost;
 use bytes::Bytes;
 
 use super::*;
-use crate::master::Outcome;
+use crate::master::CommandResult;
 
 #[derive(Default)]
 struct Recorder {
@@ -41,7 +41,7 @@ impl Host<(), u8> for Recorder {
 
     fn send_to_host(&mut self, _: &HostId, _: ToHost) {}
 
-    fn answer(&mut self, (): (), _: Outcome) {
+    fn answer(&mut self, (): (), _: CommandResult) {
         self.calls.push("answer");
     }
 

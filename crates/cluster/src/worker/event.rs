@@ -31,7 +31,7 @@ pub enum Input {
     Message(ToWorker),
     /// Time has passed.
     Tick,
-    /// The worker shall leave in good order.
+    /// The worker shall leave gracefully.
     Retire,
     /// No master will be reached any more.
     Unreachable {
@@ -43,12 +43,7 @@ pub enum Input {
     /// After [`HookAction::Start`]: the result of the hook.
     HookEnded(JobId, HookOutcome),
     /// Something happened in a run. It is ignored if that is not the worker's run any more.
-    OfRun {
-        /// Which run.
-        run: RunId,
-        /// What.
-        event: RunEvent,
-    },
+    OfRun { run: RunId, event: RunEvent },
 }
 
 /// What happens in a run.
@@ -124,9 +119,9 @@ pub enum Output {
     },
     /// Start users.
     Start(Vec<UserStart>),
-    /// Stop users, in this order, with the run's stop time-out.
+    /// Stop users, in this order, with the run's stop timeout.
     Stop(Vec<u64>),
-    /// Stop the users of all slots but these with the run's stop time-out, and say [`RunEvent::SlotsLeft`] when none of
+    /// Stop the users of all slots but these with the run's stop timeout, and say [`RunEvent::SlotsLeft`] when none of
     /// them is left. Arrivals of an open model are those of these slots from shortly on.
     MoveSlots {
         /// The number of this distribution of the slots.
@@ -147,7 +142,6 @@ pub enum Output {
     OfLoad {
         /// Its number.
         load: usize,
-        /// What.
         order: LoadOrder,
     },
     /// The lease has ended: stop all users so that none is left within this time, let no arrivals in, and say
@@ -158,10 +152,10 @@ pub enum Output {
     },
     /// The lease was renewed after [`Output::Drain`]: arrivals of an open model that are due from now on are served.
     Resume,
-    /// The load is over: stop all users with the run's stop time-out, and say [`RunEvent::UsersStopped`] when none is
+    /// The load is over: stop all users with the run's stop timeout, and say [`RunEvent::UsersStopped`] when none is
     /// left. It may be said again with less time.
     EndLoad {
-        /// The time in which all must be gone, however long the stop time-out is.
+        /// The time in which all must be gone, however long the stop timeout is.
         within_us: Option<u64>,
     },
     /// Drain the collectors and give what they have as [`RunEvent::Sealed`].
@@ -169,46 +163,32 @@ pub enum Output {
     /// Pass this on to its feeder.
     RowReply(RowReply),
     /// These rows of a `unique` feeder were leased; none when no row is left.
-    GiveRows {
-        /// Which feeder.
-        feeder: u32,
-        /// The rows.
-        rows: Vec<RowRange>,
-    },
+    GiveRows { feeder: u32, rows: Vec<RowRange> },
     /// Everything of the run is safe; forget it.
     Finished(RunId),
     /// Stop all users of a run at once and forget it.
     Abandon {
-        /// Which run.
         run: RunId,
         /// Sealed deltas of it that are not known to be safe, and are given up with what was measured.
         lost_deltas: usize,
     },
-    /// The worker has left in good order, or could not in time.
+    /// The worker has left gracefully, or could not in time.
     Retired {
         /// Sealed deltas with something that was measured that are not known to be safe.
         lost_deltas: usize,
     },
     /// The leader does not want the worker now, and is asked again later. Told each time.
-    PutOff {
-        /// Why.
-        reason: Arc<str>,
-    },
+    PutOff { reason: Arc<str> },
     /// A drill: the process ends at once, as if it had been killed.
     Die,
     /// The worker is not wanted, or cannot reach any master: its process is to end with an error.
-    Rejected {
-        /// Why.
-        reason: Arc<str>,
-    },
+    Rejected { reason: Arc<str> },
 }
 
-/// A user to start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UserStart {
     /// Its index in the plan.
     pub index: u64,
-    /// Its class.
     pub class: usize,
     /// When it should start, in plan time.
     pub intended_start_us: u64,

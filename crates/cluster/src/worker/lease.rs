@@ -22,7 +22,7 @@ impl Lease {
         let length_us = length_ms.map(|ms| ms.saturating_mul(1_000));
         match (self.length_us, length_us) {
             (_, None) => self.until_us = FOREVER,
-            // It has ended as long as nothing is known of when it began: whoever sets a length renews it, too.
+            // It has ended as long as nothing is known of when it began: the caller that sets a length renews it, too.
             (None, Some(_)) => self.until_us = 0,
             (Some(_), Some(_)) => {}
         }

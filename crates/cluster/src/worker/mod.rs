@@ -134,8 +134,8 @@ impl WorkerCore {
         [self.session.next_us(), run, hook, deadline].into_iter().flatten().min().map(|next| next.max(self.now_us))
     }
 
-    /// Until when users may send requests; `u64::MAX` without end. Whoever sends one looks at it before: a process that
-    /// was paused may find its lease ended before it finds the time for a tick.
+    /// Until when users may send requests; `u64::MAX` without end. A user that sends one looks at it before: a process
+    /// that was paused may find its lease ended before it finds the time for a tick.
     #[must_use]
     pub fn may_send_until_us(&self) -> u64 {
         self.run.as_ref().map_or(self.lease.until_us(), |run| run.may_send_until_us(&self.lease))
@@ -239,8 +239,8 @@ impl WorkerCore {
             RunEvent::UsersStopped => active.users_stopped(now_us).into_iter().collect(),
             RunEvent::SlotsLeft { epoch } => active.slots_left(epoch).into_iter().collect(),
             RunEvent::Exhausted(reason) => active.exhausted(reason, now_us).into_iter().collect(),
-            // Nobody has drawn yet: these are the last words of users from when the worker was in this run before, whose
-            // rows went with them.
+            // Nobody has drawn yet: these are the last messages of users from when the worker was in this run before,
+            // whose rows went with them.
             RunEvent::Rows(RowRequest::Lease { .. } | RowRequest::Close { .. }) if !active.is_launched() => Vec::new(),
             RunEvent::Rows(RowRequest::Lease { feeder, used, want }) => {
                 self.row_requests += 1;
@@ -262,7 +262,7 @@ impl WorkerCore {
                 self.hooks.report().into_iter().chain(self.welcome(last_seq, lease_ms, heartbeat_ms)).collect()
             }
             // Before the leader has answered, what it said to an earlier greeting may still arrive. A lease would begin
-            // anew, and deltas of this run would count as safe that have the numbers of others.
+            // again, and deltas of this run would count as safe that have the numbers of others.
             ToWorker::Welcome { .. } => Vec::new(),
             ToWorker::Acknowledge { .. } if self.session.is_greeting() => Vec::new(),
             ToWorker::HeartbeatHeard { sent_us, plan } => {
@@ -411,7 +411,7 @@ impl WorkerCore {
                     return Vec::new();
                 }
                 let lost_deltas = self.run.as_ref().map_or(0, |run| run.outbox.with_samples());
-                // One that stops its users only now has not left in good order.
+                // One that stops its users only now has not left gracefully.
                 let goodbye = is_done.then(|| say(FromWorker::Goodbye));
                 self.stay = Stay::Gone;
                 self.abandon().into_iter().chain(goodbye).chain([Output::Retired { lost_deltas }]).collect()

@@ -140,7 +140,7 @@ impl OpenLoad {
         self.changes.insert(place, change);
     }
 
-    /// Carries out the changes that are to come, in a break that ends with [`Self::skip_to`]: nothing is served before.
+    /// Executes the changes that are to come, in a break that ends with [`Self::skip_to`]: nothing is served before.
     pub fn change_now(&mut self) {
         while let Some(Change { at_us, to }) = self.changes.pop_front() {
             // Up to its last edit a plan is what it was, and all arbiters go on at one instant: an edit that is still

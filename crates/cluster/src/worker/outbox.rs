@@ -72,7 +72,7 @@ impl Outbox {
         due
     }
 
-    /// A leader has said what it has: everything else is to be sent, whoever was sent it before.
+    /// A leader has said what it has: everything else is to be sent, whichever master was sent it before.
     pub fn rewind(&mut self) {
         (self.sent, self.unanswered_since_us, self.answer_took_us) = (0, None, 0);
     }

@@ -283,7 +283,7 @@ impl ActiveRun {
             self.phase = Phase::Running;
             self.drained_by_us = None;
             self.users.restart(&self.plan, plan_us);
-            // Before arrivals are let in again, which are those of the new plan.
+            // Before arrivals are readmitted, which are those of the new plan.
             outputs.extend(self.change_arrivals(0));
             outputs.push(Output::Resume);
         }
@@ -340,11 +340,11 @@ impl ActiveRun {
             return None;
         }
         self.exhausted = self.plan_us(now_us).map(|at_us| (at_us, reason));
-        self.wish_to_stop()
+        self.request_stop()
     }
 
     /// What the leader is told of that, until the plan has an end: it may have missed it.
-    fn wish_to_stop(&self) -> Option<Output> {
+    fn request_stop(&self) -> Option<Output> {
         let (at_us, reason) = self.exhausted.filter(|_| self.phase == Phase::Running)?;
         Some(Output::Send(FromWorker::StopRun { run: self.id, at_us, reason }))
     }
@@ -361,7 +361,7 @@ impl ActiveRun {
         let to_us = delta.interval.to_us;
         self.outbox.push(delta);
         self.sealed_since_drained += 1;
-        self.wish_to_stop().into_iter().chain(self.seal_if_due(to_us)).collect()
+        self.request_stop().into_iter().chain(self.seal_if_due(to_us)).collect()
     }
 
     fn seal_if_due(&mut self, plan_us: u64) -> Option<Output> {

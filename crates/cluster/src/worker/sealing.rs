@@ -175,7 +175,7 @@ impl Sealing {
             users: sealed.users,
             cpu_permille: sealed.cpu_permille,
             measurements: sealed.measurements,
-            // Whoever has the users says it.
+            // The process that has the users says it.
             is_held_back: false,
             load: Some(LoadReport {
                 time: load,

@@ -122,7 +122,7 @@ impl Users {
         self.is_restarting = true;
     }
 
-    /// Takes other slots. Whoever calls it stops the users of those that were lost.
+    /// Takes other slots. The code that calls it stops the users of those that were lost.
     pub(super) fn move_to(&mut self, slots: SlotSet) {
         let before = std::mem::replace(&mut self.slots, slots);
         self.missing.retain(|user| self.slots.owns_user(*user));

@@ -5,7 +5,6 @@ use std::time::Duration;
 /// The port for masters and workers.
 pub const PORT: u16 = 5557;
 
-/// The web port.
 pub const WEB_PORT: u16 = 8089;
 
 /// The address to listen on: all of them.

@@ -47,7 +47,7 @@ pub struct MasterConfig {
     pub max_retries: u32,
     /// What it may use.
     pub resources: ResourceLimits,
-    /// Its own folder of data: the log, snapshots and files.
+    /// Its own directory of data: the log, snapshots and files.
     pub data_dir: PathBuf,
     /// What everyone in the cluster knows, or masters alone if workers have a secret of their own.
     pub secret: Option<Secret>,
@@ -89,13 +89,11 @@ impl MasterConfig {
 /// One master of a cluster, as the others know it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeConfig {
-    /// Its name.
     pub name: String,
     /// Where masters and workers reach it.
     pub host: String,
     /// Its port for masters and workers.
     pub port: u16,
-    /// Its web port.
     pub web_port: u16,
     /// Of two masters that could lead, the one with the higher priority does.
     pub priority: i64,
@@ -114,9 +112,9 @@ pub struct WebConfig {
     pub base_path: String,
     /// Whether Locust's interface chooses and changes user classes.
     pub class_picker: bool,
-    /// The folder of a front end that is served in place of the web pages.
+    /// The directory of a front end that is served in place of the web pages.
     pub build_path: Option<PathBuf>,
-    /// Who may log in; if nobody is named, everybody is let in.
+    /// Who may log in; if nobody is named, everybody is admitted.
     pub users: Vec<WebUser>,
     /// Whose `X-Forwarded-*` headers are believed.
     pub trusted_proxies: Vec<TrustedProxy>,

@@ -35,21 +35,20 @@ pub struct MasterOverrides {
     pub web_base_path: Option<String>,
     /// Whether Locust's interface chooses and changes user classes.
     pub class_picker: bool,
-    /// The folder of a front end that is served in place of the web pages.
+    /// The directory of a front end that is served in place of the web pages.
     pub build_path: Option<PathBuf>,
     /// The certificate that it speaks HTTPS with.
     pub tls_cert: Option<PathBuf>,
-    /// Its key.
     pub tls_key: Option<PathBuf>,
     /// Who may log in to it, alone.
     pub web_auth: Option<Credentials>,
-    /// Whether somebody must be named who may log in.
+    /// Whether a user must be named who may log in.
     pub web_login: bool,
     /// How many workers a run waits for.
     pub expect_workers: Option<usize>,
     /// How long; zero for ever.
     pub expect_wait: Option<Duration>,
-    /// The folder in which it has its folder of data.
+    /// The directory in which it has its directory of data.
     pub data_dir: Option<PathBuf>,
     /// Where it can be observed.
     pub ports: ObservedPorts,
@@ -63,7 +62,6 @@ pub enum MasterError {
     /// There is no master of that name.
     #[error("unknown master {name:?}{}; allowed: {}", meant(.name, .known), .known.join(", "))]
     UnknownNode {
-        /// The name.
         name: String,
         /// The names that there are.
         known: Vec<String>,
@@ -74,12 +72,9 @@ pub enum MasterError {
         /// The names that there are.
         known: Vec<String>,
     },
-    /// The name of a master without a list is also that of its folder.
+    /// The name of a master without a list is also that of its directory.
     #[error("invalid master name {name:?}; allowed: letters, digits, dots, `-` and `_`")]
-    BadName {
-        /// The name.
-        name: String,
-    },
+    BadName { name: String },
     /// Nobody could log in, and a login is asked for.
     #[error("--web-login needs a user: --web-auth, or a configuration with master.web.auth_credentials")]
     NobodyMayLogIn,
@@ -92,7 +87,6 @@ pub enum MasterError {
     /// Two things would listen on the same port.
     #[error("port {port} is used twice, by {first} and by {second}")]
     PortTakenTwice {
-        /// The port.
         port: u16,
         /// What takes it.
         first: &'static str,

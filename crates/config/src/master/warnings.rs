@@ -9,7 +9,7 @@ use crate::network::is_loopback;
 use crate::quantity::span_text;
 use crate::secret::Secret;
 
-/// Heartbeats within an election time-out that a busy network needs.
+/// Heartbeats within an election timeout that a busy network needs.
 const HEARTBEATS_PER_TIMEOUT: u32 = 5;
 
 /// Below this a secret can be guessed by trying.

@@ -106,7 +106,7 @@ fn refuse_twins(
     }
 }
 
-/// Time-out and heartbeats of elections.
+/// Timeout and heartbeats of elections.
 fn election(
     reader: &mut Reader<'_>,
     parent: &Object<'_>,

@@ -98,13 +98,12 @@ pub struct WrittenCluster {
 /// What a file says about one master.
 #[derive(Clone, Debug, PartialEq)]
 pub struct WrittenNode {
-    /// Its name, which can be that of a folder.
+    /// Its name, which can be that of a directory.
     pub name: String,
     /// Where other masters and workers reach it.
     pub host: String,
     /// Its port for masters and workers.
     pub port: Option<u16>,
-    /// Its web port.
     pub web_port: Option<u16>,
     /// Its priority in elections.
     pub priority: Option<i64>,
@@ -115,7 +114,6 @@ pub struct WrittenNode {
 pub struct WrittenWeb {
     /// The address to listen on.
     pub host: Option<String>,
-    /// The port.
     pub port: Option<u16>,
     /// What stands before every path.
     pub base_path: Option<String>,

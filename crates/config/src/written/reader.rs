@@ -21,7 +21,7 @@ const SPAN: &str = "a duration such as `30` (seconds), `500ms` or `1m 30s`";
 pub(super) struct Reader<'s> {
     pub(super) problems: Problems,
     pub(super) surroundings: &'s ConfigContext<'s>,
-    /// The folder of the configuration file.
+    /// The directory of the configuration file.
     pub(super) folder: PathBuf,
 }
 
@@ -30,7 +30,7 @@ impl Reader<'_> {
     pub(super) fn section<'n>(&mut self, parent: &Object<'n>, key: &str, section: &Section) -> Option<Object<'n>> {
         let cursor = parent.get(key)?;
         if let NodeValue::Text(_) = cursor.node.value {
-            // Whoever forgot a colon may have written a secret behind it.
+            // An operator who forgot a colon may have written a secret behind it.
             let keys = section.keys.join(", ");
             let message = format!("found a string, expected an object with the keys {keys}, each followed by `: `");
             self.problems.of_node(&cursor, message);
@@ -169,12 +169,12 @@ impl Reader<'_> {
         })
     }
 
-    /// The name of a file or folder that the program writes, from the current folder.
+    /// The name of a file or directory that the program writes, from the current directory.
     pub(super) fn written_path(&mut self, object: &Object<'_>, key: &str) -> Option<PathBuf> {
         self.parsed(object, key, "the name of a file", non_empty).map(PathBuf::from)
     }
 
-    /// The name of a file that the program reads, from the folder of the configuration.
+    /// The name of a file that the program reads, from the directory of the configuration.
     pub(super) fn read_path(&mut self, object: &Object<'_>, key: &str) -> Option<PathBuf> {
         let folder: &Path = &self.folder.clone();
         self.parsed(object, key, "the name of a file", non_empty).map(|name| folder.join(name))

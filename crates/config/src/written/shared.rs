@@ -119,7 +119,7 @@ impl Reader<'_> {
     }
 }
 
-/// The name of a master, which is also that of its folder of data.
+/// The name of a master, which is also that of its directory of data.
 ///
 /// # Errors
 /// What is wrong with it.

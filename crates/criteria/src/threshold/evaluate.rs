@@ -1,7 +1,7 @@
 //! Judges thresholds, once a second while a run goes on and finally at its end.
 //!
-//! Pure and cheap to replicate: a handful of whole numbers a threshold, and sums of the last seconds. Whoever advances the
-//! watch says how many seconds of plan time are complete, that is behind the watermark.
+//! Pure and cheap to replicate: a handful of whole numbers a threshold, and sums of the last seconds. The caller that
+//! advances the watch says how many seconds of plan time are complete, that is behind the watermark.
 
 use std::ops::RangeInclusive;
 
@@ -17,7 +17,7 @@ use super::result::{ThresholdResult, Verdict, Violation};
 use super::seconds::Seconds;
 use super::{Judged, Operator, Threshold, script};
 
-/// Where the thresholds of a run stand. Statistics that start afresh need a new one: what was measured before no longer
+/// Where the thresholds of a run stand. Statistics that are reset need a new one: what was measured before no longer
 /// counts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThresholdWatch {
@@ -55,7 +55,7 @@ impl ThresholdWatch {
         let newest_s = stats.newest_s();
         self.states.resize(thresholds.len(), ThresholdState::default());
         for (threshold, state) in thresholds.iter().zip(&mut self.states) {
-            let waited_for_s = newest_s.saturating_sub(threshold.patience().as_secs());
+            let waited_for_s = newest_s.saturating_sub(threshold.wait_max().as_secs());
             state.advance(threshold, stats, &self.seconds, complete_s.max(waited_for_s).min(end_s));
         }
         let judged_s = self.states.iter().map(|state| state.judged_until_s).min().unwrap_or(newest_s);

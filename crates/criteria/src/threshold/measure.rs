@@ -37,7 +37,6 @@ pub(super) struct Fraction {
 /// What a threshold found.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Found {
-    /// A figure.
     Figure(Fraction),
     /// There were no requests to take it from.
     NoRequests,

@@ -37,7 +37,6 @@ pub struct Threshold {
     pub operator: Operator,
     /// The limit, in the unit of the metric.
     pub limit: Quantity,
-    /// When it is judged.
     pub judged: Judged,
     /// Whether the run is stopped as soon as the threshold has failed.
     pub abort: bool,
@@ -129,7 +128,7 @@ impl Threshold {
 
     /// How long a second waits for a worker that does not report, until it is judged without that worker. Rates and counts
     /// are lower then, and seem to violate a limit that they have to reach.
-    fn patience(&self) -> Duration {
+    fn wait_max(&self) -> Duration {
         // Over the whole run, counts are judged by what they may still become.
         let adds_up = self.is_per_second()
             || matches!(

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 pub struct Quantity {
     /// How many of the unit.
     pub value: u64,
-    /// The unit.
     pub unit: Unit,
 }
 
@@ -22,7 +21,6 @@ pub enum Unit {
     Microseconds,
     /// Millionths of the whole: 10 000 is 1 %.
     PartsPerMillion,
-    /// Millionths of one per second.
     MillionthsPerSecond,
     /// Pieces.
     Count,

@@ -17,7 +17,7 @@ use h2::{Reason, RecvStream};
 use tokio::net::TcpListener;
 use tokio::task::{LocalSet, spawn_local};
 
-use crate::call::{Call, Interest, Outcome, Progress, ReplyRules};
+use crate::call::{Call, CallOutcome, Interest, Progress, ReplyRules};
 use crate::framing::frame_bytes;
 use crate::head::RequestHead;
 
@@ -90,7 +90,7 @@ struct User {
 }
 
 impl User {
-    async fn call(&mut self, script: &str, messages: &[&[u8]], is_single: bool) -> (Outcome, Vec<Bytes>) {
+    async fn call(&mut self, script: &str, messages: &[&[u8]], is_single: bool) -> (CallOutcome, Vec<Bytes>) {
         let headers =
             Rc::from([(HeaderName::parse("x-script").expect("valid"), HeaderValue::from_str(script).expect("valid"))]);
         let timeout = if script == "silent" { Duration::from_millis(200) } else { Duration::from_secs(60) };

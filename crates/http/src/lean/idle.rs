@@ -6,7 +6,7 @@ use actix_http::uri::Authority;
 use akrida_model::http::connection::ConnectionRules;
 
 use crate::counts;
-use crate::open_connections::Counted;
+use crate::open_connections::ConnectionGuard;
 use crate::stream::Stream;
 use crate::target::Target;
 
@@ -23,7 +23,7 @@ pub(crate) struct Connection {
     usage: Usage,
     /// When its last response was read to its end.
     idle_since: Option<Instant>,
-    counted: Counted,
+    counted: ConnectionGuard,
 }
 
 /// What a connection has been through.
@@ -55,7 +55,14 @@ impl Connection {
     /// One that was just opened.
     pub(crate) fn new(target: &Target, stream: Stream) -> Box<Self> {
         let (https, authority) = (target.https(), target.authority().clone());
-        Box::new(Self { https, authority, stream, usage: Usage::new(), idle_since: None, counted: Counted::new() })
+        Box::new(Self {
+            https,
+            authority,
+            stream,
+            usage: Usage::new(),
+            idle_since: None,
+            counted: ConnectionGuard::new(),
+        })
     }
 
     /// Notes that a request on it ended at this time. Whether the rules let it be used again.

@@ -1,4 +1,4 @@
-//! Heads that were read before. A server says the same over and over, but for the date once a second: then a head is
+//! Heads that were read before. A server says the same over and over, except for the date once a second: then a head is
 //! compared with one that is known, byte for byte, and not read again.
 
 use super::head::{self, Head};

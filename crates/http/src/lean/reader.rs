@@ -56,7 +56,6 @@ pub(super) struct Received {
 pub(super) enum Progress {
     /// More bytes are needed.
     Partial,
-    /// It is complete.
     Complete {
         /// Whether bytes followed that nobody asked for.
         surplus: bool,

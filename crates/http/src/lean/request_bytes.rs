@@ -31,7 +31,7 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
     for (name, value) in exchange.headers() {
         let value = value.as_bytes();
         if *name == CONNECTION {
-            // Whether the connection stays open is decided here; a wish to close it is heard.
+            // Whether the connection stays open is decided here; a request to close it is heard.
             close |= value.eq_ignore_ascii_case(b"close");
         } else if exchange.cookie.is_some() && *name == COOKIE {
             if let Some(cookies) = jar.take() {

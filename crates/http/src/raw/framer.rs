@@ -16,7 +16,6 @@ const HEADERS_MAX: usize = 99;
 pub(super) enum Progress {
     /// More bytes belong to it.
     Partial,
-    /// It is complete.
     Complete,
     /// Its end cannot be told: the caller's parser has to decide.
     Unknown,

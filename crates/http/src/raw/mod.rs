@@ -34,7 +34,7 @@ use crate::dns::{KnownAddresses, Resolver};
 use crate::lean::wire::has_input;
 use crate::limits;
 use crate::meter::PROBE_AFTER;
-use crate::open_connections::Counted;
+use crate::open_connections::ConnectionGuard;
 use crate::pinned_addresses::{self, PinnedAddresses};
 use crate::stream::Stream;
 
@@ -109,9 +109,7 @@ pub struct Timeouts {
 pub enum Fault {
     /// An error number of the operating system.
     Os(i32),
-    /// A timeout.
     Timeout,
-    /// The timeout of the handshake.
     HandshakeTimeout,
     /// The name has no address.
     Lookup,
@@ -123,7 +121,7 @@ pub enum Fault {
 
 /// What has come of an operation. It stays valid when the operation is dropped.
 #[derive(Debug, Default)]
-pub struct Outcome {
+pub struct OperationOutcome {
     /// What was read.
     pub bytes: Vec<u8>,
     /// Set if that is a whole regular response, or the start of a stream with a regular head.
@@ -160,7 +158,7 @@ pub struct RawConnection {
 
 struct Open {
     stream: Stream,
-    counted: Counted,
+    counted: ConnectionGuard,
     used_at: Instant,
     has_answered: bool,
 }
@@ -190,7 +188,13 @@ impl RawConnection {
     }
 
     /// Does an operation. If this is dropped before its end, the connection must be dropped, too.
-    pub async fn perform(&mut self, network: &RawNetwork, operation: Operation, timeouts: Timeouts, out: &mut Outcome) {
+    pub async fn perform(
+        &mut self,
+        network: &RawNetwork,
+        operation: Operation,
+        timeouts: Timeouts,
+        out: &mut OperationOutcome,
+    ) {
         out.fault = self.try_perform(network, operation, timeouts, out).await.err();
         if out.has_ended || out.regular.is_some_and(|regular| !regular.keep_alive && !self.is_stream) {
             self.open = None;
@@ -206,7 +210,7 @@ impl RawConnection {
         network: &RawNetwork,
         operation: Operation,
         timeouts: Timeouts,
-        out: &mut Outcome,
+        out: &mut OperationOutcome,
     ) -> Result<(), Fault> {
         let begins_request = !matches!(operation, Operation::Read | Operation::Describe) && !self.is_mid_request;
         if begins_request && !self.open.as_mut().is_some_and(Open::is_usable) {
@@ -253,7 +257,12 @@ impl RawConnection {
         read
     }
 
-    async fn connect(&self, network: &RawNetwork, limit: Option<Duration>, out: &mut Outcome) -> Result<Open, Fault> {
+    async fn connect(
+        &self,
+        network: &RawNetwork,
+        limit: Option<Duration>,
+        out: &mut OperationOutcome,
+    ) -> Result<Open, Fault> {
         let tls = match &self.security {
             Security::Plain => None,
             Security::Tls(config) => Some(TlsConnector::service(Arc::clone(config))),
@@ -288,11 +297,16 @@ impl RawConnection {
                 Stream::Tls(Box::new(secured.into_parts().0))
             }
         };
-        Ok(Open { stream, counted: Counted::new(), used_at: Instant::now(), has_answered: false })
+        Ok(Open { stream, counted: ConnectionGuard::new(), used_at: Instant::now(), has_answered: false })
     }
 
     /// Reads until the response is complete, cannot be followed, or fills a piece.
-    async fn read(&mut self, network: &RawNetwork, limit: Option<Duration>, out: &mut Outcome) -> Result<(), Fault> {
+    async fn read(
+        &mut self,
+        network: &RawNetwork,
+        limit: Option<Duration>,
+        out: &mut OperationOutcome,
+    ) -> Result<(), Fault> {
         let Some(open) = &mut self.open else { return Ok(()) };
         while out.bytes.len() < limits::RAW_PIECE_BYTES_MAX {
             let added = match within(limit, open.read(network, &mut out.bytes)).await {

@@ -12,7 +12,7 @@ use akrida_model::document::problem::Position;
 use serde_json::{Value, json};
 
 use super::entry::Recorded;
-use super::tokens::{self, Place, is_csrf_name, is_id_name, words};
+use super::tokens::{self, ValueLocation, is_csrf_name, is_id_name, words};
 use super::value_path;
 
 /// A scenario has not many more patterns.
@@ -70,7 +70,7 @@ struct Variable {
 pub(super) struct Correlation {
     responses: Vec<Response>,
     /// The responses that had a value, and where.
-    sources: HashMap<String, Vec<(usize, Place)>>,
+    sources: HashMap<String, Vec<(usize, ValueLocation)>>,
     /// Values that were sent as they are. A response that repeats one is not its source.
     constants: HashSet<String>,
     variables: HashMap<String, Variable>,
@@ -162,10 +162,10 @@ impl Correlation {
         let is_taken = |name: &str| self.extractions.iter().any(|known| known.variable == name);
         let variable = Variable {
             name: unique_identifier(&usage.name.to_lowercase(), is_taken),
-            is_id: matches!(place, Place::Id(..)),
-            is_number: matches!(place, Place::Id(_, true)),
+            is_id: matches!(place, ValueLocation::Id(..)),
+            is_number: matches!(place, ValueLocation::Id(_, true)),
         };
-        let cookie_filters = if let Place::Cookie(_, filters) = place { Some(filters.clone()) } else { None };
+        let cookie_filters = if let ValueLocation::Cookie(_, filters) = place { Some(filters.clone()) } else { None };
         self.extractions.push(Extraction { step, variable: variable.name.clone(), from, cookie_filters });
         self.variables.insert(value.to_owned(), variable.clone());
         Some(variable)
@@ -197,13 +197,15 @@ impl Response {
 }
 
 /// The place of a value as `extract` has it, if it can be told from others.
-fn locate(value: &str, place: &Place, body: &str) -> Option<Value> {
+fn locate(value: &str, place: &ValueLocation, body: &str) -> Option<Value> {
     match place {
-        Place::Body(fallback) => value_path::locate(value, body).or(fallback.clone()),
-        Place::InHeader(name, text) => Some(json!({ "header": name, "regex": value_path::pattern(value, text)? })),
-        Place::Exact(from) | Place::Id(from, _) => Some(from.clone()),
-        Place::Cookie(name, _) => Some(json!({ "cookie": name, "default": "" })),
-        Place::Field(_) => None,
+        ValueLocation::Body(fallback) => value_path::locate(value, body).or(fallback.clone()),
+        ValueLocation::InHeader(name, text) => {
+            Some(json!({ "header": name, "regex": value_path::pattern(value, text)? }))
+        }
+        ValueLocation::Exact(from) | ValueLocation::Id(from, _) => Some(from.clone()),
+        ValueLocation::Cookie(name, _) => Some(json!({ "cookie": name, "default": "" })),
+        ValueLocation::Field(_) => None,
     }
 }
 

@@ -25,7 +25,7 @@ const INERT_HEADERS: &[&str] =
     &["access-control", "alt-svc", "content-security", "content-type", "nel", "report", "server", "set-cookie", "via"];
 
 /// Where a value stands in a response.
-pub(super) enum Place {
+pub(super) enum ValueLocation {
     /// Somewhere in the body; as `extract` has it, if no pattern finds it.
     Body(Option<Value>),
     /// Somewhere in a header: its name and value.
@@ -41,7 +41,7 @@ pub(super) enum Place {
     Field(String),
 }
 
-impl Place {
+impl ValueLocation {
     /// Whether a value that is sent under this name may come from here.
     pub(super) fn is_source_for(&self, name: &str) -> bool {
         let letters = |name: &str| name.replace(['_', '-'], "").to_lowercase();
@@ -54,7 +54,7 @@ impl Place {
 }
 
 /// The values of a response with their places, the most reliable place first.
-pub(super) fn find(entry: &Recorded<'_>, body: &str) -> Vec<(String, Place)> {
+pub(super) fn find(entry: &Recorded<'_>, body: &str) -> Vec<(String, ValueLocation)> {
     let mut found = Vec::new();
     let has_created = entry.method == "POST" && entry.status < 400;
     match serde_json::from_str::<Value>(body) {
@@ -65,33 +65,35 @@ pub(super) fn find(entry: &Recorded<'_>, body: &str) -> Vec<(String, Place)> {
         Err(_) => in_form_fields(body, &mut found),
     }
     for (name, value) in entry.cookies_set().into_iter().filter(|(name, value)| is_named_token(name, value)) {
-        found.push((value.to_owned(), Place::Cookie(name.to_owned(), String::new())));
+        found.push((value.to_owned(), ValueLocation::Cookie(name.to_owned(), String::new())));
         let escapes = ["%3D", "%2B", "%2F", "%3A", "%7C"].into_iter().filter(|escape| value.contains(escape));
         let decode = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
         let filters: String = escapes.map(|escape| format!(" | replace('{escape}', '{}')", decode(escape))).collect();
-        found.extend((!filters.is_empty()).then(|| (decode(value), Place::Cookie(name.to_owned(), filters))));
+        found.extend((!filters.is_empty()).then(|| (decode(value), ValueLocation::Cookie(name.to_owned(), filters))));
     }
-    found.extend(words(body).map(|word| (word.to_owned(), Place::Body(None))));
+    found.extend(words(body).map(|word| (word.to_owned(), ValueLocation::Body(None))));
     for (name, value) in entry.response_headers() {
         let name = name.to_lowercase();
         if INERT_HEADERS.iter().any(|start| name.starts_with(start)) {
             continue;
         }
         if is_named_token(&name, value) && !value.contains([' ', ':']) {
-            found.push((value.to_owned(), Place::Exact(json!({ "header": name }))));
+            found.push((value.to_owned(), ValueLocation::Exact(json!({ "header": name }))));
         }
-        found.extend(words(value).map(|word| (word.to_owned(), Place::InHeader(name.clone(), value.to_owned()))));
+        found.extend(
+            words(value).map(|word| (word.to_owned(), ValueLocation::InHeader(name.clone(), value.to_owned()))),
+        );
         let last = value.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
         if has_created && name == "location" && last.len() >= ID_BYTES_MIN && last.parse::<u64>().is_ok() {
-            found.push((last.to_owned(), Place::Id(json!({ "header": name, "regex": r"(\d+)/?$" }), false)));
+            found.push((last.to_owned(), ValueLocation::Id(json!({ "header": name, "regex": r"(\d+)/?$" }), false)));
         }
     }
     found
 }
 
-fn in_json(key: &str, value: &Value, found: &mut Vec<(String, Place)>) {
+fn in_json(key: &str, value: &Value, found: &mut Vec<(String, ValueLocation)>) {
     match value {
-        Value::String(text) if is_named_token(key, text) => found.push((text.clone(), Place::Body(None))),
+        Value::String(text) if is_named_token(key, text) => found.push((text.clone(), ValueLocation::Body(None))),
         Value::Array(items) => items.iter().for_each(|item| in_json(key, item, found)),
         Value::Object(entries) => entries.iter().for_each(|(key, item)| in_json(key, item, found)),
         _ => {}
@@ -99,15 +101,15 @@ fn in_json(key: &str, value: &Value, found: &mut Vec<(String, Place)>) {
 }
 
 /// The short values outside of lists: those in them belong to what was searched for, not to the visitor.
-fn in_objects(value: &Value, path: &str, has_created: bool, found: &mut Vec<(String, Place)>) {
+fn in_objects(value: &Value, path: &str, has_created: bool, found: &mut Vec<(String, ValueLocation)>) {
     for (key, item) in value.as_object().into_iter().flatten() {
         let path = format!("{path}{}", member(key));
         let text = item.as_str().map(str::to_owned).or(item.as_u64().map(|number| number.to_string()));
         match text.filter(|text| may_be_id(text)) {
             Some(text) if has_created && is_id_name(key) => {
-                found.push((text, Place::Id(path.into(), item.is_number())))
+                found.push((text, ValueLocation::Id(path.into(), item.is_number())))
             }
-            Some(text) if !is_named_token(key, &text) => found.push((text, Place::Field(key.clone()))),
+            Some(text) if !is_named_token(key, &text) => found.push((text, ValueLocation::Field(key.clone()))),
             Some(_) => {}
             None => in_objects(item, &path, has_created, found),
         }
@@ -119,7 +121,7 @@ fn may_be_id(text: &str) -> bool {
 }
 
 /// The values of `<input>` and `<meta>`, which may have character references, and their attributes in any order.
-fn in_form_fields(html: &str, found: &mut Vec<(String, Place)>) {
+fn in_form_fields(html: &str, found: &mut Vec<(String, ValueLocation)>) {
     static TAG: LazyLock<Regex> = LazyLock::new(|| Regex::new("<(?i-u:(input|meta))[^<>]*>").expect("valid"));
     static ATTRIBUTE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"([A-Za-z-]+)=(?:"([^"]*)"|'([^']*)'|([^ \n>]*))"#).expect("valid"));
@@ -134,9 +136,9 @@ fn in_form_fields(html: &str, found: &mut Vec<(String, Place)>) {
         let (Some(name), Some(value)) = (attribute("name"), attribute(key)) else { continue };
         let selector = format!("{element}[name={}]", Value::from(&*name));
         if seen.insert(selector.clone()) && is_named_token(&name, &value) {
-            found.push((value, Place::Body(Some(json!({ "css": selector, "attribute": key })))));
+            found.push((value, ValueLocation::Body(Some(json!({ "css": selector, "attribute": key })))));
         } else if attribute("type").is_some_and(|kind| kind.eq_ignore_ascii_case("hidden")) && may_be_id(&value) {
-            found.push((value, Place::Field(name)));
+            found.push((value, ValueLocation::Field(name)));
         }
     }
 }

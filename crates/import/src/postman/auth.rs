@@ -4,7 +4,7 @@ use akrida_draft::draft::{Auth, Request};
 use akrida_draft::text::on_one_line;
 
 use super::url::escape;
-use super::variables::Place;
+use super::variables::RequestPart;
 use super::{Import, text_of};
 use crate::node::Node;
 use crate::secret::is_secret_name;
@@ -29,7 +29,7 @@ impl Import<'_> {
             "noauth" => {}
             "basic" => {
                 let [username, password] =
-                    ["username", "password"].map(|name| self.template(&text(name), Place::Text, auth));
+                    ["username", "password"].map(|name| self.template(&text(name), RequestPart::Text, auth));
                 set_auth(request, Auth::Basic { username, password });
             }
             "bearer" => self.add_token("Bearer", &text("token"), auth, request),
@@ -40,7 +40,8 @@ impl Import<'_> {
                 }) {
                     self.notes.add(auth.at, format!("the setting `{key}` of the credentials is left out"));
                 }
-                let fields = fields.into_iter().map(|(key, value)| (key, self.template(&value, Place::Text, auth)));
+                let fields =
+                    fields.into_iter().map(|(key, value)| (key, self.template(&value, RequestPart::Text, auth)));
                 set_auth(request, Auth::Scheme(scheme, fields.collect()));
             }
             "oauth2" if text("accessToken").is_empty() => {
@@ -58,7 +59,7 @@ impl Import<'_> {
             "apikey" if text("in") == "query" => self.add_parameter(&text("key"), &text("value"), auth, request),
             "apikey" => {
                 let name = self.name_of_field(&text("key"), auth);
-                let template = self.key_template(&name, &text("value"), Place::Text, auth);
+                let template = self.key_template(&name, &text("value"), RequestPart::Text, auth);
                 request.headers.retain(|(known, _)| !known.eq_ignore_ascii_case(&name));
                 self.append_header(request, &name, template, auth);
             }
@@ -71,9 +72,9 @@ impl Import<'_> {
         if self.variables.resolve(token).is_empty() {
             self.variables.record_empty_credentials(token, auth.at);
         } else if prefix == "Bearer" {
-            set_auth(request, Auth::Bearer(self.template(token, Place::Text, auth)));
+            set_auth(request, Auth::Bearer(self.template(token, RequestPart::Text, auth)));
         } else {
-            let template = self.template(format!("{prefix} {token}").trim_start(), Place::Text, auth);
+            let template = self.template(format!("{prefix} {token}").trim_start(), RequestPart::Text, auth);
             request.headers.retain(|(name, _)| !name.eq_ignore_ascii_case("authorization"));
             self.append_header(request, "Authorization", template, auth);
         }
@@ -85,13 +86,13 @@ impl Import<'_> {
         let (base, query) = request.url.split_once('?').unwrap_or((&request.url, ""));
         let others = query.split('&').filter(|pair| !pair.is_empty() && pair.split('=').next() != Some(&name));
         let others: String = others.map(|pair| format!("{pair}&")).collect();
-        let value = self.key_template(&name, &escape(value, &['&', '#']), Place::Url, auth);
+        let value = self.key_template(&name, &escape(value, &['&', '#']), RequestPart::Url, auth);
         request.url =
             akrida_draft::text::address(&format!("{base}?{others}{}={value}", akrida_draft::text::literal(&name))).0;
     }
 
     /// An API key, which is a secret whatever its name is.
-    fn key_template(&mut self, name: &str, value: &str, place: Place, auth: &Node) -> String {
+    fn key_template(&mut self, name: &str, value: &str, place: RequestPart, auth: &Node) -> String {
         let value = if is_secret_name(name) { value.to_owned() } else { self.variables.declare_secret(value, auth.at) };
         self.template(&value, place, auth)
     }

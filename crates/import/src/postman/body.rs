@@ -6,7 +6,7 @@ use akrida_draft::draft::{Body, Part, Request};
 use akrida_draft::text::{is_media_type, literal, on_one_line};
 use serde_json::Value;
 
-use super::variables::Place;
+use super::variables::RequestPart;
 use super::{Import, enabled, text_of};
 use crate::json::{is_too_deep, with_texts};
 use crate::node::Node;
@@ -78,11 +78,11 @@ impl Import<'_> {
             .flatten()
             .filter(|_| escapes(&self.variables.resolve(text)) == escapes(text));
         if let Some(tree) = tree {
-            request.body = Body::Json(with_texts(tree, &mut |text| self.template(text, Place::JsonString, node)));
+            request.body = Body::Json(with_texts(tree, &mut |text| self.template(text, RequestPart::JsonString, node)));
             remove_content_type_unless(request, |value| value != JSON);
             return;
         }
-        request.body = Body::Text(self.template(text, Place::Text, node));
+        request.body = Body::Text(self.template(text, RequestPart::Text, node));
         if content_type(request).is_none() {
             request.headers.push(("Content-Type".to_owned(), default_type.to_owned()));
         }
@@ -106,7 +106,10 @@ impl Import<'_> {
     }
 
     fn field(&mut self, field: &Node) -> (String, String) {
-        (self.name_of_field(&text_of(field, "key"), field), self.template(&text_of(field, "value"), Place::Text, field))
+        (
+            self.name_of_field(&text_of(field, "key"), field),
+            self.template(&text_of(field, "value"), RequestPart::Text, field),
+        )
     }
 
     fn parts(&mut self, field: &Node) -> Vec<Part> {

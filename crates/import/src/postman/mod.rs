@@ -1,7 +1,7 @@
 //! Collections of Postman, formats 2.0 and 2.1.
 //!
-//! A collection runs in its order, so its users do: each folder and each request at the top is a task. What is sent is
-//! what newman, Postman's own runner, sends.
+//! A collection runs in its order, so its users do: each directory and each request at the top is a task. What is sent
+//! is what newman, Postman's own runner, sends.
 
 mod auth;
 mod body;
@@ -16,8 +16,8 @@ mod variables;
 use akrida_draft::draft::{Action, Class, Draft, Step, Task};
 use akrida_draft::note::Notes;
 use akrida_draft::task_names::TaskNames;
-use script::{Outcome, Script};
-use variables::{Place, Scope, Variables};
+use script::{Script, ScriptEffects};
+use variables::{RequestPart, Scope, Variables};
 
 use crate::node::Node;
 use crate::{ImportError, SourceFile, unread};
@@ -45,7 +45,7 @@ pub(crate) const IRRELEVANT: &[&str] = &[
     "variable.type",
 ];
 
-/// Folders in folders.
+/// Directories in directories.
 const DEPTH_MAX: usize = 16;
 
 /// Makes a scenario of a collection and its environments.
@@ -93,7 +93,7 @@ pub(crate) fn draft(
     Ok(draft)
 }
 
-/// The collection, a folder or a request. What is in it inherits its credentials, settings and scripts.
+/// The collection, a directory or a request. What is in it inherits its credentials, settings and scripts.
 struct Level<'n> {
     node: &'n Node,
     scripts: Vec<Script>,
@@ -114,7 +114,7 @@ struct Import<'n> {
 }
 
 impl<'n> Import<'n> {
-    /// The steps of a request or folder.
+    /// The steps of a request or directory.
     fn steps(&mut self, item: &'n Node) -> Vec<Step> {
         if self.levels.len() > DEPTH_MAX {
             self.notes.add(item.at, format!("folders nest more than {DEPTH_MAX} deep: this item is left out"));
@@ -139,7 +139,7 @@ impl<'n> Import<'n> {
     }
 
     fn request_steps(&mut self, item: &Node, node: &'n Node) -> Vec<Step> {
-        let mut outcome = Outcome::default();
+        let mut outcome = ScriptEffects::default();
         let mut steps = self.run_scripts(true, &mut outcome);
         let request = self.request(node, &name_of(item), &outcome.headers);
         let after = self.run_scripts(false, &mut outcome);
@@ -155,7 +155,7 @@ impl<'n> Import<'n> {
     }
 
     /// The steps of the scripts before or after the current request. Those of the collection run first.
-    fn run_scripts(&mut self, is_before_request: bool, outcome: &mut Outcome) -> Vec<Step> {
+    fn run_scripts(&mut self, is_before_request: bool, outcome: &mut ScriptEffects) -> Vec<Step> {
         let mut steps = Vec::new();
         let scripts = self.levels.iter().flat_map(|level| &level.scripts);
         for script in scripts.filter(|script| script.is_before_request == is_before_request) {
@@ -164,7 +164,7 @@ impl<'n> Import<'n> {
         steps
     }
 
-    fn template(&mut self, text: &str, place: Place, node: &Node) -> String {
+    fn template(&mut self, text: &str, place: RequestPart, node: &Node) -> String {
         self.variables.template(text, place, node.at, self.notes)
     }
 }

@@ -5,7 +5,7 @@ use akrida_draft::text::{literal, on_one_line};
 use akrida_model::document::problem::Position;
 use akrida_model::http_token::is_token;
 
-use super::variables::{Place, find_reference};
+use super::variables::{RequestPart, find_reference};
 use super::{Import, enabled, text_of};
 use crate::node::Node;
 
@@ -85,7 +85,7 @@ impl Import<'_> {
                 let name = on_one_line(&name);
                 self.notes.add(header.at, format!("the header `{name}` is sent in UTF-8, where Postman sends Latin-1"));
             }
-            let template = self.template(value.trim(), Place::Text, header);
+            let template = self.template(value.trim(), RequestPart::Text, header);
             self.append_header(request, &name, template, header);
         }
     }

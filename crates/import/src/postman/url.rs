@@ -5,7 +5,7 @@
 use akrida_draft::text::{address, on_one_line};
 use percent_encoding::percent_encode_byte;
 
-use super::variables::{Place, find_reference, name_in};
+use super::variables::{RequestPart, find_reference, name_in};
 use super::{Import, enabled, text_of};
 use crate::node::Node;
 
@@ -25,7 +25,7 @@ impl Import<'_> {
         if resolved.split('?').next().unwrap_or_default().split('/').any(|segment| segment == "." || segment == "..") {
             self.notes.add(node.at, "`.` and `..` in the path are resolved, where Postman sends them");
         }
-        let (url, is_valid) = address(&self.template(&text, Place::Url, node));
+        let (url, is_valid) = address(&self.template(&text, RequestPart::Url, node));
         if !is_valid {
             let shown = akrida_model::url_credentials::without_login(text.split('?').next().unwrap_or_default());
             self.notes.add(node.at, format!("the request is left out: invalid URL {:?}", on_one_line(&shown)));

@@ -62,7 +62,7 @@ impl ValueType {
 
 /// Where a text is sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum RequestPart {
     Text,
     /// Postman does not encode `&`, `+` and `?` in the values that it inserts.
     Url,
@@ -288,7 +288,7 @@ impl Variables {
     }
 
     /// A text with references as a template.
-    pub(super) fn template(&mut self, text: &str, place: Place, at: Position, notes: &mut Notes) -> String {
+    pub(super) fn template(&mut self, text: &str, place: RequestPart, at: Position, notes: &mut Notes) -> String {
         // Postman resolves the references in a value at each use, where a scenario would do so once.
         let text = self.substitute(text, |value| find_reference(value, 0).is_some());
         let (mut template, mut start) = (String::with_capacity(text.len()), 0);
@@ -310,13 +310,15 @@ impl Variables {
             let definition = self.definitions.get(name);
             let is_reserved = |text: &str| text.contains(['&', '+', '?', '#', '%']);
             let filter = match (place, value_type) {
-                (Place::Url, _) if definition.and_then(Definition::known_text).is_some_and(is_reserved) => " | safe",
-                (Place::Url, _)
+                (RequestPart::Url, _) if definition.and_then(Definition::known_text).is_some_and(is_reserved) => {
+                    " | safe"
+                }
+                (RequestPart::Url, _)
                     if definition.is_some_and(|known| known.assigned.is_some()) && text[..span.start].contains('?') =>
                 {
                     " | safe"
                 }
-                (Place::JsonString, ValueType::Integer | ValueType::Float | ValueType::Scalar)
+                (RequestPart::JsonString, ValueType::Integer | ValueType::Float | ValueType::Scalar)
                     if span == (0..text.len()) =>
                 {
                     " | string"
@@ -363,7 +365,7 @@ impl Variables {
             });
         let mut templates = BTreeMap::new();
         for (name, text, at) in composite.collect::<Vec<_>>() {
-            templates.insert(name, self.template(&text, Place::Text, at, notes));
+            templates.insert(name, self.template(&text, RequestPart::Text, at, notes));
         }
         let mut used: Vec<_> = self.definitions.into_iter().filter(|(_, definition)| definition.uses > 0).collect();
         used.sort_by_key(|(name, definition)| (templates.contains_key(name), definition.first_use));

@@ -40,7 +40,6 @@ pub struct Listen {
 pub struct StartProcesses {
     /// What they run.
     pub launch: Launch,
-    /// How many.
     pub count: usize,
     /// Is kept at their resident memory, in bytes.
     pub memory_bytes: Arc<AtomicU64>,
@@ -91,7 +90,6 @@ pub struct StartUsers(pub Vec<UserSpec>);
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
 pub struct StopUsers {
-    /// Which.
     pub users: Leaving,
     /// Time for the task that they are at.
     pub stop_timeout: Duration,
@@ -106,7 +104,6 @@ pub enum Leaving {
     Users(Vec<UserIndex>),
     /// Those of all slots but these.
     OutsideOf(SlotSet),
-    /// All of them.
     All,
 }
 
@@ -270,7 +267,7 @@ impl Handler<Dismiss> for Bridge {
 fn done(waited: Option<oneshot::Receiver<Result<(), Arc<str>>>>) -> ResponseFuture<()> {
     Box::pin(async move {
         if let Some(waited) = waited {
-            // Whoever would tell it is gone, and the processes with it.
+            // The actor that would tell it is gone, and the processes with it.
             let _ = waited.await;
         }
     })

@@ -1,4 +1,4 @@
-//! The actor between a worker and its Locust processes: gives the session its time and its messages, and carries out what
+//! The actor between a worker and its Locust processes: gives the session its time and its messages, and executes what
 //! it decides.
 //!
 //! - [`messages`]: what the worker tells it
@@ -60,7 +60,7 @@ pub struct Bridge {
     spawned: Spawned,
     /// Who is to be told once the code of the locustfile has ended the run.
     exhausted: Option<ExhaustedNotice>,
-    waiting: Vec<Waiting>,
+    waiting: Vec<Waiter>,
     timer: Option<SpawnHandle>,
 }
 
@@ -69,16 +69,13 @@ pub struct Bridge {
 pub enum BridgeMode {
     /// Its own, on this machine, for one run.
     Owning,
-    /// Whoever connects, for run after run. Gives these files to those that ask for a locustfile.
-    Serving {
-        /// The files.
-        files: Vec<File>,
-    },
+    /// Any worker that connects, for run after run. Gives these files to those that ask for a locustfile.
+    Serving { files: Vec<File> },
 }
 
-/// Somebody who waits for something.
+/// A caller that waits for something.
 #[derive(Debug)]
-struct Waiting {
+struct Waiter {
     what: Awaited,
     /// When waiting ends in any case.
     until: Duration,
@@ -145,7 +142,7 @@ impl Bridge {
         self.began.elapsed()
     }
 
-    /// Carries out what is due, and comes back when more is.
+    /// Executes what is due, and comes back when more is.
     fn go_on(&mut self, context: &mut Context<Self>) {
         let due = self.session.tick(self.now());
         self.deliver(due);
@@ -198,7 +195,7 @@ impl Bridge {
         }
     }
 
-    /// Has the processes select their samples afresh after a reset of the statistics.
+    /// Has the processes select their samples again after a reset of the statistics.
     fn pass_on_reset(&mut self) {
         let resets = self.capture.resets();
         if std::mem::replace(&mut self.resets, resets) != resets {
@@ -227,7 +224,7 @@ impl Bridge {
 
     fn wait_for(&mut self, what: Awaited, within: Duration) -> oneshot::Receiver<Result<(), Arc<str>>> {
         let (done, told) = oneshot::channel();
-        self.waiting.push(Waiting { what, until: self.now() + within, done });
+        self.waiting.push(Waiter { what, until: self.now() + within, done });
         told
     }
 
@@ -248,7 +245,7 @@ impl Bridge {
     }
 
     /// What comes of waiting; `None` as long as it goes on.
-    fn outcome(&self, waiting: &Waiting, now: Duration) -> Option<Result<(), Arc<str>>> {
+    fn outcome(&self, waiting: &Waiter, now: Duration) -> Option<Result<(), Arc<str>>> {
         let is_late = now >= waiting.until;
         match waiting.what {
             Awaited::Ready(count) => {

@@ -24,7 +24,7 @@ pub(super) struct Processes {
     pub(super) are_kept: bool,
     /// How many have quit, and stay away.
     quits: usize,
-    /// Their resident memory, for whoever had them started.
+    /// Their resident memory, for the caller that had them started.
     pub(super) memory_bytes: Arc<AtomicU64>,
 }
 
@@ -88,7 +88,7 @@ impl Handler<HasEnded> for Bridge {
         self.processes.ended(number, &ended);
         if self.processes.are_kept {
             let failure = self.processes.failure().unwrap_or_default();
-            // By then its last words are here: whether it has quit.
+            // By then its last messages are here: whether it has quit.
             context.run_later(limits::RESTART_AFTER, move |bridge, context| {
                 bridge.replace(number, &failure, &context.address());
             });

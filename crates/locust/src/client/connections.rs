@@ -1,4 +1,4 @@
-//! Carries out the commands of one Python process. Each operation is a task that owns its connection meanwhile.
+//! Executes the commands of one Python process. Each operation is a task that owns its connection meanwhile.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
-use akrida_http::raw::{LargeBody, Operation, Outcome, RawConnection, RawNetwork, Security, Timeouts};
+use akrida_http::raw::{LargeBody, Operation, OperationOutcome, RawConnection, RawNetwork, Security, Timeouts};
 use akrida_tls::client::{TlsOptions, build_without_system_roots};
 use bytes::BytesMut;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -110,7 +110,7 @@ impl Connections {
         timeouts: Timeouts,
         cancelled: oneshot::Receiver<()>,
     ) {
-        let (began, mut outcome) = (Instant::now(), Outcome::default());
+        let (began, mut outcome) = (Instant::now(), OperationOutcome::default());
         tokio::select! {
             biased;
             () = connection.perform(&self.network, operation, timeouts, &mut outcome) => {}

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use akrida_http::raw::{Fault, LargeBody, Operation, Outcome, Regular, Timeouts};
+use akrida_http::raw::{Fault, LargeBody, Operation, OperationOutcome, Regular, Timeouts};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use serde::Deserialize;
 
@@ -83,7 +83,7 @@ pub(super) fn take_command(buffer: &mut BytesMut, bodies: &Bodies) -> io::Result
 }
 
 /// Appends the reply to an operation that began at this instant and ends now.
-pub(super) fn put_reply(buffer: &mut BytesMut, connection: u64, outcome: &Outcome, began: Instant) {
+pub(super) fn put_reply(buffer: &mut BytesMut, connection: u64, outcome: &OperationOutcome, began: Instant) {
     // 0 stands for none.
     let us = |time: Option<Duration>| time.map_or(0, |time| (time.as_micros() as u64).max(1));
     let is = |property: fn(Regular) -> bool| outcome.regular.is_some_and(property);

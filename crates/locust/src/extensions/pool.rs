@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use akrida_actors::engine::user_pool::{Taken, UserPool};
+use akrida_actors::engine::user_pool::{Acknowledgement, UserPool};
 use akrida_cluster::worker::Sealed;
 use akrida_feeders::RunFeeders;
 use akrida_model::ids::UserIndex;
@@ -50,37 +50,37 @@ impl ExtendedPool {
 }
 
 impl UserPool for ExtendedPool {
-    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Taken {
+    fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Acknowledgement {
         let locust = self.locust.borrow_mut().launch(clock, slots.clone(), from_us);
         let arrivals = self.arrivals.as_ref().map(|pool| pool.borrow_mut().launch(clock, slots, from_us));
         Box::pin(async move { _ = join(locust, OptionFuture::from(arrivals)).await })
     }
 
-    fn start(&self, specs: Vec<UserSpec>) -> Taken {
+    fn start(&self, specs: Vec<UserSpec>) -> Acknowledgement {
         self.owner().borrow().start(specs)
     }
 
-    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Taken {
+    fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Acknowledgement {
         self.owner().borrow().stop(users, mode)
     }
 
-    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Taken {
+    fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Acknowledgement {
         self.owner().borrow_mut().move_slots(slots, at_us, mode)
     }
 
-    fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Taken {
+    fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Acknowledgement {
         self.owner().borrow().change_arrivals(arrivals, at_us, mode)
     }
 
-    fn suspend(&self, mode: StopMode) -> Taken {
+    fn suspend(&self, mode: StopMode) -> Acknowledgement {
         self.owner().borrow().suspend(mode)
     }
 
-    fn resume(&self, from_us: u64) -> Taken {
+    fn resume(&self, from_us: u64) -> Acknowledgement {
         self.owner().borrow().resume(from_us)
     }
 
-    fn stop_all(&self, mode: StopMode) -> Taken {
+    fn stop_all(&self, mode: StopMode) -> Acknowledgement {
         let served = self.arrivals.as_ref().map(|pool| pool.borrow().stop_all(mode));
         let (locust, feeders, processes) = (Rc::clone(&self.locust), Arc::clone(&self.feeders), self.processes.clone());
         Box::pin(async move {

@@ -92,7 +92,7 @@ async fn serve(stream: UnixStream, processes: Processes, feeders: Arc<RunFeeders
         ended = write(writer, queued) => ended,
         () = outbox.await_overflow() => return tracing::error!("a Locust process is too far behind, and is disconnected"),
     };
-    // Whoever has started the process reports its death.
+    // The caller that has started the process reports its death.
     if let Err(error) = ended {
         tracing::debug!(%error, "the connection of a Locust process has ended");
     }

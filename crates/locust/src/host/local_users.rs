@@ -4,7 +4,7 @@ use std::future::ready;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_actors::engine::user_pool::{ExternalRunner, Taken, UserPool};
+use akrida_actors::engine::user_pool::{Acknowledgement, ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
 use akrida_cluster::worker::Sealed;
 use akrida_model::assignment::Assignment;
@@ -139,12 +139,12 @@ impl ExternalRunner for Host {
     }
 }
 
-fn done() -> Taken {
+fn done() -> Acknowledgement {
     Box::pin(ready(()))
 }
 
 impl UserPool for LocalUsers {
-    fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Taken {
+    fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Acknowledgement {
         self.host.reports.send_modify(|reports| reports.clock = Some(clock));
         let host = self.host.clone();
         actix::spawn(async move {
@@ -154,28 +154,28 @@ impl UserPool for LocalUsers {
         done()
     }
 
-    fn start(&self, _: Vec<UserSpec>) -> Taken {
+    fn start(&self, _: Vec<UserSpec>) -> Acknowledgement {
         done()
     }
 
-    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Taken {
+    fn stop(&self, _: Vec<UserIndex>, _: StopMode) -> Acknowledgement {
         done()
     }
 
-    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Taken {
+    fn move_slots(&mut self, _: SlotSet, _: u64, _: StopMode) -> Acknowledgement {
         done()
     }
 
     /// A lease keeps a user from running on two workers, and this run has one.
-    fn suspend(&self, _: StopMode) -> Taken {
+    fn suspend(&self, _: StopMode) -> Acknowledgement {
         done()
     }
 
-    fn resume(&self, _: u64) -> Taken {
+    fn resume(&self, _: u64) -> Acknowledgement {
         done()
     }
 
-    fn stop_all(&self, _: StopMode) -> Taken {
+    fn stop_all(&self, _: StopMode) -> Acknowledgement {
         let (host, wait) = (self.host.clone(), self.stop_timeout + limits::STOP_WAIT);
         Box::pin(async move {
             host.send(Request::StopUsers).await;

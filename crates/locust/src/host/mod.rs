@@ -2,7 +2,7 @@
 //!
 //! - [`protocol`]: commands for the process, and its events
 //! - `hosted_run`: the decisions for one run
-//! - `task`: the loop that carries them out; `connection`: its socket to the process
+//! - `task`: the loop that executes them; `connection`: its socket to the process
 //! - `local_users`: the users of a `LocalRunner`, for the worker in the same process
 
 mod connection;
@@ -41,12 +41,9 @@ pub struct Host {
     reports: watch::Sender<LocalReports>,
 }
 
-/// Who a host is.
 #[derive(Clone, Debug)]
 pub struct HostOptions {
-    /// Its kind.
     pub kind: HostKind,
-    /// Its name.
     pub name: Arc<str>,
     /// What `init` sees, whenever it fires.
     pub settings: Settings,
@@ -56,7 +53,6 @@ pub struct HostOptions {
 
 /// A run that a host is to claim whenever it has no host.
 pub struct Attachment {
-    /// The run.
     pub run: RunId,
     /// The way to its leader.
     pub link: HostLink,
@@ -64,7 +60,6 @@ pub struct Attachment {
     pub setup: RunSetup,
     /// How long a host that has not fired `init` leaves the run to others.
     pub standby_delay: Duration,
-    /// Its figures.
     pub figures: ReadFigures,
 }
 

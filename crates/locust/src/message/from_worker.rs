@@ -78,7 +78,6 @@ pub struct UserCounts {
 pub struct Exception {
     /// What happened.
     pub msg: String,
-    /// Where.
     pub traceback: String,
 }
 
@@ -161,7 +160,6 @@ pub struct FailedTimes(pub String, pub String, #[serde(deserialize_with = "count
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
 pub struct Entry {
-    /// The name.
     #[serde(deserialize_with = "name")]
     pub name: String,
     /// The method, or what the code of a locustfile put in its place.
@@ -191,7 +189,6 @@ pub struct Failure {
     /// The method of the requests.
     #[serde(deserialize_with = "name")]
     pub method: String,
-    /// Their name.
     #[serde(deserialize_with = "name")]
     pub name: String,
     /// What went wrong.

@@ -75,7 +75,6 @@ pub struct Job {
 /// The share of a user class.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
 pub struct JobClass {
-    /// Its weight.
     pub weight: f64,
     /// Exactly this many users; 0 for none.
     pub fixed_count: u64,

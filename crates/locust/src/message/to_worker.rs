@@ -21,15 +21,12 @@ pub enum ToWorker {
     /// A user class is otherwise than the locustfile says.
     UpdateUserClass(ClassChange),
     /// All users of a run have started.
-    SpawningComplete {
-        /// How many.
-        user_count: u64,
-    },
+    SpawningComplete { user_count: u64 },
     /// All users are to stop; the worker stays.
     Stop,
     /// All users are to stop, and the worker ends.
     Quit,
-    /// The statistics of the run were reset, so samples are selected afresh. Only for workers that we start.
+    /// The statistics of the run were reset, so samples are selected again. Only for workers that we start.
     ResetSamples,
     /// The locustfile that was asked for.
     Locustfile(Locustfile),
@@ -54,7 +51,6 @@ pub struct Spawn {
 /// What is otherwise at a user class. What is `None` stays.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ClassChange {
-    /// The class.
     #[serde(rename = "user_class_name")]
     pub class: String,
     /// The base URL of its target, which may be none.
@@ -81,7 +77,7 @@ pub enum Locustfile {
 /// A file of a test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct File {
-    /// Its name without folders.
+    /// Its name without directories.
     pub filename: String,
     /// Its text.
     pub contents: String,

@@ -36,7 +36,6 @@ pub enum OptionError {
     /// There is no such option.
     #[error("the locustfile adds no option {name:?}; allowed: {}", .known.join(", "))]
     Unknown {
-        /// Its name.
         name: String,
         /// Those that there are.
         known: Vec<String>,
@@ -44,7 +43,6 @@ pub enum OptionError {
     /// It takes others.
     #[error("the option {name} takes {wanted}, not {text:?}")]
     Value {
-        /// Its name.
         name: String,
         /// What it takes.
         wanted: String,

@@ -15,13 +15,13 @@ const HAS_LOCUST: &str = "import importlib.util, sys; sys.exit(importlib.util.fi
 /// Where Python may be, as the environment of this process tells.
 #[derive(Clone, Debug, Default)]
 pub struct SearchPaths {
-    /// What was asked for: a program, or the folder of a virtual environment.
+    /// What was asked for: a program, or the directory of a virtual environment.
     pub asked: Option<PathBuf>,
     /// The virtual environment that is active.
     pub active: Option<PathBuf>,
     /// This program's file, or a link to it.
     pub program: Option<PathBuf>,
-    /// Folders with programs.
+    /// Directories with programs.
     pub folders: Vec<PathBuf>,
 }
 

@@ -47,7 +47,6 @@ pub struct ShapeStage {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the locustfile has no load shape {name:?}; allowed: {}", .known.join(", "))]
 pub struct UnknownShape {
-    /// Its name.
     pub name: String,
     /// Those that there are, and [`NO_SHAPE`].
     pub known: Vec<String>,
@@ -103,7 +102,7 @@ impl Shape {
 
     /// Whether the run time ends it, which it does not know.
     #[must_use]
-    pub fn is_cut_unawares(&self) -> bool {
+    pub fn is_cut_by_unread_run_time(&self) -> bool {
         self.is_cut && !self.uses_common_options && !self.seen.contains_key("run_time")
     }
 
@@ -158,6 +157,6 @@ mod tests {
         let holds = [Some(30), Some(60), Some(61), None].map(|run_time| shape.holds_for(&BTreeMap::new(), run_time));
         assert_eq!(holds, [true, true, false, false]);
         let knowing = Shape { seen: [("run_time".to_owned(), json!(60))].into(), ..shape.clone() };
-        assert!(shape.is_cut_unawares() && !knowing.is_cut_unawares());
+        assert!(shape.is_cut_by_unread_run_time() && !knowing.is_cut_by_unread_run_time());
     }
 }

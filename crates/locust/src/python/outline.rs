@@ -90,11 +90,9 @@ pub struct DataFile {
 pub struct InitChanges {
     /// The number of users.
     pub users: Option<u64>,
-    /// The spawn rate.
     pub spawn_rate_per_s: Option<f64>,
     /// The run time; 0 for none.
     pub run_time_s: Option<f64>,
-    /// The stop timeout.
     pub stop_timeout_s: Option<f64>,
     /// The base URL of the target.
     pub host: Option<String>,
@@ -109,7 +107,6 @@ pub struct InitChanges {
 /// A user class.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Class {
-    /// Its name.
     pub name: String,
     /// Its share among the weighted classes.
     pub weight: f64,
@@ -130,7 +127,6 @@ pub struct Class {
 /// A task, or a set of them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Task {
-    /// Its name.
     pub name: String,
     /// How often it is chosen, beside others.
     pub weight: u32,
@@ -154,7 +150,7 @@ pub struct OutlineRequest {
     /// The most stages that it may have.
     pub stages_max: usize,
     /// Whether a load shape goes on after the run time, as in Locust.
-    pub ignores_run_time: bool,
+    pub is_cut_by_unread_run_time: bool,
 }
 
 /// Why nothing is known of a locustfile.
@@ -171,12 +167,7 @@ pub enum OutlineError {
     },
     /// Python cannot be started.
     #[error("{python} cannot be started: {reason}")]
-    NotStarted {
-        /// The Python.
-        python: String,
-        /// Why.
-        reason: std::io::Error,
-    },
+    NotStarted { python: String, reason: std::io::Error },
     /// Python has no Locust.
     #[error(
         "{python} (Python {version}) has no Locust, which {file} needs; install it with '{python} -m pip install \
@@ -185,9 +176,7 @@ pub enum OutlineError {
     NoLocust {
         /// The locustfile.
         file: String,
-        /// The Python.
         python: String,
-        /// Its version.
         version: String,
     },
     /// The file is wrong.

@@ -68,7 +68,6 @@ pub struct Console {
 pub struct Exited {
     /// Its status; or why that is not known.
     pub status: io::Result<ExitStatus>,
-    /// Its last lines.
     pub last_lines: Vec<String>,
 }
 

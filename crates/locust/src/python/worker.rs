@@ -44,7 +44,7 @@ pub struct Launch {
     pub stop_timeout_s: f64,
     /// What they capture of single requests; nothing if null.
     pub capture: Value,
-    /// The folder of the locustfile, if it is deleted when nobody needs it any more.
+    /// The directory of the locustfile, if it is deleted when nobody needs it any more.
     pub folder: Option<Arc<TempDir>>,
     /// The working directory of the processes; ours if `None`.
     pub directory: Option<PathBuf>,

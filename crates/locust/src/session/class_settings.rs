@@ -16,20 +16,20 @@ pub struct ClassSettings {
     pub class: String,
     /// The base URL of its target; `None` if at most the code of the locustfile knows it.
     pub host: Option<String>,
-    /// Whether somebody asked for that host, be it that of the locustfile.
+    /// Whether the operator asked for that host, be it that of the locustfile.
     pub is_host_asked_for: bool,
     /// The names of its tasks that run, without those in sets.
     pub tasks: Vec<String>,
-    /// Whether somebody chose them, other than by tags.
+    /// Whether the operator chose them, other than by tags.
     pub are_tasks_chosen: bool,
     /// Whether there are sets of tasks among them.
     pub has_sets: bool,
-    /// Attributes that somebody gave it.
+    /// Attributes that the operator gave it.
     pub attributes: BTreeMap<String, Value>,
 }
 
-/// The host that all these classes have, if somebody asked for one. Only of such a host does Locust tell the code of a
-/// locustfile, and it gives it to each class.
+/// The host that all these classes have, if the operator asked for one. Only of such a host does Locust tell the code
+/// of a locustfile, and it gives it to each class.
 #[must_use]
 pub fn common_host(classes: &[ClassSettings]) -> Option<Arc<str>> {
     let first = classes.first()?.host.as_deref()?;

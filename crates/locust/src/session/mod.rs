@@ -1,6 +1,7 @@
 //! The master's side of Locust's protocol: gives orders to Locust processes, and handles what they report.
 //!
-//! Without clock and socket: whoever owns a [`Session`] tells it what happened and when, and sends what it gives back.
+//! Without clock and socket: the actor that owns a [`Session`] tells it what happened and when, and sends what it gives
+//! back.
 //!
 //! - [`class_settings`]: what a process is told of user classes
 //! - [`assignment`]: which process runs how many users
@@ -146,8 +147,8 @@ impl Session {
         self.peers.values_mut().for_each(|peer| peer.begin(nobody.clone()));
     }
 
-    /// The run has its clock. If it is older than this session, whoever has measured something before has done so for it,
-    /// behind a bridge that was lost.
+    /// The run has its clock. If it is older than this session, a process that has measured something before has done
+    /// so for it, behind a bridge that was lost.
     pub fn launched(&mut self, is_older: bool) {
         self.is_launched = true;
         let before = std::mem::take(&mut self.measured_before);

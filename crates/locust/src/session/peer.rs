@@ -48,13 +48,12 @@ pub(super) struct Peer {
 pub(super) struct SpawnCommand {
     /// The users that it was told to have last.
     pub(super) told: Counts,
-    /// When.
     pub(super) told_at: Option<Duration>,
     /// When it is told of a run that has no users for it yet: for its code the run begins with that.
     pub(super) first_at: Option<Duration>,
     /// Orders of which it has not said that they came.
     pub(super) unheard: u32,
-    /// Whether it has carried out the last one.
+    /// Whether it has executed the last one.
     pub(super) is_done: bool,
     /// Whether it was told that all users of the run exist.
     pub(super) knows_all: bool,

@@ -68,8 +68,8 @@ impl Session {
                 None
             }
             FromWorker::Quit => {
-                let is_own_wish = self.phase == Phase::Running && peer.ending == Ending::Not;
-                self.quits += usize::from(is_own_wish);
+                let has_quit_by_itself = self.phase == Phase::Running && peer.ending == Ending::Not;
+                self.quits += usize::from(has_quit_by_itself);
                 (peer.ending, peer.ready_since) = (Ending::Over, None);
                 None
             }

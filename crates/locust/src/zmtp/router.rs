@@ -34,9 +34,7 @@ impl ConnectionId {
 pub enum Event {
     /// A peer has said who it is.
     Joined {
-        /// Which connection.
         connection: ConnectionId,
-        /// Who it is.
         identity: String,
         /// Takes messages to it. The connection ends when it is dropped.
         sender: mpsc::Sender<Vec<u8>>,
@@ -45,14 +43,10 @@ pub enum Event {
     Says {
         /// On which connection.
         connection: ConnectionId,
-        /// What.
         body: Vec<u8>,
     },
     /// A connection has ended.
-    Left {
-        /// Which.
-        connection: ConnectionId,
-    },
+    Left { connection: ConnectionId },
 }
 
 /// An open socket; it closes when it is dropped.
@@ -64,7 +58,7 @@ pub struct Router {
 
 /// Why a connection ended.
 #[derive(Debug, thiserror::Error)]
-enum Ended {
+enum Disconnection {
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error(transparent)]
@@ -102,7 +96,7 @@ impl Drop for Router {
 async fn accept(listener: TcpListener, events: Recipient<Event>) {
     let (places, numbers) = (Arc::new(Semaphore::new(limits::CONNECTIONS_MAX)), AtomicU64::new(0));
     loop {
-        // Whoever comes while all are taken waits in the queue of the system.
+        // A peer that comes while all are taken waits in the queue of the system.
         let Ok(place) = Arc::clone(&places).acquire_owned().await else { return };
         let (stream, peer) = match listener.accept().await {
             Ok(accepted) => accepted,
@@ -116,7 +110,7 @@ async fn accept(listener: TcpListener, events: Recipient<Event>) {
         let events = events.clone();
         tokio::spawn(async move {
             match serve(stream, connection, &events).await {
-                Err(error @ (Ended::Malformed(_) | Ended::TooSlow)) => {
+                Err(error @ (Disconnection::Malformed(_) | Disconnection::TooSlow)) => {
                     tracing::warn!(%peer, "a connection is refused: {error}");
                 }
                 Err(error) => tracing::debug!(%peer, %error, "a connection has ended"),
@@ -130,11 +124,11 @@ async fn accept(listener: TcpListener, events: Recipient<Event>) {
 }
 
 /// Serves a connection until it ends.
-async fn serve(stream: TcpStream, connection: ConnectionId, events: &Recipient<Event>) -> Result<(), Ended> {
+async fn serve(stream: TcpStream, connection: ConnectionId, events: &Recipient<Event>) -> Result<(), Disconnection> {
     stream.set_nodelay(true)?;
     let (mut reader, mut writer) = stream.into_split();
     let greeted = timeout(limits::HANDSHAKE_WAIT, greet(&mut reader, &mut writer)).await;
-    let identity = match greeted.unwrap_or(Err(Ended::TooSlow)) {
+    let identity = match greeted.unwrap_or(Err(Disconnection::TooSlow)) {
         Ok(identity) => identity,
         Err(error) => {
             // It may have gone already.
@@ -158,16 +152,16 @@ async fn serve(stream: TcpStream, connection: ConnectionId, events: &Recipient<E
     };
     tokio::select! {
         ended = reading => ended,
-        ended = writing => ended.map_err(Ended::from),
+        ended = writing => ended.map_err(Disconnection::from),
     }
 }
 
-async fn tell(events: &Recipient<Event>, event: Event) -> Result<(), Ended> {
-    events.send(event).await.map_err(|_| Ended::NobodyListens)
+async fn tell(events: &Recipient<Event>, event: Event) -> Result<(), Disconnection> {
+    events.send(event).await.map_err(|_| Disconnection::NobodyListens)
 }
 
 /// The handshake. A worker sends the rest of its greeting only after it got ours.
-async fn greet(reader: &mut OwnedReadHalf, writer: &mut OwnedWriteHalf) -> Result<String, Ended> {
+async fn greet(reader: &mut OwnedReadHalf, writer: &mut OwnedWriteHalf) -> Result<String, Disconnection> {
     writer.write_all(&frame::greeting()).await?;
     let mut greeting = [0; GREETING_BYTES];
     // Who speaks another protocol may never send so much.
@@ -183,7 +177,7 @@ async fn greet(reader: &mut OwnedReadHalf, writer: &mut OwnedWriteHalf) -> Resul
     Ok(identity)
 }
 
-async fn read(reader: &mut OwnedReadHalf, max: usize) -> Result<(Flags, Vec<u8>), Ended> {
+async fn read(reader: &mut OwnedReadHalf, max: usize) -> Result<(Flags, Vec<u8>), Disconnection> {
     let flags = Flags::from_byte(reader.read_u8().await?)?;
     let mut length = [0; 8];
     let length = &mut length[..flags.length_bytes()];

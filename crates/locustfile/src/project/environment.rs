@@ -12,7 +12,7 @@ use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
 use akrida_model::chunks::ChunkHash;
-use akrida_os::durable_folder;
+use akrida_os::durable_directory;
 use anyhow::{Context, anyhow, bail, ensure};
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
@@ -86,7 +86,7 @@ fn find_or_build(request: &Request) -> anyhow::Result<PathBuf> {
     let (installation, base) = (requirements.installation()?, describe(python)?);
     let directory = cache.join(key(&requirements.root, &installation, &base)?);
     let unwritable = || format!("cannot write to {}", cache.display());
-    durable_folder::make(cache).with_context(unwritable)?;
+    durable_directory::make(cache).with_context(unwritable)?;
     let lock = open_lock(&directory).with_context(unwritable)?;
     lock.lock().with_context(unwritable)?;
     if File::open(directory.join(READY)).and_then(|ready| ready.set_modified(SystemTime::now())).is_ok() {

@@ -9,7 +9,6 @@ use super::problem::{Position, Problems, shown};
 /// A node and its path.
 #[derive(Clone, Debug)]
 pub struct Cursor<'n> {
-    /// The node.
     pub node: &'n Node,
     /// Its path; empty for the document itself.
     pub path: String,

@@ -27,9 +27,7 @@ pub use scalar::plain;
 pub struct Source<'a> {
     /// The file as the user named it, for messages.
     pub name: &'a str,
-    /// Its text.
     pub text: &'a str,
-    /// Its format.
     pub format: Format,
 }
 
@@ -38,7 +36,6 @@ pub struct Source<'a> {
 pub enum Format {
     /// YAML 1.2.
     Yaml,
-    /// JSON.
     Json,
     /// TOML 1.0.
     Toml,

@@ -11,11 +11,9 @@ use crate::document::problem::{Position, Problems, shown};
 pub struct Node {
     /// Where it begins.
     pub at: Position,
-    /// What it is.
     pub value: NodeValue,
 }
 
-/// What a node is.
 #[derive(Clone, Debug, PartialEq)]
 pub enum NodeValue {
     /// No value.
@@ -26,7 +24,6 @@ pub enum NodeValue {
     Number(Number, String),
     /// `.nan`, `.inf` and their like.
     NotFinite(String),
-    /// Text.
     Text(String),
     /// Nodes in order.
     List(Vec<Node>),
@@ -37,7 +34,6 @@ pub enum NodeValue {
 /// An entry of a map.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entry {
-    /// The key.
     pub key: String,
     /// Where the key stands.
     pub at: Position,

@@ -68,7 +68,6 @@ pub fn check_socket_path(path: &str) -> Result<(), String> {
 pub struct Proxy {
     /// Its name or address; an IPv6 address without brackets.
     pub host: Arc<str>,
-    /// Its port.
     pub port: u16,
     /// The value of `Proxy-Authorization`.
     pub authorization: Option<Arc<str>>,

@@ -2,10 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A request of somebody who may make it. HEAD arrives as GET.
+/// A request of a user who may make it. HEAD arrives as GET.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RouteRequest {
-    /// The method.
     pub method: String,
     /// The path as it was sent, percent-encoded, without the base path of the site.
     pub path: String,
@@ -13,7 +12,6 @@ pub struct RouteRequest {
     pub query: String,
     /// Names in lower case. Without hop-by-hop headers, `content-length`, and Akrida's credentials.
     pub headers: Vec<(String, String)>,
-    /// The body.
     #[serde(with = "base64_body")]
     pub body: Vec<u8>,
 }
@@ -25,7 +23,6 @@ pub struct RouteResponse {
     pub status: u16,
     /// Hop-by-hop headers and invalid ones are dropped.
     pub headers: Vec<(String, String)>,
-    /// The body.
     #[serde(with = "base64_body")]
     pub body: Vec<u8>,
 }

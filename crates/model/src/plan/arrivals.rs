@@ -84,7 +84,6 @@ pub enum LatePolicy {
     Drop,
 }
 
-/// One arrival.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arrival {
     /// It decides the class. With even gaps it is the arrival's number in the whole plan.

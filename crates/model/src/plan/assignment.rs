@@ -9,7 +9,7 @@ use std::collections::binary_heap::PeekMut;
 
 use super::slots::SLOTS_U64;
 
-/// Somebody who takes slots.
+/// A worker that takes slots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SlotRecipient {
     /// Its number.
@@ -106,17 +106,16 @@ pub fn quotas(total: u64, weights: &[u64]) -> Vec<u64> {
     shares
 }
 
-/// Somebody who has more slots than its share.
+/// A worker that has more slots than its share.
 #[derive(Clone, Debug)]
 pub struct Donor {
     /// The slots that it has, ascending.
     pub slots: Vec<u16>,
-    /// How many of them it keeps.
     pub keeps: u64,
 }
 
-/// What givers give up, ascending. Of any number of the lowest slots, each giver keeps its share and whoever gets the others
-/// has his, to within a few: so the users of small plans are shared as evenly as those of large ones.
+/// What givers give up, ascending. Of any number of the lowest slots, each giver keeps its share and the worker that
+/// gets the others has his, to within a few: so the users of small plans are shared as evenly as those of large ones.
 #[must_use]
 pub fn given_up(givers: &[Donor]) -> Vec<u16> {
     let beyond = |giver: &Donor| (giver.slots.len() as u64).saturating_sub(giver.keeps);

@@ -18,7 +18,6 @@ pub struct ExchangeId {
 /// A worker's request. Only the closing one is sent before the previous one is answered.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RowExchange {
-    /// Its id.
     pub id: ExchangeId,
     /// How many there are to lease. A run's specification has that only for `unique` feeders.
     pub pool_size: u64,

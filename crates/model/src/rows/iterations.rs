@@ -65,7 +65,7 @@ pub struct IterationProgress {
 
 /// What a user gets that wants an iteration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Turn {
+pub enum IterationGrant {
     /// One iteration.
     Granted,
     /// None now. Another worker may give some back, so the user waits until the load ends.
@@ -114,14 +114,14 @@ impl IterationStock {
     }
 
     /// Takes an iteration for a user, which must then [`Self::put_back`] or [`Self::finish`] it.
-    pub fn take(&mut self, user: u64) -> Turn {
+    pub fn take(&mut self, user: u64) -> IterationGrant {
         match self.count {
-            IterationCount::PerUser(_) if self.is_done(user) => return Turn::Done,
+            IterationCount::PerUser(_) if self.is_done(user) => return IterationGrant::Done,
             IterationCount::PerUser(_) => *self.taken.entry(user).or_default() += 1,
-            IterationCount::Total(_) if self.left == 0 => return Turn::Wait,
+            IterationCount::Total(_) if self.left == 0 => return IterationGrant::Wait,
             IterationCount::Total(_) => (self.left, self.drawn[0]) = (self.left - 1, self.drawn[0] + 1),
         }
-        Turn::Granted
+        IterationGrant::Granted
     }
 
     /// Whether a user has taken all of its own iterations.
@@ -192,7 +192,7 @@ mod tests {
     fn slow_stock() -> IterationStock {
         let mut stock = IterationStock::new(IterationCount::Total(5_000));
         stock.receive(1_000);
-        assert!((0..10).all(|_| stock.take(0) == Turn::Granted));
+        assert!((0..10).all(|_| stock.take(0) == IterationGrant::Granted));
         stock
     }
 
@@ -200,7 +200,7 @@ mod tests {
     fn a_slow_worker_gives_back_what_it_will_not_use_soon() {
         let mut stock = slow_stock();
         assert_eq!([(); 3].map(|()| stock.seal().returned), [940, 940, 990]);
-        assert_eq!((stock.take(0), stock.demand()), (Turn::Wait, None), "nobody waits");
+        assert_eq!((stock.take(0), stock.demand()), (IterationGrant::Wait, None), "nobody waits");
         let mut scarce = IterationStock { is_scarce: true, ..slow_stock() };
         assert_eq!([(); 2].map(|()| scarce.seal().returned), [980, 990]);
     }
@@ -218,11 +218,14 @@ mod tests {
     #[test]
     fn a_user_resumes_its_count_unless_it_ended_for_good() {
         let mut stock = IterationStock::new(IterationCount::PerUser(2));
-        assert_eq!([stock.take(1), stock.take(2), stock.take(2)], [Turn::Granted; 3]);
+        assert_eq!([stock.take(1), stock.take(2), stock.take(2)], [IterationGrant::Granted; 3]);
         stock.put_back(2);
         stock.end_user(1, true, 0);
         stock.end_user(2, false, 0);
-        assert_eq!([stock.take(1), stock.take(2), stock.take(2)], [Turn::Done, Turn::Granted, Turn::Done]);
+        assert_eq!(
+            [stock.take(1), stock.take(2), stock.take(2)],
+            [IterationGrant::Done, IterationGrant::Granted, IterationGrant::Done]
+        );
         assert_eq!((stock.seal().returned, stock.demand()), (1, None));
     }
 

@@ -28,7 +28,6 @@ pub struct RowLeases {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[error("worker {worker} does not hold the rows {}..{}", .range.low, .range.high)]
 pub struct NotLeased {
-    /// The worker.
     pub worker: WorkerId,
     /// The rows, or more of them than it holds.
     pub range: RowRange,
@@ -76,7 +75,7 @@ impl RowLeases {
         Ok(())
     }
 
-    /// A worker ends in good order: what it did not use is free again, the rest of its rows were used.
+    /// A worker ends gracefully: what it did not use is free again, the rest of its rows were used.
     ///
     /// # Errors
     /// When it does not hold what it says it did not use.

@@ -62,7 +62,6 @@ pub struct RequestSample {
     pub worker: Arc<str>,
     /// The number of its user.
     pub user: Option<u64>,
-    /// The class of its user.
     pub user_class: Option<Arc<str>>,
     /// Why it failed, if it did.
     pub error: Option<Arc<str>>,
@@ -75,9 +74,7 @@ pub struct RequestSample {
 /// The request of a sample.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SentRequest {
-    /// The method.
     pub method: String,
-    /// The URL.
     pub url: String,
     /// Its `traceparent`.
     pub trace: Option<TraceContext>,

@@ -48,9 +48,7 @@ pub struct ClientPaths {
 pub struct Fallback<'a> {
     /// The path that they took.
     pub path: ClientPath,
-    /// Why.
     pub reason: &'a str,
-    /// How many.
     pub requests: u64,
 }
 

@@ -10,11 +10,9 @@ use crate::ids::{Incarnation, RunId, Seq, WorkerId};
 /// order until acknowledged, and it is counted exactly once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delta {
-    /// The run.
     pub run: RunId,
-    /// The worker.
     pub worker: WorkerId,
-    /// Which life of the worker.
+    /// Which incarnation of the worker.
     pub incarnation: Incarnation,
     /// Its number: 1, 2, 3, …
     pub seq: Seq,
@@ -22,7 +20,8 @@ pub struct Delta {
     pub interval: Interval,
     /// Whether it is the worker's last one of the run.
     pub last: bool,
-    /// What this life of the worker has counted in the run up to the end of this delta: requests that were on the wire.
+    /// What this incarnation of the worker has counted in the run up to the end of this delta: requests that were on
+    /// the wire.
     #[serde(default)]
     pub exchanges_so_far: u64,
 }

@@ -30,7 +30,6 @@ pub struct EndpointKey {
 }
 
 impl EndpointKey {
-    /// A request.
     #[must_use]
     pub fn request(method: &str, name: &str) -> Self {
         Self { name: name.into(), method: method.into(), kind: EndpointKind::Request }

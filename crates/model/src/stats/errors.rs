@@ -10,7 +10,6 @@ use super::text::error_text;
 /// The identity of a kind of failure.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ErrorKey {
-    /// Where.
     pub endpoint: EndpointKey,
     /// What, at most `limits::ERROR_TEXT_CHARS_MAX` characters.
     pub text: Arc<str>,

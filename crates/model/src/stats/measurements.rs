@@ -119,7 +119,6 @@ pub struct Untimed {
 }
 
 impl Untimed {
-    /// All of them.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.ok.saturating_add(self.failed)

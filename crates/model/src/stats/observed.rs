@@ -19,7 +19,6 @@ pub const TEXT_CHARS_MAX: usize = 400;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Observed(pub BTreeMap<Arc<str>, Arc<QueryResults>>);
 
-/// The results of one query.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueryResults {
     /// The time for which it had values.

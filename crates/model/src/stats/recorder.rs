@@ -30,7 +30,6 @@ impl EndpointId {
 /// One request or transaction.
 #[derive(Clone, Copy, Debug)]
 pub struct Sample<'a> {
-    /// Where.
     pub endpoint: EndpointId,
     /// From the start to the last byte of the response, redirects included.
     pub latency_us: u64,
@@ -134,7 +133,7 @@ impl Recorder {
         StreamMetric::ALL.map(|metric| self.metrics.metric(&metric.name(name), metric.kind()))
     }
 
-    /// The statistics start afresh at this plan time.
+    /// The statistics are reset at this plan time.
     pub fn reset(&mut self, at_us: u64) {
         self.reset_at_us = at_us;
         self.endpoints.iter_mut().for_each(|slot| slot.has_source = false);
@@ -252,7 +251,6 @@ impl Recorder {
         self.open.record_schedule_lag(lag_us);
     }
 
-    /// Counts an arrival that is due.
     pub fn count_arrival_due(&mut self) {
         self.open.arrivals.due += 1;
     }

@@ -48,7 +48,6 @@ pub struct Series {
 pub struct BucketKey {
     /// The second of plan time.
     pub second: u64,
-    /// The segment.
     pub segment: u32,
 }
 

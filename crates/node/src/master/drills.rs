@@ -10,7 +10,7 @@ use actix::Addr;
 use akrida_api::{Fault, FaultBegins, FaultKind};
 use akrida_config::MasterConfig;
 use akrida_coordinator::CoordinatorActor;
-use akrida_coordinator::messages::{KillWorker, Spared};
+use akrida_coordinator::messages::{KillRefusal, KillWorker};
 use akrida_model::ids::WorkerId;
 use akrida_os::supervisor;
 use akrida_transport::partition_switch::PartitionSwitch;
@@ -22,7 +22,7 @@ use super::coordinator_client::answered;
 use crate::limits;
 
 /// Stops a process and lets it go on, from outside: nobody can wake himself. It is given the seconds to wait, the process
-/// and the seconds that it stands still.
+/// and the seconds that it is stalled.
 const FREEZE: &str = "sleep \"$0\"; kill -STOP \"$1\"; sleep \"$2\"; kill -CONT \"$1\"";
 
 /// What a master may be ordered to suffer.
@@ -87,8 +87,10 @@ impl Drills {
         let order = KillWorker { worker: WorkerId(node.as_str().into()), is_question: *is_question };
         match answered(self.coordinator.send(order)).await? {
             Ok(()) => Ok(Duration::ZERO),
-            Err(Spared::Unknown) => Err(ControlError::Impossible(format!("no master and no worker is named {node}"))),
-            Err(Spared::Unsupervised) => Err(unsupervised(node, "worker")),
+            Err(KillRefusal::Unknown) => {
+                Err(ControlError::Impossible(format!("no master and no worker is named {node}")))
+            }
+            Err(KillRefusal::Unsupervised) => Err(unsupervised(node, "worker")),
         }
     }
 

@@ -221,7 +221,7 @@ impl Master {
         }
     }
 
-    /// Ends in good order: another master leads before this one is gone, and requests under way are answered.
+    /// Ends gracefully: another master leads before this one is gone, and requests under way are answered.
     async fn stop(self) {
         self.control.drain();
         self.control.hand_over_lead().await;
@@ -237,7 +237,7 @@ impl Master {
     }
 }
 
-/// Pages that somebody brings have one to begin with.
+/// Pages that the operator brings have one to begin with.
 fn check_front_end(config: &MasterConfig) -> anyhow::Result<()> {
     match config.web.build_path.as_deref() {
         Some(folder) if !folder.join("index.html").is_file() => {
@@ -283,8 +283,8 @@ impl Ports {
     }
 }
 
-/// Who the data folder says that this master is; nothing if it is new. A folder that was copied from another master would
-/// make one voter of two.
+/// Who the data directory says that this master is; nothing if it is new. A directory that was copied from another
+/// master would make one voter of two.
 fn identity_in(store: &dyn LogStore, config: &MasterConfig) -> anyhow::Result<Option<Identity>> {
     let identity = store.identity();
     if let Some(other) = identity.as_ref().filter(|known| *known.name != *config.node.name) {

@@ -10,18 +10,18 @@ use akrida_results::view::RunView;
 use akrida_run::{kinds, outputs};
 use akrida_scenario::model::{Scenario, TaskBody, TaskSet};
 use akrida_scenario::ratio::Ratios;
-use akrida_web::{Document, Made, MakeDocument, Shown, Theme};
+use akrida_web::{Document, DocumentSource, MakeDocument, RenderedDocument, Theme};
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::kept::Kept;
+use super::scenario_cache::ScenarioCache;
 
 /// The scenario that a bundle holds.
 type Bundled<'a> = dyn Fn(&Bundle) -> anyhow::Result<Arc<Scenario>> + 'a;
 
 /// Makes documents on a master that has large data files.
 pub(crate) fn make_document_of(read_large: ReadLarge) -> MakeDocument {
-    let kept = Kept::default();
+    let kept = ScenarioCache::default();
     Arc::new(move |document, shown| {
         let bundled = |bundle: &Bundle| -> anyhow::Result<Arc<Scenario>> {
             if let Some(known) = kept.get(bundle) {
@@ -32,7 +32,7 @@ pub(crate) fn make_document_of(read_large: ReadLarge) -> MakeDocument {
             Ok(scenario)
         };
         let text = text_of(document, shown, &bundled).map_err(|error| format!("{error:#}"))?;
-        Ok(Made { text, file_name: file_name(document, shown, Timestamp::now()) })
+        Ok(RenderedDocument { text, file_name: file_name(document, shown, Timestamp::now()) })
     })
 }
 
@@ -58,7 +58,7 @@ fn forget_steps(set: &mut TaskSet) {
     }
 }
 
-fn text_of(document: Document, shown: &Shown, bundled: &Bundled<'_>) -> anyhow::Result<String> {
+fn text_of(document: Document, shown: &DocumentSource, bundled: &Bundled<'_>) -> anyhow::Result<String> {
     let before = shown.view.is_none().then(RunView::before_the_first);
     let view = shown.view.as_deref().or(before.as_ref()).expect("one of them is there");
     Ok(match document {
@@ -89,7 +89,7 @@ fn theme_of(theme: Theme) -> html::Theme {
 }
 
 /// The ratios of the users that exist, as Locust has them: without users all classes have 0.
-fn tasks(shown: &Shown, bundled: &Bundled<'_>) -> anyhow::Result<Value> {
+fn tasks(shown: &DocumentSource, bundled: &Bundled<'_>) -> anyhow::Result<Value> {
     let nothing = || Ratios { per_class: Vec::new(), total: Vec::new() };
     let Some(bundle) = &shown.bundle else { return Ok(nothing().to_json()) };
     let scenario = bundled(bundle)?;
@@ -116,7 +116,7 @@ fn ratios(view: &RunView, bundle: Option<&Bundle>, bundled: &Bundled<'_>) -> any
 
 /// Locust's name for a saved document: it says when the statistics began, or `now` without any. What would need quotes in a
 /// header, or is no part of a file name, becomes `_`.
-fn file_name(document: Document, shown: &Shown, now: Timestamp) -> String {
+fn file_name(document: Document, shown: &DocumentSource, now: Timestamp) -> String {
     let (of_run, of_masters) = (shown.view.as_ref().map(|view| &view.run), shown.bundle.as_ref());
     let scenario = of_run.map(|run| &run.scenario).or(of_masters.map(|bundle| &bundle.name));
     let scenario = scenario.map_or("", |name| name.rsplit('/').next().unwrap_or(name));
@@ -152,12 +152,12 @@ mod tests {
         view.run.scenario = "dir/shop \"1\".yml".into();
         view.run.host = Some("http://127.0.0.1:9\r\nx: y".into());
         view.run.statistics_since_unix_ms = 1_795_557_476_700;
-        let shown = Shown { view: Some(view.into()), bundle: None };
+        let shown = DocumentSource { view: Some(view.into()), bundle: None };
         let at = "2026-11-26T00:53:28Z".parse().expect("a time");
         let expected = "Locust_2026-11-24-21h57_shop__1_.yml_http___127.0.0.1_9__x__y_requests.csv";
         assert_eq!(file_name(Document::RequestsCsv, &shown, at), expected);
         assert_eq!(
-            file_name(Document::Report(Theme::Dark), &Shown { view: None, bundle: None }, at),
+            file_name(Document::Report(Theme::Dark), &DocumentSource { view: None, bundle: None }, at),
             "Locust_2026-11-26-00h53_.html"
         );
     }

@@ -1,8 +1,8 @@
 //! The functions that the web port of a master needs from other parts: they make specifications of runs, and documents.
 
 mod documents;
-mod kept;
 mod locust_page;
+mod scenario_cache;
 mod scenario_outline;
 
 use std::sync::Arc;

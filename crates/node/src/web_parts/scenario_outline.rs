@@ -14,11 +14,11 @@ use akrida_scenario::threshold_names::unknown_names;
 use akrida_web::OutlineScenario;
 use serde_json::{Value, json};
 
-use super::kept::Kept;
+use super::scenario_cache::ScenarioCache;
 
 /// Makes outlines on a master that has large data files.
 pub(crate) fn outline_of(read_large: ReadLarge) -> OutlineScenario {
-    let kept = Kept::default();
+    let kept = ScenarioCache::default();
     Arc::new(move |bundle: &Bundle| {
         if let Some(known) = kept.get(bundle) {
             return known;

@@ -20,7 +20,7 @@ use tokio::task::spawn_blocking;
 /// The chunks that a worker has, and its way to others.
 pub(super) struct WorkerFiles {
     folder: PathBuf,
-    /// Opened when a file first needs it; `None` if the folder cannot be used.
+    /// Opened when a file first needs it; `None` if the directory cannot be used.
     store: OnceLock<Option<Arc<ChunkStore>>>,
     lines: ChunkLines,
 }

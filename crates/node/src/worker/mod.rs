@@ -90,7 +90,7 @@ async fn await_shutdown(signals: &mut Signals, worker: &Addr<WorkerActor>, drain
         let mut busy_at = Instant::now();
         while busy_at.elapsed() < DRAIN_IDLE_MAX {
             sleep(Duration::from_secs(1)).await;
-            if worker.send(Inspect).await.is_ok_and(|sight| !sight.is_idle) {
+            if worker.send(Inspect).await.is_ok_and(|snapshot| !snapshot.is_idle) {
                 busy_at = Instant::now();
             }
         }

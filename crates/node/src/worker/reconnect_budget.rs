@@ -15,11 +15,11 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 pub(super) async fn give_up(links: &MasterLinks, worker: &Addr<WorkerActor>, attempts_max: Option<u32>) -> WorkerEnd {
     let gone = || WorkerEnd::Rejected { reason: "the worker has stopped".into() };
     let Some(attempts_max) = attempts_max else { return std::future::pending().await };
-    let (mut cycles, mut patience) = (links.cycles(), ReconnectBudget { attempts_max, since: None });
+    let (mut cycles, mut budget) = (links.cycles(), ReconnectBudget { attempts_max, since: None });
     loop {
         let tried = *cycles.borrow_and_update();
-        let Ok(sight) = worker.send(Inspect).await else { return gone() };
-        if patience.is_over(tried, sight.may_give_up) {
+        let Ok(snapshot) = worker.send(Inspect).await else { return gone() };
+        if budget.is_over(tried, snapshot.may_give_up) {
             let reason = format!("no master could be reached; all were tried {attempts_max} times");
             // A leader may have come back meanwhile.
             if let Ok(true) = worker.send(GiveUp { reason: reason.into() }).await {
@@ -48,7 +48,7 @@ impl ReconnectBudget {
             self.since = None;
             return false;
         }
-        // The count starts afresh whenever a master is reached.
+        // The count starts again whenever a master is reached.
         let since = self.since.map_or(tried, |since| since.min(tried));
         self.since = Some(since);
         tried - since >= self.attempts_max
@@ -61,14 +61,14 @@ mod tests {
 
     #[test]
     fn only_attempts_count_that_were_made_with_nothing_to_lose() {
-        let mut patience = ReconnectBudget { attempts_max: 2, since: None };
-        assert!(!patience.is_over(0, true) && !patience.is_over(1, true));
-        assert!(patience.is_over(2, true));
-        let mut patience = ReconnectBudget { attempts_max: 2, since: None };
-        assert!(!patience.is_over(50, false), "samples are not safe yet");
-        assert!(!patience.is_over(51, true) && !patience.is_over(52, true));
-        assert!(!patience.is_over(0, true), "a master was reached");
-        assert!(!patience.is_over(1, true));
-        assert!(patience.is_over(2, true));
+        let mut budget = ReconnectBudget { attempts_max: 2, since: None };
+        assert!(!budget.is_over(0, true) && !budget.is_over(1, true));
+        assert!(budget.is_over(2, true));
+        let mut budget = ReconnectBudget { attempts_max: 2, since: None };
+        assert!(!budget.is_over(50, false), "samples are not safe yet");
+        assert!(!budget.is_over(51, true) && !budget.is_over(52, true));
+        assert!(!budget.is_over(0, true), "a master was reached");
+        assert!(!budget.is_over(1, true));
+        assert!(budget.is_over(2, true));
     }
 }

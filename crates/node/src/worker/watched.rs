@@ -58,9 +58,9 @@ pub(super) fn start(config: &WorkerConfig, worker: Addr<WorkerActor>) -> anyhow:
 async fn look_at_limits(watched: Arc<WatchedWorker>) {
     let warned = Warned::default();
     let mut last_run = None;
-    while let Some(sight) = watched.look().await {
-        warned.look("this worker", &watched.uses(&sight));
-        note_run(&mut last_run, sight.run);
+    while let Some(snapshot) = watched.look().await {
+        warned.look("this worker", &watched.uses(&snapshot));
+        note_run(&mut last_run, snapshot.run);
         tokio::time::sleep(LOOK_EVERY).await;
     }
 }
@@ -94,17 +94,17 @@ impl WatchedWorker {
     }
 
     /// What it uses of what is bounded.
-    fn uses(&self, sight: &WorkerSnapshot) -> Vec<Use> {
-        let memory = sight.vitals.memory_limit_bytes.map(|bytes| Use {
+    fn uses(&self, snapshot: &WorkerSnapshot) -> Vec<Use> {
+        let memory = snapshot.vitals.memory_limit_bytes.map(|bytes| Use {
             limit: Limit::memory(bytes, "its limit", "it starts no more users"),
-            used: sight.vitals.memory_bytes as f64 / 1e6,
+            used: snapshot.vitals.memory_bytes as f64 / 1e6,
         });
         let beyond = "other workers must run them";
         let users = self.users_max.map(|most| Use {
             limit: Limit { says: "runs {} users", unit: "", name: "max_users", beyond, most: most as f64 },
-            used: sight.vitals.users as f64,
+            used: snapshot.vitals.users as f64,
         });
-        let cpu = Use::above_cpu_limit(sight.vitals.cpu_millis, self.cpu_limit_millis);
+        let cpu = Use::above_cpu_limit(snapshot.vitals.cpu_millis, self.cpu_limit_millis);
         memory.into_iter().chain(users).chain(cpu).chain(kept(self.kept_max, &HttpCounts::now())).collect()
     }
 }
@@ -126,27 +126,31 @@ fn kept(kept_max: KeptMax, http: &HttpCounts) -> impl Iterator<Item = Use> {
 impl Watched for WatchedWorker {
     fn figures(&self) -> Answering<'_, Option<NodeMetrics>> {
         Box::pin(async {
-            let sight = self.look().await?;
-            let limits_near = self.uses(&sight).iter().filter_map(|one| one.warning("")).count();
+            let snapshot = self.look().await?;
+            let limits_near = self.uses(&snapshot).iter().filter_map(|one| one.warning("")).count();
             let (http, connections) = (HttpCounts::now(), Connections::now());
             Some(NodeMetrics::Worker(Box::new(WorkerMetrics {
-                users: sight.vitals.users,
+                users: snapshot.vitals.users,
                 users_max: self.users_max,
-                is_connected: sight.is_welcomed,
-                masters_linked: sight.masters_linked as u64,
-                reconnects: sight.reconnects,
-                unsafe_deltas: sight.unsafe_deltas as u64,
-                cpu_ratio: f64::from(sight.vitals.cpu_permille) / 1_000.0,
-                requests: sight.measured.requests,
-                failures: sight.measured.failures,
-                latency: sight.measured.latency.clone(),
-                builtins: sight.measured.builtins.clone(),
+                is_connected: snapshot.is_welcomed,
+                masters_linked: snapshot.masters_linked as u64,
+                reconnects: snapshot.reconnects,
+                unsafe_deltas: snapshot.unsafe_deltas as u64,
+                cpu_ratio: f64::from(snapshot.vitals.cpu_permille) / 1_000.0,
+                requests: snapshot.measured.requests,
+                failures: snapshot.measured.failures,
+                latency: snapshot.measured.latency.clone(),
+                builtins: snapshot.measured.builtins.clone(),
                 names_known: http.names_known,
                 names_looked_up: http.names_looked_up,
                 connections_displaced: http.connections_displaced,
                 connections_busy: connections.busy,
                 connections_idle: connections.idle,
-                process: process_figures(sight.vitals.memory_limit_bytes, limits_near, self.certificate_expires_unix_s),
+                process: process_figures(
+                    snapshot.vitals.memory_limit_bytes,
+                    limits_near,
+                    self.certificate_expires_unix_s,
+                ),
             })))
         })
     }
@@ -156,7 +160,7 @@ impl Watched for WatchedWorker {
     }
 
     fn is_ready(&self) -> Answering<'_, bool> {
-        Box::pin(async { self.look().await.is_some_and(|sight| sight.is_welcomed) })
+        Box::pin(async { self.look().await.is_some_and(|snapshot| snapshot.is_welcomed) })
     }
 }
 

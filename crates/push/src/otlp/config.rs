@@ -55,7 +55,6 @@ pub struct OtlpConfig {
 /// A variable that prevents the export.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InvalidVariable {
-    /// Its name.
     pub name: String,
     /// What is wrong, without any secret.
     pub message: String,

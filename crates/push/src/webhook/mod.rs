@@ -37,7 +37,6 @@ pub struct Attempt {
 /// What a delivery is about.
 #[derive(Debug)]
 pub enum Subject {
-    /// A run.
     Run(Box<RunView>),
     /// One that did not start.
     Unstarted(UnstartedRun),
@@ -56,7 +55,6 @@ impl Webhook {
         Ok(Self { config: config.clone(), destination, key: key.map_err(anyhow::Error::msg)? })
     }
 
-    /// Its name.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.config.name

@@ -257,7 +257,7 @@ fn a_better_master_that_votes_but_never_campaigns_blocks_the_others_unless_its_p
         world.start(2);
         world.start(3);
         world.replica(3).set_priority(priority);
-        // The clock of master 3 stands still; it hears and votes.
+        // The clock of master 3 is stalled; it hears and votes.
         world.stopped_clocks.insert(3);
         world.run(60 * ELECTION as u64);
         assert_eq!(world.leader() == Some(2), is_elected, "priority {priority}");
@@ -343,7 +343,7 @@ fn a_better_master_that_comes_back_gets_the_lead_after_a_while() {
 fn with_little_patience(seed: u64) -> (World, u64) {
     let mut world = World::new(seed, &THREE);
     for id in 1..=3 {
-        world.nodes.get_mut(&id).unwrap().config.disk_patience_ticks = Some(3 * ELECTION as u64);
+        world.nodes.get_mut(&id).unwrap().config.disk_timeout_ticks = Some(3 * ELECTION as u64);
         world.start(id);
     }
     let leader = world.await_leader();

@@ -127,7 +127,7 @@ fn a_master_does_not_campaign_while_it_saves_a_snapshot() {
         world.disk_delay = 300;
         world.start(follower);
         world.run_until("it saves a snapshot", 1_000, |world| world.is_saving_snapshot(follower));
-        // Nobody is left to be heard, for many time-outs.
+        // Nobody is left to be heard, for many timeouts.
         world.isolate(follower);
         world.run(300);
         world.disk_delay = 1;

@@ -70,7 +70,7 @@ fn what_raft_would_panic_on_is_refused() {
     world.settle();
 }
 
-/// Messages of a group's life, with snapshots, elections and a joiner.
+/// Messages of a group's incarnation, with snapshots, elections and a joiner.
 fn genuine() -> (World, Vec<(u64, Bytes)>) {
     let mut world = World::new(2, &THREE);
     for _ in 0..4 {

@@ -12,7 +12,6 @@ use super::{Rates, printable, tables};
 use crate::fit::Layout;
 use crate::{client_paths, compare, drill_text, load_text, loads, validity_text};
 
-/// The width of the labels.
 const LABEL_WIDTH: usize = 18;
 
 /// Reasons for leaving the fast path that are printed; the summary file has all.

@@ -1,7 +1,7 @@
 //! The four CSV files of `--csv PREFIX`, with Locust's names, columns, line ends and number formats, and Akrida's own for
 //! custom metrics and for the series of endpoints and workers.
 //!
-//! Transactions are not in Locust's files: whoever adds up the rows must arrive at the Aggregated one.
+//! Transactions are not in Locust's files: a script that adds up the rows must arrive at the Aggregated one.
 
 mod rows;
 mod series;
@@ -52,7 +52,7 @@ pub struct CsvWriter {
 }
 
 impl CsvWriter {
-    /// Starts all four files anew: `PREFIX_stats.csv`, `PREFIX_stats_history.csv`, `PREFIX_failures.csv` and
+    /// Starts all four files again: `PREFIX_stats.csv`, `PREFIX_stats_history.csv`, `PREFIX_failures.csv` and
     /// `PREFIX_exceptions.csv`. With `full_history` the history gets a row for each endpoint too. A missing directory
     /// is made.
     ///

@@ -104,7 +104,7 @@ pub fn history_rows(view: &RunView, full: bool) -> String {
 
 /// The whole history of a run from its time series, in the columns of `PREFIX_stats_history.csv`: a row for each second of
 /// the aggregate, more apart in the older half of a long run. A row has the time at its end, as those that are written
-/// while the run lasts, and totals begin anew after a warm-up. Percentiles are those of its second, and only three are
+/// while the run lasts, and totals begin again after a warm-up. Percentiles are those of its second, and only three are
 /// kept; what nobody knows any more is `N/A`.
 #[must_use]
 pub fn history(view: &RunView) -> String {

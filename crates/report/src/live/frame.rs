@@ -124,7 +124,7 @@ fn users(view: &RunView) -> Line {
     line.and(Style::Dim, "  ").and(Style::Dim, &classes.join(", "))
 }
 
-/// What keys that change the load would cost, before somebody presses one.
+/// What keys that change the load would cost, before the operator presses one.
 fn stages_ahead(view: &RunView, moment: Moment) -> Option<Line> {
     let is_active = matches!(view.status, Status::Spawning | Status::Running);
     let may_change = is_active && !moment.stop_asked && !moment.is_shaped;

@@ -8,7 +8,7 @@ use akrida_results::view::{RunView, Status};
 pub enum KeyAction {
     /// More users, or fewer; in an open model so many more arrivals per second.
     AddUsers(i64),
-    /// End the run in good order. A command, not a count: it may repeat what is known from elsewhere.
+    /// End the run gracefully. A command, not a count: it may repeat what is known from elsewhere.
     Stop,
     /// Leave at once. The view has already given the terminal back.
     Quit,

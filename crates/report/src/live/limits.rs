@@ -5,7 +5,7 @@ use std::time::Duration;
 /// The shortest time between two drawings.
 pub(super) const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
 
-/// How long whoever leaves at once waits for the terminal to be as before.
+/// How long an operator who leaves at once waits for the terminal to be as before.
 pub(super) const RESTORE_WAIT: Duration = Duration::from_secs(3);
 
 /// Log lines that wait to be printed; more are counted and left out.

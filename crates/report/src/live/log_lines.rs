@@ -9,7 +9,7 @@ use super::limits::{LOG_LINE_BYTES_MAX, LOG_LINES_MAX};
 /// Where to write the log: standard error, or above the block of the live view while there is one on that terminal. Each
 /// write is one entry of the log, of one or more lines.
 ///
-/// Whoever logs never waits for the view. If more is logged than it prints, it says how many lines were left out.
+/// A thread that logs never waits for the view. If more is logged than it prints, it says how many lines were left out.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LogLines;
 
@@ -49,20 +49,20 @@ pub(super) fn release() {
 }
 
 /// There is one log and one terminal in a process.
-static WAITING: Mutex<Waiting> = Mutex::new(Waiting { held: false, lines: VecDeque::new(), left_out: 0 });
+static WAITING: Mutex<PendingLines> = Mutex::new(PendingLines { held: false, lines: VecDeque::new(), left_out: 0 });
 
-fn waiting() -> MutexGuard<'static, Waiting> {
+fn waiting() -> MutexGuard<'static, PendingLines> {
     WAITING.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[derive(Debug, Default)]
-struct Waiting {
+struct PendingLines {
     held: bool,
     lines: VecDeque<String>,
     left_out: u64,
 }
 
-impl Waiting {
+impl PendingLines {
     fn push(&mut self, entry: &str) {
         for line in entry.lines() {
             if self.lines.len() < LOG_LINES_MAX {
@@ -91,7 +91,7 @@ mod tests {
 
     #[test]
     fn what_does_not_fit_is_counted() {
-        let mut waiting = Waiting::default();
+        let mut waiting = PendingLines::default();
         (0..LOG_LINES_MAX - 1).for_each(|n| waiting.push(&format!("{n}\n")));
         waiting.push("one fits\ntwo do\nnot\n");
         let taken = waiting.take();

@@ -72,7 +72,7 @@ pub(super) fn size() -> (u16, u16) {
     }
 }
 
-/// Prints log lines above the block and draws the block anew.
+/// Prints log lines above the block and draws the block again.
 pub(super) fn draw(lines: Vec<Line>, columns: u16, coloured: bool) -> io::Result<()> {
     let mut screen = screen();
     match screen.holder {

@@ -37,8 +37,8 @@ pub struct LiveView {
 }
 
 impl LiveView {
-    /// Whether there is somebody to look at it: both standard input and output are a terminal that understands cursor
-    /// movements, the process is in its foreground, and it is not that of a continuous integration service.
+    /// Whether there is an operator to look at it: both standard input and output are a terminal that understands
+    /// cursor movements, the process is in its foreground, and it is not that of a continuous integration service.
     #[must_use]
     pub fn is_possible() -> bool {
         let variable = |name: &str| std::env::var(name).ok();
@@ -215,12 +215,12 @@ impl View {
         let _ = timeout(RESTORE_WAIT, spawn_blocking(screen::restore_terminal)).await;
     }
 
-    /// The view never waits for whoever acts: a key that is not heard can be pressed again.
+    /// The view never waits for the task that acts: a key that is not heard can be pressed again.
     fn send(&self, action: KeyAction) {
         let _ = self.actions.try_send(action);
     }
 
-    /// Has the view drawn anew, unless the terminal has still to take the last drawing.
+    /// Has the view drawn again, unless the terminal has still to take the last drawing.
     async fn draw(&mut self) {
         if self.drawing.as_ref().is_some_and(|last| !last.is_finished()) {
             return;

@@ -13,7 +13,7 @@ use crate::utc;
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Incidents {
-    /// When another master took the lead.
+    /// When another master became leader.
     leader_changes_s: Vec<f64>,
     lost_workers: Vec<LostWorker>,
     /// The result against the workers' own counters.
@@ -135,7 +135,7 @@ pub(super) struct Drill {
     name: Arc<str>,
     /// The master or worker that it was done to.
     node: Arc<str>,
-    /// UTC.
+    /// When the drill began, in UTC.
     began_at: String,
     /// The longest time without a master that leads.
     leaderless_ms: u64,

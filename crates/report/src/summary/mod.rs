@@ -121,7 +121,7 @@ pub(super) struct Overview<'v> {
     schedule_lag_us: Option<Distribution>,
     /// What became of the arrivals of an open model since the start of the statistics; null in a closed model.
     arrivals: Option<Arrivals>,
-    /// What the run was held to, in the order of the scenario. Only those with the verdict `passed` were kept.
+    /// The thresholds of the run, in the order of the scenario. Only those with the verdict `passed` were kept.
     thresholds: Vec<Threshold>,
     /// What happened in mid-run to the cluster that generated the load, in seconds since the run began.
     incidents: Incidents,

@@ -94,7 +94,7 @@ pub(super) struct Threshold {
     violation: Option<Violation>,
     /// Why there is no figure.
     reason: Option<Arc<str>>,
-    /// What the figure is held to: `metric` as it was written, `of` the endpoint or null for all requests, `value` in
+    /// The limit of the figure: `metric` as it was written, `of` the endpoint or null for all requests, `value` in
     /// `unit`.
     #[schemars(extend("optional" = true))]
     limit: Option<Limit>,
@@ -133,7 +133,7 @@ enum ThresholdVerdict {
 struct Violation {
     /// Violated since then without a break.
     since_s: u64,
-    /// Failed then.
+    /// When the threshold failed, in seconds of plan time.
     failed_at_s: u64,
 }
 

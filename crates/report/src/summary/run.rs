@@ -23,7 +23,7 @@ pub(super) struct Run {
     host: Option<Arc<str>>,
     /// The label given with --profile.
     profile: Option<Arc<str>>,
-    /// What people wrote about the run.
+    /// Free text that users have added to the run.
     #[schemars(extend("optional" = true))]
     notes: Arc<str>,
     /// closed: users decide when the next request is made; open: arrivals come at a rate, whatever the target does;
@@ -32,7 +32,7 @@ pub(super) struct Run {
     model: &'static str,
     #[schemars(extend("enum" = ["ready", "spawning", "running", "stopping", "stopped"]))]
     status: &'static str,
-    /// Why the run stopped: its time was over, somebody asked for it, a threshold with `abort` failed, the rows of a
+    /// Why the run stopped: its time was over, an operator asked for it, a threshold with `abort` failed, the rows of a
     /// `unique` feeder were used up, a worker was lost and the run was told to end then, no worker got ready, its
     /// setup failed, its iterations were over, or the code of its locustfile ended it; `search_ended` if its capacity
     /// search did. Null while it goes on.
@@ -67,10 +67,10 @@ pub(super) struct Run {
     stages: usize,
     /// Stages of the load that are still to begin: a change by hand cuts them off.
     stages_ahead: usize,
-    /// 0 for a k6 script, which starts its users itself.
+    /// 0 for a script that starts its users itself.
     spawn_rate_per_s: f64,
     run_time_s: Option<f64>,
-    /// Users that exist.
+    /// The users that are running now.
     users: u64,
     /// User classes in the order of the scenario, with the users that exist.
     classes: Vec<Class>,

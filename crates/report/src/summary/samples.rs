@@ -131,7 +131,7 @@ struct Trace {
     #[schemars(extend("pattern" = "^[0-9a-f]{32}$"))]
     id: String,
     sampled: bool,
-    /// By --trace-url.
+    /// The link to the trace, made from --trace-url.
     url: Option<String>,
 }
 

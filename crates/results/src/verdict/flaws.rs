@@ -74,7 +74,8 @@ fn not_prepared(left_out: &[(WorkerId, Arc<str>)]) -> String {
     format!("the run was not started, since no worker could prepare it: {}", reasons.join("; "))
 }
 
-/// A search overloads the target on purpose, so only its result counts. It may be cut short by whoever started it.
+/// A search overloads the target on purpose, so only its result counts. It may be cut short by the client that started
+/// it.
 fn search_flaw(view: &RunView, search: &SearchView, may_be_stopped: bool) -> Option<String> {
     let is_acceptable = match search.outcome {
         Outcome::Found | Outcome::AboveRange | Outcome::GeneratorLimited => true,

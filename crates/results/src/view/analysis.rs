@@ -22,7 +22,6 @@ use crate::verdict::stalls::count_overdue;
 pub struct Analysis {
     /// Its figures with their intervals.
     pub estimates: Estimates,
-    /// Its findings.
     pub findings: Vec<Finding>,
     /// Its comparison, if it has a baseline.
     pub comparison: Option<(BaselineMode, Comparison)>,

@@ -108,7 +108,6 @@ impl WorkerOrder {
 /// The workers of a run and their tags, each with its share of the totals. Equal ones are in the order of their names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkerRanking<'a> {
-    /// The workers.
     pub workers: Vec<(TaggedWorker<'a>, Counts)>,
     /// Each tag, the number of its workers, and their sum.
     pub tags: Vec<(&'a str, u64, Counts)>,

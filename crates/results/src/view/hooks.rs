@@ -11,11 +11,9 @@ use crate::validity::Verdict;
 /// The hooks of a run. Each is `None` if the run does not have it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HooksView {
-    /// The setup.
     pub setup: Option<HookView>,
     /// The refreshes so far.
     pub refreshes: Option<Refreshes>,
-    /// The teardown.
     pub teardown: Option<HookView>,
 }
 

@@ -1,6 +1,6 @@
 //! Views: the data that tables, files and pages show, derived from the replicated state.
 //!
-//! A view is complete: whoever renders it needs nothing else, neither the state nor a clock.
+//! A view is complete: the code that renders it needs nothing else, neither the state nor a clock.
 
 pub mod analysis;
 mod before;
@@ -167,7 +167,7 @@ pub struct Incidents {
     pub lost_workers: Vec<LostWorkerView>,
     /// Workers that could not take part, and why.
     pub excluded_workers: Vec<(WorkerId, Arc<str>)>,
-    /// When a master took the lead while there was load, or went on after it had stood still, in seconds of plan time.
+    /// When a master became leader while there was load, or went on after it had stalled, in seconds of plan time.
     pub leader_changes_s: Vec<f64>,
     /// The most users of the plan that no worker was to run at a time.
     pub idle_users_max: u64,
@@ -216,7 +216,6 @@ impl Audit {
 /// A worker that was lost in mid-run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LostWorkerView {
-    /// Which.
     pub worker: WorkerId,
     /// Up to where the statistics of the run were when it was given up, in seconds of plan time.
     pub at_s: f64,
@@ -229,7 +228,6 @@ pub struct LostWorkerView {
 /// How a run was started.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunInfo {
-    /// Its id.
     pub id: RunId,
     /// The name of the scenario file.
     pub scenario: Arc<str>,
@@ -381,7 +379,6 @@ impl EndpointView {
 /// A kind of failure.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ErrorView {
-    /// The method.
     pub method: Arc<str>,
     /// The endpoint's name.
     pub name: Arc<str>,
@@ -402,7 +399,6 @@ pub struct ExceptionView {
     pub count: u64,
     /// What happened.
     pub message: Arc<str>,
-    /// Where.
     pub traceback: Arc<str>,
     /// On which workers.
     pub nodes: Vec<Arc<str>>,

@@ -4,9 +4,9 @@
 //! counts as made at the look that found it: never earlier than it was, hence nobody who asks for what came later than
 //! an entry misses any of it. What is told twice is a whole point, and replaces itself.
 //!
-//! One thing a master cannot see: what came and went again between two of its looks, which somebody who was told of it by
-//! another master still has. That is always too much, never too little, so the [sums](SeriesSums) of the whole series give
-//! it away, and the series is asked for anew.
+//! One thing a master cannot see: what came and went again between two of its looks, which a client that was told of it
+//! by another master still has. That is always too much, never too little, so the [sums](SeriesSums) of the whole
+//! series give it away, and the series is asked for again.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +33,6 @@ type PointStart = (u64, u64);
 pub struct SeriesSums {
     /// How many points it has.
     pub points: u64,
-    /// The requests of all of them.
     pub requests: u64,
 }
 
@@ -53,7 +52,7 @@ impl SeriesChanges {
         self.index
     }
 
-    /// What the whole series adds up to. Whoever followed it and has anything else, asks for all of it.
+    /// What the whole series adds up to. A client that followed it and has anything else, asks for all of it.
     #[must_use]
     pub fn sums(&self) -> SeriesSums {
         let requests = self.points.values().map(|(point, _)| point.requests);
@@ -121,7 +120,8 @@ mod tests {
         changes.look(LogIndex(index), Some(RunId(run)), points);
     }
 
-    /// Whoever follows: a page goes on after an entry, and asks for everything if its sums are not those of the master.
+    /// As a client follows it: a page goes on after an entry, and asks for everything if its sums are not those of the
+    /// master.
     fn follow(known: &mut BTreeMap<PointStart, HistoryPoint>, asked: &SeriesChanges, last: Option<LogIndex>) {
         take(known, asked.since(last));
         let requests = known.values().map(|point| point.requests).sum();

@@ -16,7 +16,6 @@ pub struct Shortfall {
     pub unit: LoadUnit,
     /// What the plan had.
     pub planned: f64,
-    /// What is missing of that.
     pub missing: f64,
     /// When, oldest first.
     pub intervals: Vec<ShortfallInterval>,
@@ -24,7 +23,6 @@ pub struct Shortfall {
     pub verdict: Verdict,
 }
 
-/// The unit of load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LoadUnit {
     /// In a closed model.
@@ -40,7 +38,6 @@ pub struct ShortfallInterval {
     pub from_s: f64,
     /// End.
     pub to_s: f64,
-    /// What is missing in it.
     pub missing: f64,
 }
 

@@ -88,7 +88,7 @@ impl UserSource for ProgramUsers {
 }
 
 impl ProgramUsers {
-    /// What of the program runs, with its data files: whoever runs it must have the code itself.
+    /// What of the program runs, with its data files: a process that runs it must have the code itself.
     fn pack_selection(&self, name: &str, selection: BundleSelection) -> anyhow::Result<Packed> {
         let files = Files::default();
         let all = self.outline.scenario(name, &|data| files.read(Path::new(""), data))?;

@@ -86,12 +86,7 @@ fn select_classes(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Arc<Sc
 pub enum ScenarioFileError {
     /// The file cannot be read.
     #[error("{file}: {reason}")]
-    Unreadable {
-        /// The file.
-        file: String,
-        /// Why.
-        reason: io::Error,
-    },
+    Unreadable { file: String, reason: io::Error },
     /// These are several, as locustfiles may be.
     #[error("{0}: a scenario is one file; what it includes is named in it, under `include`")]
     Several(String),

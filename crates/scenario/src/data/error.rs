@@ -83,12 +83,7 @@ pub enum DataProblem {
     UnnamedColumn(usize),
     /// Two columns of one name, the later by its number from 1.
     #[error("column {number} is named `{name}`, as one before it")]
-    DuplicateColumn {
-        /// Its number.
-        number: usize,
-        /// The name.
-        name: String,
-    },
+    DuplicateColumn { number: usize, name: String },
     /// A row of the wrong length.
     #[error(
         "values in the row: {found}, columns in the header: {expected}{}",

@@ -57,7 +57,7 @@ pub enum OnExhausted {
 /// When a user draws a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Per {
-    /// When it starts, and anew before each task of its class but the first.
+    /// When it starts, and again before each task of its class but the first.
     Iteration,
     /// Once, when it starts.
     User,

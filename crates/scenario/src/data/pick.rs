@@ -7,8 +7,8 @@ pub fn random(rows: u64, random: &mut fastrand::Rng) -> u64 {
 
 /// The row of the draw with this number, from 0, in the order of the table and from the start again after the last.
 ///
-/// Whoever draws from several places without counting together gives each a share of the numbers: of `n` places, place
-/// `k` draws the numbers `k`, `k + n`, `k + 2n`, …
+/// A caller that draws from several places without counting together gives each a share of the numbers: of `n` places,
+/// place `k` draws the numbers `k`, `k + n`, `k + 2n`, …
 #[must_use]
 pub fn round_robin(rows: u64, draw: u64) -> u64 {
     draw % rows.max(1)

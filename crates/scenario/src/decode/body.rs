@@ -163,7 +163,7 @@ fn begins_with_item(inside: &str) -> bool {
     }
 }
 
-/// The name of a file without its folders.
+/// The name of a file without its directories.
 fn base_name(file: &str) -> &str {
     file.rsplit(['/', '\\']).next().unwrap_or(file)
 }

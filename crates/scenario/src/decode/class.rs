@@ -44,7 +44,6 @@ struct Defaults {
 }
 
 impl<'n> Decoder<'n> {
-    /// The document.
     pub(super) fn document(&mut self, cursor: &Cursor<'n>) -> Option<Document> {
         let object = self.object(cursor, &SCENARIO)?;
         self.declare_metrics(&object);

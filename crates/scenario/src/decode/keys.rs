@@ -76,19 +76,16 @@ tables! {
     WAIT_STEP = "wait_step" ["wait"];
     /// A step that branches.
     IF_STEP = "if_step" ["if" "then" "else"];
-    /// A step that repeats.
     REPEAT_STEP = "repeat_step" ["repeat" "until" "steps"];
     /// A step that times other steps.
     GROUP_STEP = "group_step" ["group" "steps"];
     /// A step that sends requests at once.
     PARALLEL_STEP = "parallel_step" ["parallel" "concurrency"];
-    /// A step that logs.
     LOG_STEP = "log_step" ["log"];
     /// A step that sets variables.
     SET_STEP = "set_step" ["set"];
     /// A step that records custom metrics.
     RECORD_STEP = "record_step" ["record"];
-    /// A step that fails.
     FAIL_STEP = "fail_step" ["fail"];
     /// A step that leaves a nested task set.
     INTERRUPT_STEP = "interrupt_step" ["interrupt"];

@@ -167,7 +167,7 @@ fn check_url(text: &str) -> Result<(), String> {
 }
 
 /// The name of a request that is given none: its URL with the templates unrendered, so that a templated path is one
-/// endpoint. Whoever sees results sees names, so a login in the URL is left out.
+/// endpoint. Anyone who sees results sees names, so a login in the URL is left out.
 pub(super) fn as_written(url: &Template) -> Template {
     Template::Literal(url_without_login(url.source()).into())
 }

@@ -52,7 +52,7 @@ impl<'n> Decoder<'n> {
         None
     }
 
-    /// A time-out: more than nothing.
+    /// A timeout: more than nothing.
     pub(super) fn timeout(&mut self, cursor: &Cursor<'n>) -> Option<Duration> {
         let timeout = self.duration(cursor, "a duration such as `30s` or `500ms`", REQUEST_TIMEOUT_MAX)?;
         if timeout.is_zero() {

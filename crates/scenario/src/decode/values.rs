@@ -181,7 +181,6 @@ impl<'n> Decoder<'n> {
         Some(fields)
     }
 
-    /// The name of a header.
     pub(super) fn header_name(&mut self, cursor: &Cursor<'n>, name: &str) -> Option<Arc<str>> {
         if is_token(name) {
             return Some(name.into());

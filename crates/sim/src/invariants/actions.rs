@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use akrida_cluster::master::Done;
+use akrida_cluster::master::AppliedCommand;
 use akrida_model::ids::ProposalId;
 
 use super::report::{Counts, Invariant};
 use crate::message::{ActionId, Asker};
 
-/// Which proposals carry out which actions, and which of them took effect.
+/// Which proposals execute which actions, and which of them took effect.
 #[derive(Debug, Default)]
 pub(crate) struct ActionWatch {
     proposals: BTreeMap<ProposalId, ActionId>,
@@ -21,7 +21,11 @@ impl ActionWatch {
     }
 
     /// An entry was applied for the first time. Unless it was recognised as a repeat, it has taken effect.
-    pub(crate) fn applied(&mut self, done: &Done<Asker>, counts: &mut Counts) -> Result<(), (Invariant, String)> {
+    pub(crate) fn applied(
+        &mut self,
+        done: &AppliedCommand<Asker>,
+        counts: &mut Counts,
+    ) -> Result<(), (Invariant, String)> {
         let Some(action) = self.proposals.get(&done.proposal).filter(|_| done.applied.reply.is_ok()) else {
             return Ok(());
         };

@@ -16,7 +16,7 @@ use crate::clock::SECOND;
 /// How far the plan clocks of two workers may differ when arrivals change hands.
 const HANDOVER_US: u64 = limits::HANDOVER_AHEAD.as_micros() as u64;
 
-type Outcome = Result<(), (Invariant, String)>;
+type CheckResult = Result<(), (Invariant, String)>;
 
 /// Who served an arrival.
 #[derive(Clone, Copy, Debug)]
@@ -62,7 +62,7 @@ impl ArrivalWatch {
     /// It may be served twice if two plan clocks differ by more than the handover allows for, or in the first moments
     /// of a run: a worker that launches then serves all that was due since the start, also in place of one that has
     /// just died.
-    pub(crate) fn served(&mut self, run: RunId, arrival: Arrival, by: Service) -> Outcome {
+    pub(crate) fn served(&mut self, run: RunId, arrival: Arrival, by: Service) -> CheckResult {
         let fates = self.runs.entry(run).or_default();
         fates.last_served_us.insert(by.worker, by.at_us);
         let Some(before) = fates.known.insert(key(arrival), Some(by)).flatten() else { return Ok(()) };
@@ -84,7 +84,7 @@ impl ArrivalWatch {
 
     /// Started, dropped and missed arrivals are those that were due, and the run knows how many they are. Only for runs
     /// that no worker has left, that nobody edited and whose statistics began with them.
-    pub(crate) fn account(&self, run: &Run) -> Outcome {
+    pub(crate) fn account(&self, run: &Run) -> CheckResult {
         let Some(open) = run.plan().plain_plans().find(|plan| plan.arrivals().is_some()) else { return Ok(()) };
         let end_us = open.ends_at_us().into_iter().chain(run.plan().ends_at_us()).min();
         let (Some(plan), Some(end_us)) = (open.arrivals(), end_us) else { return Ok(()) };

@@ -14,12 +14,12 @@ use super::report::{Counts, Invariant};
 type Checked = Result<(), (Invariant, String)>;
 
 /// An epoch, and the number of an action in it.
-type Place = (u64, u64);
+type ActionPosition = (u64, u64);
 
 /// What hosts have decided, and what the log has made of it.
 #[derive(Debug, Default)]
 pub(crate) struct HostWatch {
-    issued: BTreeMap<(RunId, HostId, Place), HostAction>,
+    issued: BTreeMap<(RunId, HostId, ActionPosition), HostAction>,
     runs: BTreeMap<RunId, Hosted>,
 }
 
@@ -34,7 +34,7 @@ struct Hosted {
 
 impl HostWatch {
     /// The code of a host acts.
-    pub(crate) fn issue(&mut self, run: RunId, host: &HostId, place: Place, action: HostAction) {
+    pub(crate) fn issue(&mut self, run: RunId, host: &HostId, place: ActionPosition, action: HostAction) {
         self.issued.insert((run, host.clone(), place), action);
     }
 

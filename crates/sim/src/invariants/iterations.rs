@@ -11,7 +11,7 @@ use akrida_state::run::{Run, RunPhase};
 
 use super::report::{Counts, Invariant};
 
-type Outcome = Result<(), (Invariant, String)>;
+type CheckResult = Result<(), (Invariant, String)>;
 
 /// The iterations that really began.
 #[derive(Debug, Default)]
@@ -24,7 +24,7 @@ pub(crate) struct IterationWatch {
 
 impl IterationWatch {
     /// A user begins an iteration.
-    pub(crate) fn begun(&mut self, run: RunId, (number, load): (usize, &ClassLoad), user: u64) -> Outcome {
+    pub(crate) fn begun(&mut self, run: RunId, (number, load): (usize, &ClassLoad), user: u64) -> CheckResult {
         let users = self.begun.entry((run, number)).or_default();
         *users.entry(user).or_default() += 1;
         let (begun, planned) = match load.iterations {
@@ -38,7 +38,7 @@ impl IterationWatch {
     }
 
     /// An entry was applied. Checks the run when that has ended it.
-    pub(crate) fn applied(&mut self, run: &Run, counts: &mut Counts) -> Outcome {
+    pub(crate) fn applied(&mut self, run: &Run, counts: &mut Counts) -> CheckResult {
         if run.phase() != RunPhase::Ended || !self.checked.insert(run.id()) {
             return Ok(());
         }

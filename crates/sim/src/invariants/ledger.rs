@@ -65,7 +65,7 @@ struct Totals {
     arrivals: Arrivals,
 }
 
-type Outcome = Result<(), (Invariant, String)>;
+type CheckResult = Result<(), (Invariant, String)>;
 
 /// All deltas that were ever sealed, and what was accepted.
 #[derive(Debug, Default)]
@@ -90,7 +90,7 @@ impl Ledger {
     }
 
     /// A delta is sent: the same one always has the same number.
-    pub(crate) fn sent(&mut self, delta: &Delta) -> Outcome {
+    pub(crate) fn sent(&mut self, delta: &Delta) -> CheckResult {
         let name = DeltaId::all_in(&delta.interval.measurements).next();
         let Some(sealed) = name.and_then(|(id, _)| self.sealed.get_mut(id?.0)) else {
             return broken(Invariant::A, format!("{delta:?} holds nothing that was sealed"));
@@ -111,7 +111,7 @@ impl Ledger {
         batch: &DeltaBatch,
         places: &BTreeMap<WorkerId, usize>,
         counts: &mut Counts,
-    ) -> Outcome {
+    ) -> CheckResult {
         let mut found = 0;
         for (&(segment, _), interval) in &batch.intervals.seconds {
             counts.rounded += u64::from(interval.measurements.resolution.rounded_requests > 0);
@@ -132,7 +132,7 @@ impl Ledger {
         batch.parts.iter().try_for_each(|part| self.follows(batch.run, part, places))
     }
 
-    fn accept(&mut self, id: DeltaId, segment: u32, batch: &DeltaBatch) -> Outcome {
+    fn accept(&mut self, id: DeltaId, segment: u32, batch: &DeltaBatch) -> CheckResult {
         let Some(sealed) = self.sealed.get_mut(id.0) else {
             return broken(Invariant::A, format!("{id:?} was accepted and never sealed"));
         };
@@ -161,7 +161,7 @@ impl Ledger {
         Ok(())
     }
 
-    fn follows(&mut self, run: RunId, part: &DeltaPart, places: &BTreeMap<WorkerId, usize>) -> Outcome {
+    fn follows(&mut self, run: RunId, part: &DeltaPart, places: &BTreeMap<WorkerId, usize>) -> CheckResult {
         let Some(position) = places.get(&part.worker) else {
             return broken(Invariant::B, format!("{} has no place in run {run}", part.worker));
         };
@@ -174,7 +174,7 @@ impl Ledger {
     }
 
     /// Whatever other runs do, each run expects the next delta of each of its workers.
-    pub(crate) fn check_sequences(&self, run: &Run, state: &ClusterState) -> Outcome {
+    pub(crate) fn check_sequences(&self, run: &Run, state: &ClusterState) -> CheckResult {
         for (position, participant) in run.live().filter(|_| run.phase() != RunPhase::Ended) {
             let accepted = self.last.get(&(run.id(), position)).map_or(Seq::default(), |(_, seq)| *seq);
             let known = state.worker(&participant.worker).map(|worker| worker.last_seq);
@@ -188,7 +188,7 @@ impl Ledger {
     }
 
     /// The totals of a run are those of what was accepted.
-    pub(crate) fn check_totals(&self, run: &Run) -> Outcome {
+    pub(crate) fn check_totals(&self, run: &Run) -> CheckResult {
         let stats = run.stats();
         let expected = self.totals.get(&(run.id(), stats.segment)).copied().unwrap_or_default();
         let total = stats.total.endpoints.values();
@@ -204,7 +204,7 @@ impl Ledger {
     }
 
     /// A leader says what is safe: it must have been accepted.
-    pub(crate) fn acknowledges(&self, worker: &WorkerId, message: &ToWorker) -> Outcome {
+    pub(crate) fn acknowledges(&self, worker: &WorkerId, message: &ToWorker) -> CheckResult {
         let (run, seq) = match message {
             ToWorker::Acknowledge { run, seq } => (Some(*run), *seq),
             ToWorker::Welcome { last_seq, .. } => (None, *last_seq),
@@ -219,7 +219,7 @@ impl Ledger {
     }
 
     /// A worker hears what is safe: whatever it drops for that must have been accepted.
-    pub(crate) fn confirmed(&self, by: &SealedBy, seq: Seq) -> Outcome {
+    pub(crate) fn confirmed(&self, by: &SealedBy, seq: Seq) -> CheckResult {
         let of_it = self.sealed.iter().rev().filter(|sealed| sealed.by == *by);
         let dropped = of_it.filter(|sealed| sealed.number.is_some_and(|(number, _)| number <= seq));
         match dropped.take(64).find(|sealed| !sealed.is_accepted) {
@@ -229,7 +229,7 @@ impl Ledger {
     }
 
     /// Everything of a place in a run was accepted.
-    pub(crate) fn is_whole(&self, run: RunId, position: usize) -> Outcome {
+    pub(crate) fn is_whole(&self, run: RunId, position: usize) -> CheckResult {
         let of_it = self.sealed.iter().filter(|sealed| sealed.by.run == run && sealed.by.position == position);
         match of_it.into_iter().find(|sealed| !sealed.is_accepted) {
             Some(lost) => broken(Invariant::A, format!("{lost:?} is missing, although its worker ended in good order")),

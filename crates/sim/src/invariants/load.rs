@@ -21,7 +21,7 @@ use crate::clock::{MS, SECOND};
 const LARGE_SHARE: f64 = 0.1;
 
 /// A worker's place in a run.
-type Place = (RunId, usize);
+type ParticipantLoad = (RunId, usize);
 
 /// Users, or slots whose arrivals are served, at an instant or on average in a second.
 #[derive(Clone, Copy, Debug, Default)]
@@ -34,7 +34,7 @@ pub(crate) struct Bounds {
 #[derive(Debug, Default)]
 pub(crate) struct LoadWatch {
     /// By place and second of plan time.
-    seconds: BTreeMap<Place, BTreeMap<u64, Bounds>>,
+    seconds: BTreeMap<ParticipantLoad, BTreeMap<u64, Bounds>>,
     /// When each statistics segment of a run was opened.
     segments: BTreeMap<(RunId, u32), u64>,
     /// The runs that were checked.
@@ -43,7 +43,7 @@ pub(crate) struct LoadWatch {
 
 impl LoadWatch {
     /// An engine had this load between two of its events. More than a second apart, its process was paused.
-    pub(crate) fn record(&mut self, place: Place, from_us: u64, to_us: u64, level: Bounds) {
+    pub(crate) fn record(&mut self, place: ParticipantLoad, from_us: u64, to_us: u64, level: Bounds) {
         let least = if to_us - from_us > SECOND { 0.0 } else { level.least };
         let (mut at_us, to_us) = (from_us, to_us.min(from_us + 2 * SECOND));
         while at_us < to_us {

@@ -26,7 +26,7 @@ pub(crate) mod verdicts;
 use std::collections::BTreeMap;
 
 use actions::ActionWatch;
-use akrida_cluster::master::Done;
+use akrida_cluster::master::AppliedCommand;
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::stats::delta::Delta;
 use akrida_state::ClusterState;
@@ -98,7 +98,7 @@ impl Oracle {
     }
 
     /// A master has applied an entry; one without a record if the log made it for itself.
-    pub(crate) fn applied(&mut self, state: &ClusterState, done: Option<&Done<Asker>>) {
+    pub(crate) fn applied(&mut self, state: &ClusterState, done: Option<&AppliedCommand<Asker>>) {
         let is_first = match self.log.applied(state) {
             Ok(is_first) => is_first,
             Err(what) => return self.fail(Invariant::E, what),

@@ -67,7 +67,6 @@ pub struct Violation {
     pub invariant: Invariant,
     /// When, in microseconds of true time.
     pub at_us: u64,
-    /// How.
     pub what: String,
 }
 
@@ -105,11 +104,10 @@ pub struct Counts {
     pub runs: u64,
     /// Actions that clients were told are done.
     pub actions: u64,
-    /// Attempts of actions that had been carried out before.
+    /// Attempts of actions that had been executed before.
     pub repeats: u64,
     /// Changes of members that were finished.
     pub member_changes: u64,
-    /// Faults.
     pub faults: u64,
     /// Rows that users drew.
     pub rows: u64,

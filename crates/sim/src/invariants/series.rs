@@ -11,7 +11,7 @@ use akrida_state::run::Run;
 
 use super::report::Invariant;
 
-type Outcome = Result<(), (Invariant, String)>;
+type CheckResult = Result<(), (Invariant, String)>;
 
 /// What workers sent, and what of it was accepted.
 #[derive(Debug, Default)]
@@ -29,7 +29,7 @@ impl SeriesWatch {
     }
 
     /// A command was applied. Any of them may reset or end a run, so all runs are checked.
-    pub(crate) fn applied(&mut self, command: &Command, state: &ClusterState) -> Outcome {
+    pub(crate) fn applied(&mut self, command: &Command, state: &ClusterState) -> CheckResult {
         if let Command::MergeDeltas(batch) = command {
             self.accept(batch);
         }
@@ -46,7 +46,7 @@ impl SeriesWatch {
         }
     }
 
-    fn check(&self, run: &Run) -> Outcome {
+    fn check(&self, run: &Run) -> CheckResult {
         let Some(breakdown) = run.breakdown() else { return Ok(()) };
         let endpoints = breakdown.endpoint_series(|_| true).into_iter().map(|(key, points)| {
             (key, points.iter().filter(|point| !breakdown.is_warm_up(point.span)).map(|point| point.counts).sum())
@@ -63,7 +63,7 @@ fn compare<K: PartialEq + std::fmt::Debug>(
     run: &Run,
     found: impl Iterator<Item = (K, Counts)>,
     expected: impl Iterator<Item = (K, Counts)>,
-) -> Outcome {
+) -> CheckResult {
     let has_requests = |(_, counts): &(K, Counts)| counts.requests > 0;
     let (found, expected): (Vec<_>, Vec<_>) =
         (found.filter(has_requests).collect(), expected.filter(has_requests).collect());

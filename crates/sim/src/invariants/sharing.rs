@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use akrida_cluster::master::Done;
+use akrida_cluster::master::AppliedCommand;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, WorkerPolicy};
@@ -63,7 +63,12 @@ impl SharingWatch {
     }
 
     /// A command was accepted, and has left this state.
-    pub(crate) fn applied(&mut self, done: &Done<Asker>, state: &ClusterState, counts: &mut Counts) -> Checked {
+    pub(crate) fn applied(
+        &mut self,
+        done: &AppliedCommand<Asker>,
+        state: &ClusterState,
+        counts: &mut Counts,
+    ) -> Checked {
         if !done.is_repeated {
             self.follow_queue(&done.command, state, counts).map_err(|what| (Invariant::V, what))?;
         }

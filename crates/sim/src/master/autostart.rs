@@ -7,7 +7,7 @@ use akrida_cluster::autostart::{
     ABSENT_MAX, IntentKeeper, IntentStep, Observation, StartOutcome, StartStep, Starter, may_retry,
 };
 use akrida_cluster::coordinator::OperatorCommand;
-use akrida_cluster::master::{CommandError, Outcome};
+use akrida_cluster::master::{CommandError, CommandResult};
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_replica::status::ReplicaStatus;
 use akrida_state::cluster_version;
@@ -140,7 +140,7 @@ impl World {
         self.with_master(at, |master, now| master.command(command, None, Asker::Cancel, now));
     }
 
-    pub(super) fn answer_autostart(&mut self, at: usize, asker: Asker, outcome: Outcome) {
+    pub(super) fn answer_autostart(&mut self, at: usize, asker: Asker, outcome: CommandResult) {
         let Some(autostart) = self.autostart(at) else { return };
         match (asker, outcome) {
             (Asker::Intent, _) => autostart.is_recording = false,

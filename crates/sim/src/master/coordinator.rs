@@ -1,7 +1,7 @@
 //! Feeds a master's wiring with events of the log and of links, and performs its I/O.
 
 use akrida_cluster::coordinator::Now;
-use akrida_cluster::master::{Master, Outcome};
+use akrida_cluster::master::{CommandResult, Master};
 use akrida_cluster::wiring::Wiring;
 use akrida_model::ids::Incarnation;
 use akrida_replica::event::{Committed, LogEvent};
@@ -75,7 +75,7 @@ impl World {
         bytes
     }
 
-    fn deliver_answer(&mut self, at: usize, asker: Asker, outcome: Outcome) {
+    fn deliver_answer(&mut self, at: usize, asker: Asker, outcome: CommandResult) {
         match asker {
             Asker::Client(action) => self.answer_client(at, action, outcome),
             Asker::Change(number) => self.advance_change(at, number, outcome.into()),

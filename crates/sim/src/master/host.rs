@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use akrida_cluster::coordinator::Now;
-use akrida_cluster::master::{Master, Outcome};
+use akrida_cluster::master::{CommandResult, Master};
 use akrida_cluster::wiring::{Downstream, Host, Notice};
 use akrida_model::ids::{LogIndex, ProposalId, RunId, WorkerId};
 use akrida_state::master_side::HostId;
@@ -23,7 +23,7 @@ pub(super) enum Effect {
     Raft(Inbox),
     Send(ConnectionId, Down),
     SendToHost(HostId, ToHost),
-    Answer(Asker, Outcome),
+    Answer(Asker, CommandResult),
 }
 
 /// Exists for one input of a master.
@@ -74,7 +74,7 @@ impl Host<Asker, ConnectionId> for SimulatedHost<'_> {
         self.effects.push(Effect::SendToHost(to.clone(), message));
     }
 
-    fn answer(&mut self, asker: Asker, outcome: Outcome) {
+    fn answer(&mut self, asker: Asker, outcome: CommandResult) {
         self.effects.push(Effect::Answer(asker, outcome));
     }
 

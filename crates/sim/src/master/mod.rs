@@ -38,7 +38,7 @@ use crate::world::World;
 /// How finely the raft thread counts time, and how often the coordinator looks at the clock.
 const RAFT_TICK_US: u64 = 50 * MS;
 const COORDINATOR_TICK_US: u64 = 100 * MS;
-/// Election time-outs are one to two times as long: 0.5 to 1 s.
+/// Election timeouts are one to two times as long: 0.5 to 1 s.
 const ELECTION_TICKS: usize = 10;
 const HEARTBEAT_TICKS: usize = 2;
 
@@ -138,7 +138,7 @@ impl Master {
         self.process.as_ref().is_some_and(|process| process.frozen.is_none())
     }
 
-    /// The same for a particular life of it.
+    /// The same for a particular incarnation of it.
     pub(crate) fn is_awake_in(&self, life: u64) -> bool {
         self.life == life && self.is_awake()
     }
@@ -204,7 +204,7 @@ impl World {
         config.snapshot_entries = self.pace.snapshot_entries;
         config.tail_entries = self.pace.tail_entries;
         config.fail_back = self.pace.fail_back;
-        config.disk_patience_ticks = Some(limits::RAFT_DISK_PATIENCE.as_micros() as u64 / RAFT_TICK_US);
+        config.disk_timeout_ticks = Some(limits::RAFT_DISK_PATIENCE.as_micros() as u64 / RAFT_TICK_US);
         config
     }
 

@@ -75,7 +75,7 @@ impl World {
         self.carry_out_raft(at);
     }
 
-    /// Carries out what a replica wants, until it wants nothing more.
+    /// Executes what a replica wants, until it wants nothing more.
     pub(crate) fn carry_out_raft(&mut self, at: usize) {
         loop {
             let Some(process) = &mut self.masters[at].process else { return };

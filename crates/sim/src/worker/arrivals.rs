@@ -1,4 +1,4 @@
-//! Carries out the core's orders about arrivals, and has users serve them.
+//! Executes the core's orders about arrivals, and has users serve them.
 
 use akrida_model::ids::RunId;
 use akrida_model::plan::arrivals::ArrivalPlan;

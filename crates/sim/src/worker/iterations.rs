@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use akrida_cluster::worker::{LoadOrder, RunEvent};
 use akrida_model::assignment::Assignment;
 use akrida_model::plan::loads::ClassLoad;
-use akrida_model::rows::iterations::{IterationPool, IterationStock, IterationTally, Turn};
+use akrida_model::rows::iterations::{IterationGrant, IterationPool, IterationStock, IterationTally};
 use akrida_model::rows::request::RowRequest;
 
 use crate::bugs::Bug;
@@ -19,7 +19,7 @@ pub(crate) struct Iterations {
     loads: Vec<ClassLoad>,
     stocks: Vec<Option<IterationStock>>,
     /// By token: what users got that last wanted an iteration.
-    turns: BTreeMap<u64, Turn>,
+    turns: BTreeMap<u64, IterationGrant>,
     /// With a known bug: how many of those that each stock gave back it has kept.
     kept: BTreeMap<usize, u64>,
 }
@@ -40,20 +40,20 @@ impl Iterations {
     }
 
     /// Ends what a user is at.
-    fn end_turn(&mut self, token: u64, user: u64, is_complete: bool, plan_us: u64) -> Option<Turn> {
+    fn end_turn(&mut self, token: u64, user: u64, is_complete: bool, plan_us: u64) -> Option<IterationGrant> {
         let turn = self.turns.remove(&token)?;
         let (_, stock) = self.stock_of(user)?;
         match turn {
-            Turn::Granted => stock.finish(is_complete, plan_us),
-            Turn::Wait => stock.waiting -= 1,
-            Turn::Done => {}
+            IterationGrant::Granted => stock.finish(is_complete, plan_us),
+            IterationGrant::Wait => stock.waiting -= 1,
+            IterationGrant::Done => {}
         }
         Some(turn)
     }
 
     /// A user has ended.
     pub(super) fn end_user(&mut self, token: u64, user: u64, plan_us: u64) {
-        let is_for_good = self.end_turn(token, user, false, plan_us) == Some(Turn::Done);
+        let is_for_good = self.end_turn(token, user, false, plan_us) == Some(IterationGrant::Done);
         self.stock_of(user).into_iter().for_each(|(_, stock)| stock.end_user(user, is_for_good, plan_us));
     }
 
@@ -98,21 +98,21 @@ impl World {
         load.iterations.end_turn(token, user, true, plan_us);
         let Some((number, stock)) = load.iterations.stock_of(user).filter(|_| !is_stopping) else { return };
         let turn = stock.take(user);
-        stock.waiting += u64::from(turn == Turn::Wait);
+        stock.waiting += u64::from(turn == IterationGrant::Wait);
         let feeder = IterationPool { load: number, position }.feeder();
         let wanted = stock.demand().map(|want| RunEvent::Rows(RowRequest::Lease { feeder, used: Vec::new(), want }));
         load.iterations.turns.insert(token, turn);
         let planned = load.iterations.loads[number].clone();
         wanted.into_iter().for_each(|wanted| self.plan_at_worker(at, 1, WorkerEvent::OfRun(run, wanted)));
         match turn {
-            Turn::Granted => {
+            IterationGrant::Granted => {
                 self.oracle.at_us(now_us);
                 self.oracle.counts.iterations += 1;
                 let begun = self.oracle.iterations.begun(run, (number, &planned), user);
                 self.oracle.check(begun);
             }
-            Turn::Wait => {}
-            Turn::Done => self.leave(at, token),
+            IterationGrant::Wait => {}
+            IterationGrant::Done => self.leave(at, token),
         }
     }
 }

@@ -15,7 +15,7 @@ mod users;
 
 use akrida_cluster::worker::{Input, Output, WorkerCore};
 use akrida_model::ids::{Incarnation, WorkerId};
-use akrida_state::worker::{Vitals, WorkerProfile};
+use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_wire::hooks::JobId;
 use akrida_wire::{FromWorker, ToWorker};
 use engine::Load;
@@ -58,7 +58,7 @@ pub(crate) struct Process {
     timer: u64,
     timer_due_us: u64,
     pub(crate) frozen: Option<Vec<WorkerEvent>>,
-    /// Whether it was told to end in good order.
+    /// Whether it was told to end gracefully.
     pub(crate) retires: bool,
 }
 
@@ -68,7 +68,7 @@ impl Worker {
         Self { id, clock, profile, life: 0, process: None }
     }
 
-    /// Whether a particular life of it goes on and is not paused.
+    /// Whether a particular incarnation of it goes on and is not paused.
     pub(crate) fn is_awake_in(&self, life: u64) -> bool {
         self.process.as_ref().is_some_and(|process| process.life == life && process.frozen.is_none())
     }
@@ -233,7 +233,8 @@ impl World {
             Output::Heartbeat { sent_us, running } => {
                 let users =
                     self.workers[at].process.iter().flat_map(|process| &process.loads).map(Load::len).sum::<usize>();
-                let vitals = Vitals { users: users as u64, cpu_permille: 100, memory_bytes: 1, ..Vitals::default() };
+                let vitals =
+                    WorkerHealth { users: users as u64, cpu_permille: 100, memory_bytes: 1, ..WorkerHealth::default() };
                 self.worker_says(at, FromWorker::Heartbeat { sent_us, running, vitals });
             }
             Output::Retired { .. } => self.worker_leaves(at),
@@ -258,7 +259,7 @@ impl World {
         self.send_up(link, Up::Message(message));
     }
 
-    /// A worker that is done ends once its last words are on their way, and comes back later.
+    /// A worker that is done ends once its last messages are on their way, and comes back later.
     fn worker_leaves(&mut self, at: usize) {
         let wait_us = self.random.u64(SECOND..5 * SECOND);
         self.schedule.after(wait_us, Event::Start(Node::Worker(at)));

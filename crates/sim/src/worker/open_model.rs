@@ -21,7 +21,7 @@ pub(crate) struct OpenModel {
     of_load: Option<ClassLoad>,
     /// When plan time is 0, on the worker's clock; `None` before the launch.
     anchor_us: Option<i64>,
-    /// Whether arrivals are let in at all: not while there is no lease, and not after the end.
+    /// Whether arrivals are admitted at all: not while there is no lease, and not after the end.
     is_suspended: bool,
     is_over: bool,
     /// The users that exist, by token.

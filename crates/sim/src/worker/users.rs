@@ -1,4 +1,4 @@
-//! Carries out the core's orders about users.
+//! Executes the core's orders about users.
 
 use akrida_cluster::worker::{Output, RunEvent, Sealed};
 use akrida_model::assignment::Assignment;

@@ -24,7 +24,7 @@ pub struct Share {
 /// Who takes slots that nobody runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AdoptionPolicy {
-    /// Whoever has less than its share, and then whoever has room for their users.
+    /// A worker that has less than its share, and then one that has room for their users.
     Everybody,
     /// Only this participant, up to its share.
     Only(u16),
@@ -35,7 +35,7 @@ pub enum AdoptionPolicy {
 /// Slots that are to change hands.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Moves {
-    /// From a live owner to an heir, or to nobody.
+    /// From a live owner to a next owner, or to nobody.
     pub(super) inherited: Vec<(u16, Option<u16>)>,
     /// From nobody to an owner.
     pub(super) adopted: Vec<(u16, u16)>,
@@ -86,11 +86,11 @@ impl Slots {
         giving.sort();
         let (inherited, staying) = placing.place(&giving, &mut short);
         let mut moves = Moves { adopted, must: !too_much.is_empty(), ..Moves::default() };
-        moves.inherited.extend(inherited.into_iter().map(|(slot, heir)| (slot, Some(heir))));
-        // Beyond its share, whoever has room for them helps with users that would run nowhere.
+        moves.inherited.extend(inherited.into_iter().map(|(slot, next_owner)| (slot, Some(next_owner))));
+        // Beyond its share, a worker that has room for them helps with users that would run nowhere.
         let must: Vec<u16> = staying.into_iter().filter(|slot| too_much.contains(slot)).collect();
         let (helped, homeless) = placing.place_by_share(&must, shares);
-        moves.inherited.extend(helped.into_iter().map(|(slot, heir)| (slot, Some(heir))));
+        moves.inherited.extend(helped.into_iter().map(|(slot, next_owner)| (slot, Some(next_owner))));
         moves.inherited.extend(homeless.into_iter().map(|slot| (slot, None)));
         if adopts == AdoptionPolicy::Everybody {
             let idle: Vec<u16> = ownerless.into_iter().filter(|slot| users_in(*slot, users) > 0).collect();
@@ -140,8 +140,8 @@ impl Slots {
     fn spare(&self, held: &[Vec<u16>], quotas: &[u64], but_not: &BTreeSet<u16>) -> Vec<u16> {
         let giver = |(held, quota): (&Vec<u16>, &u64)| {
             let stays = held.iter().copied().filter(|slot| !but_not.contains(slot));
-            // What is still on its way to it cannot go on to somebody else.
-            let (slots, coming): (Vec<u16>, Vec<u16>) = stays.partition(|slot| self.heir(*slot) == STAYS);
+            // What is still on its way to it cannot go on to another worker.
+            let (slots, coming): (Vec<u16>, Vec<u16>) = stays.partition(|slot| self.next_owner(*slot) == STAYS);
             let keeps = quota.saturating_sub(coming.len() as u64);
             (slots.len() as u64 > keeps).then_some(Donor { slots, keeps })
         };
@@ -193,8 +193,8 @@ impl Placing {
         self.loads[holder] += users_in(slot, self.users);
     }
 
-    /// Who takes which of the slots by its share, as many as there are, and which nobody takes. Whoever is full gets only
-    /// what the others have no room for.
+    /// Who takes which of the slots by its share, as many as there are, and which nobody takes. A worker that is full
+    /// gets only what the others have no room for.
     pub(super) fn place_by_share(&mut self, slots: &[u16], shares: &[Share]) -> (Vec<(u16, u16)>, Vec<u16>) {
         let (full, others): (Vec<Share>, Vec<Share>) = shares.iter().partition(|share| share.is_full);
         let (mut placed, left) = self.place(slots, &mut takers(&others));
@@ -225,7 +225,7 @@ impl Placing {
     }
 }
 
-/// Whoever takes slots by its share, as many as there are.
+/// A worker that takes slots by its share, as many as there are.
 fn takers(shares: &[Share]) -> Vec<SlotRecipient> {
     let taker = |share: &Share| SlotRecipient {
         position: share.position,
@@ -236,7 +236,7 @@ fn takers(shares: &[Share]) -> Vec<SlotRecipient> {
     shares.iter().map(taker).collect()
 }
 
-/// How many of so many slots each is to have: by its share, but whoever is full no more than it has.
+/// How many of so many slots each is to have: by its share, but a worker that is full no more than it has.
 fn quotas_of(total: u64, shares: &[Share], held: &[Vec<u16>]) -> Vec<u64> {
     let by_share = quotas(total, &shares.iter().map(|share| share.weight).collect::<Vec<_>>());
     let of_full = by_share
@@ -250,7 +250,7 @@ fn quotas_of(total: u64, shares: &[Share], held: &[Vec<u16>]) -> Vec<u64> {
     of_full.iter().zip(of_others).map(|(full, other)| full + other).collect()
 }
 
-/// Whoever has less than its quota, with what it lacks.
+/// Each worker that has less than its quota, with what it lacks.
 fn short_of(shares: &[Share], held: &[Vec<u16>], quotas: &[u64]) -> Vec<SlotRecipient> {
     let lacks = held.iter().zip(quotas).map(|(held, quota)| quota.saturating_sub(held.len() as u64));
     let short = takers(shares).into_iter().zip(lacks).filter(|(_, lack)| *lack > 0);

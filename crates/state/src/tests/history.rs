@@ -2,6 +2,7 @@ use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::document::Format;
 
 use super::*;
+use crate::command::RunDescription;
 use crate::limits::{ELECTIONS_KEPT_MAX, HISTORY_BYTES_MAX, RUNS_KEPT_MAX};
 
 fn run_through(log: &mut Log, id: u64, spec: RunSpec) {
@@ -104,7 +105,7 @@ fn the_times_of_a_run_follow_each_other_whatever_the_clocks_do() {
 fn a_run_of_the_past_gets_a_label_and_notes() {
     let mut log = Log::with_workers(&["a"]);
     (1..=2).for_each(|id| run_through(&mut log, id, spec(LossPolicy::Replace)));
-    let words = RunWords { label: Some("release 7".into()), notes: Some("after the upgrade".into()) };
+    let words = RunDescription { label: Some("release 7".into()), notes: Some("after the upgrade".into()) };
     log.apply(Command::DescribeRun { run: RunId(1), words: words.clone() }).expect("is kept");
     let run = log.state.find_run(RunId(1)).expect("is kept");
     assert_eq!((&run.spec().profile, Some(run.notes())), (&words.label, words.notes.as_ref()));
@@ -116,7 +117,7 @@ fn what_is_not_said_of_a_run_stays_and_an_empty_label_is_none() {
     let mut log = Log::with_workers(&["a"]);
     run_through(&mut log, 1, spec(LossPolicy::Replace));
     let mut say = |label: Option<&str>, notes: Option<&str>| {
-        let words = RunWords { label: label.map(Into::into), notes: notes.map(Into::into) };
+        let words = RunDescription { label: label.map(Into::into), notes: notes.map(Into::into) };
         log.apply(Command::DescribeRun { run: RunId(1), words }).expect("is kept");
         (log.run().spec().profile.clone(), log.run().notes().clone())
     };

@@ -14,7 +14,7 @@ impl Log {
         self.intend_with(run, command, &[("master", run)])
     }
 
-    /// The run that comes of it, with these masters and lives of them.
+    /// The run that comes of it, with these masters and incarnations of them.
     fn intend_with(&mut self, run: u64, command: u64, present: &[(&str, u64)]) -> RunId {
         let present = present.iter().map(|(master, life)| ((*master).into(), Incarnation(*life))).collect();
         match self.apply_as(Command::IntendRun { run: RunId(run), command, present }, None).reply {

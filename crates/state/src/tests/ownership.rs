@@ -5,7 +5,7 @@ use akrida_model::stop_reason::StopReason;
 use super::library::{finish, owned, owner, save, start};
 use super::*;
 use crate::audit::Author;
-use crate::command::QueuePolicy;
+use crate::command::{QueuePolicy, RunDescription};
 use crate::library::LibraryChange;
 use crate::owner::Owner;
 use crate::provenance::Source;
@@ -34,7 +34,7 @@ fn a_tester_changes_only_their_own_run() {
     let changes = [
         Command::EditRun { run: RUN, at_us: 0, users: 1, rate },
         Command::ResetStatistics { run: RUN, at_us: 0, keep_series: false },
-        Command::DescribeRun { run: RUN, words: RunWords { label: Some("x".into()), notes: None } },
+        Command::DescribeRun { run: RUN, words: RunDescription { label: Some("x".into()), notes: None } },
         stop(RUN.0),
     ];
     let mut log = Log::running(&["a"], owned("ann", "shop", "v1"));

@@ -57,7 +57,7 @@ impl Acknowledged {
         self.file.sync_all().map_err(StoreError::io("sync", &self.path))
     }
 
-    /// Where the file is in a data folder.
+    /// Where the file is in a data directory.
     pub(super) fn path_in(folder: &Path) -> PathBuf {
         folder.join("ACKNOWLEDGED")
     }

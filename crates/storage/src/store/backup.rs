@@ -20,7 +20,6 @@ use super::{StoredSnapshot, backup_chunks, durable_file};
 /// Where a backup comes from.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Origin {
-    /// The cluster.
     pub cluster: ClusterId,
     /// The master whose state it is.
     pub master: String,

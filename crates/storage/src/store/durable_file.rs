@@ -38,8 +38,8 @@ pub(super) fn publish(unfinished: &Path, path: &Path) -> Result<(), StoreError> 
     sync_folder(folder_of(path))
 }
 
-/// A new file that only the owner may read, in place of what had the name. In a folder like `/tmp` that may be a link to
-/// another file, or a file that somebody else can read.
+/// A new file that only the owner may read, in place of what had the name. In a directory like `/tmp` that may be a
+/// link to another file, or a file that another user can read.
 pub(super) fn create(path: &Path) -> io::Result<File> {
     match fs::remove_file(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -48,7 +48,7 @@ pub(super) fn create(path: &Path) -> io::Result<File> {
     OpenOptions::new().read(true).write(true).create_new(true).mode(0o600).open(path)
 }
 
-/// Makes the names in a folder durable.
+/// Makes the names in a directory durable.
 pub(super) fn sync_folder(folder: &Path) -> Result<(), StoreError> {
     File::open(folder).and_then(|folder| folder.sync_all()).map_err(StoreError::io("sync directory", folder))
 }

@@ -13,15 +13,15 @@ pub enum StoreError {
     Io {
         /// What was tried, as in `cannot … PATH`.
         action: &'static str,
-        /// The file or folder.
+        /// The file or directory.
         path: PathBuf,
-        /// Why not. Not its source: whoever shows the chain of an error would say it twice.
+        /// Why not. Not its source: code that shows the chain of an error would say it twice.
         reason: io::Error,
     },
-    /// Another process uses the data folder.
+    /// Another process uses the data directory.
     #[error("data directory {} is in use by {holder}: every master needs its own directory", path.display())]
     InUse {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
         /// Who uses it.
         holder: String,
@@ -37,10 +37,10 @@ pub enum StoreError {
         /// The newest format that can be read.
         supported: u32,
     },
-    /// The folder has other content.
+    /// The directory has other content.
     #[error("{} is not a data directory: {reason}; choose an empty or a new directory", path.display())]
     NotADataFolder {
-        /// The folder.
+        /// The directory.
         path: PathBuf,
         /// What is wrong.
         reason: String,
@@ -82,7 +82,7 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    /// Whether the same may succeed later although nobody does anything about the folder.
+    /// Whether the same may succeed later although nobody does anything about the directory.
     #[must_use]
     pub fn may_pass(&self) -> bool {
         matches!(self, Self::Io { .. } | Self::InUse { .. })

@@ -8,7 +8,7 @@ use raft::eraftpb::Entry;
 use redb::{Builder, Database, ReadableDatabase, ReadableTable, StorageBackend, Table, TableDefinition};
 
 use super::error::StoreError;
-use super::facts::{Ballot, Facts, Position};
+use super::metadata::{LogMetadata, Position, StoredHardState};
 use super::{Identity, record};
 use crate::limits::LOG_CACHE_BYTES;
 
@@ -22,7 +22,7 @@ type EntryTable<'a> = Table<'a, u64, &'static [u8]>;
 pub(super) struct LogFile {
     path: PathBuf,
     database: Database,
-    facts: Facts,
+    facts: LogMetadata,
     last: u64,
 }
 
@@ -30,7 +30,7 @@ impl LogFile {
     /// Makes an empty log in an empty file.
     pub(super) fn create(path: &Path, backend: impl StorageBackend) -> Result<Self, StoreError> {
         let database = guarded(path, || Ok(builder().create_with_backend(backend)?))?;
-        let mut log = Self { path: path.to_owned(), database, facts: Facts::default(), last: 0 };
+        let mut log = Self { path: path.to_owned(), database, facts: LogMetadata::default(), last: 0 };
         log.change(|_, _| Ok(()))?;
         Ok(log)
     }
@@ -55,13 +55,12 @@ impl LogFile {
         Ok(Self { path: path.to_owned(), database, facts, last })
     }
 
-    /// Where it is.
     pub(super) fn path(&self) -> &Path {
         &self.path
     }
 
     /// What is known beside the entries.
-    pub(super) fn facts(&self) -> &Facts {
+    pub(super) fn facts(&self) -> &LogMetadata {
         &self.facts
     }
 
@@ -103,7 +102,7 @@ impl LogFile {
     }
 
     /// Writes entries in place of those at and after the first, and the ballot if there is one.
-    pub(super) fn append(&mut self, entries: &[Entry], ballot: Option<Ballot>) -> Result<(), StoreError> {
+    pub(super) fn append(&mut self, entries: &[Entry], ballot: Option<StoredHardState>) -> Result<(), StoreError> {
         self.check_place(entries, ballot)?;
         let old_last = self.last;
         self.change(|table, facts| {
@@ -120,7 +119,7 @@ impl LogFile {
         Ok(())
     }
 
-    /// Notes that a snapshot is saved; without `keep_log`, the log begins anew after it.
+    /// Notes that a snapshot is saved; without `keep_log`, the log begins again after it.
     pub(super) fn note_snapshot(&mut self, position: Position, keep_log: bool) -> Result<(), StoreError> {
         self.change(|table, facts| {
             facts.snapshot = Some(position);
@@ -161,7 +160,7 @@ impl LogFile {
         self.change(|table, facts| {
             table.retain(|_, _| false)?;
             let identity = facts.identity.take();
-            *facts = Facts { writes: facts.writes, identity, purging: true, ..Facts::default() };
+            *facts = LogMetadata { writes: facts.writes, identity, purging: true, ..LogMetadata::default() };
             Ok(())
         })?;
         self.last = 0;
@@ -185,7 +184,7 @@ impl LogFile {
     }
 
     /// Refuses what would leave a gap, replace a committed entry or commit one that is not there.
-    fn check_place(&self, entries: &[Entry], ballot: Option<Ballot>) -> Result<(), StoreError> {
+    fn check_place(&self, entries: &[Entry], ballot: Option<StoredHardState>) -> Result<(), StoreError> {
         if let Some(first) = entries.first() {
             let kept = self.facts.start.index.max(self.facts.ballot.commit).max(self.facts.snapshot_index());
             if first.index <= kept {
@@ -209,7 +208,7 @@ impl LogFile {
 
     fn change(
         &mut self,
-        edit: impl FnOnce(&mut EntryTable<'_>, &mut Facts) -> Result<(), Failure>,
+        edit: impl FnOnce(&mut EntryTable<'_>, &mut LogMetadata) -> Result<(), Failure>,
     ) -> Result<(), StoreError> {
         let mut facts = self.facts.clone();
         facts.writes += 1;
@@ -270,7 +269,7 @@ fn is_damage(error: &std::io::Error) -> bool {
     matches!(error.kind(), std::io::ErrorKind::InvalidData | std::io::ErrorKind::UnexpectedEof)
 }
 
-fn read_facts(database: &Database) -> Result<Facts, Failure> {
+fn read_facts(database: &Database) -> Result<LogMetadata, Failure> {
     let table = database.begin_read()?.open_table(FACTS)?;
     let stored = table.get(FACTS_KEY)?.ok_or_else(|| Failure::Damaged("its metadata is missing".to_owned()))?;
     let content = record::decode(FACTS_KEY.as_bytes(), stored.value())

@@ -3,16 +3,16 @@
 mod acknowledged;
 pub mod backup;
 pub mod backup_chunks;
-mod data_folder;
+mod data_directory;
 mod durable_file;
 pub mod error;
-mod facts;
 mod log_file;
 mod memory;
+mod metadata;
 mod record;
 mod redb_store;
+mod snapshot_directory;
 mod snapshot_file;
-mod snapshot_folder;
 
 use std::sync::Arc;
 
@@ -20,17 +20,17 @@ use akrida_model::ids::{ClusterId, RaftId};
 pub use akrida_replica::stored::{Entry as StoredEntry, HardState, Stored, StoredSnapshot};
 use serde::{Deserialize, Serialize};
 
-pub use data_folder::LOG;
+pub use data_directory::LOG;
 pub use error::StoreError;
 pub use memory::MemoryStore;
 pub use redb_store::RedbStore;
 
-/// Who this data folder belongs to.
+/// Who this data directory belongs to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
     /// The cluster; `None` until this master has founded or joined one.
     pub cluster_id: Option<ClusterId>,
-    /// Its id in the group: drawn when the folder was first used, before anybody hears of it.
+    /// Its id in the group: drawn when the directory was first used, before anybody hears of it.
     pub raft_id: RaftId,
     /// The name that it was configured with then.
     pub name: Arc<str>,
@@ -94,7 +94,7 @@ pub trait LogStore: Send {
     /// When it cannot be written.
     fn purge(&mut self) -> Result<(), StoreError>;
 
-    /// Who this data folder belongs to; `None` if it is new.
+    /// Who this data directory belongs to; `None` if it is new.
     fn identity(&self) -> Option<Identity>;
 
     /// Says who it belongs to.

@@ -1,4 +1,4 @@
-//! The store of a master: a log file and snapshot files in one data folder.
+//! The store of a master: a log file and snapshot files in one data directory.
 
 use std::fs::{File, OpenOptions};
 use std::path::Path;
@@ -8,28 +8,28 @@ use redb::backends::FileBackend;
 use tracing::warn;
 
 use super::acknowledged::Acknowledged;
-use super::data_folder::DataFolder;
+use super::data_directory::DataDirectory;
 use super::error::StoreError;
-use super::facts::{Ballot, Facts, Position};
 use super::log_file::LogFile;
-use super::snapshot_folder::SnapshotFolder;
+use super::metadata::{LogMetadata, Position, StoredHardState};
+use super::snapshot_directory::SnapshotDirectory;
 use super::{HardState, Identity, LogStore, PrepareSnapshot, Stored, StoredSnapshot, durable_file};
 
-/// A [`LogStore`] in a folder that no other process uses meanwhile.
+/// A [`LogStore`] in a directory that no other process uses meanwhile.
 pub struct RedbStore {
     log: LogFile,
     acknowledged: Acknowledged,
-    snapshots: SnapshotFolder,
+    snapshots: SnapshotDirectory,
     has_failed: bool,
-    // Last, so that the folder is let go of only when the files are closed.
-    _folder: DataFolder,
+    // Last, so that the directory is let go of only when the files are closed.
+    _folder: DataDirectory,
 }
 
 impl RedbStore {
-    /// Opens the data folder of a master, and makes it if it is not there. Checks everything but the content of entries
-    /// and snapshots, which [`LogStore::load`] does.
+    /// Opens the data directory of a master, and makes it if it is not there. Checks everything but the content of
+    /// entries and snapshots, which [`LogStore::load`] does.
     pub fn open(data_dir: &Path) -> Result<Self, StoreError> {
-        let mut folder = DataFolder::open(data_dir)?;
+        let mut folder = DataDirectory::open(data_dir)?;
         let mut acknowledged = Acknowledged::open(Acknowledged::path_in(data_dir))?;
         let log = if folder.is_complete() {
             open_log(&folder.log(), acknowledged.count())?
@@ -40,7 +40,7 @@ impl RedbStore {
             folder.complete()?;
             log
         };
-        let snapshots = SnapshotFolder::open(folder.path())?;
+        let snapshots = SnapshotDirectory::open(folder.path())?;
         let mut store = Self { log, acknowledged, snapshots, has_failed: false, _folder: folder };
         if store.log.facts().purging {
             store.finish_purge()?;
@@ -62,11 +62,11 @@ impl RedbStore {
         self.acknowledged.set(self.log.facts().writes)
     }
 
-    /// Notes a snapshot that `put` puts into the folder, unless a newer one is there.
+    /// Notes a snapshot that `put` puts into the directory, unless a newer one is there.
     fn take_snapshot(
         &mut self,
         position: Position,
-        put: impl FnOnce(&SnapshotFolder) -> Result<(), StoreError>,
+        put: impl FnOnce(&SnapshotDirectory) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         if position.index == 0 {
             return Err(StoreError::out_of_place("a snapshot of nothing"));
@@ -106,7 +106,7 @@ impl RedbStore {
 
     /// The entries that go with a snapshot. The snapshot must reach the start of the log, and agree with it.
     fn join(&mut self, snapshot: Option<Position>, entries: Vec<Entry>) -> Result<Vec<Entry>, StoreError> {
-        let Facts { start, ballot, snapshot: saved, .. } = *self.log.facts();
+        let LogMetadata { start, ballot, snapshot: saved, .. } = *self.log.facts();
         let Some(end) = snapshot else {
             return match saved {
                 None => Ok(entries),
@@ -146,7 +146,7 @@ impl LogStore for RedbStore {
             if entries.is_empty() && hard_state.is_none() {
                 return Ok(());
             }
-            store.log.append(entries, hard_state.as_ref().map(Ballot::from))?;
+            store.log.append(entries, hard_state.as_ref().map(StoredHardState::from))?;
             store.acknowledge()
         })
     }
@@ -223,7 +223,7 @@ fn make_log(path: &Path) -> Result<LogFile, StoreError> {
     if path.try_exists().map_err(StoreError::io("read", path))? {
         let log = open_log(path, 0)?;
         let facts = log.facts();
-        if *facts == (Facts { writes: facts.writes, ..Facts::default() }) && log.last() == 0 {
+        if *facts == (LogMetadata { writes: facts.writes, ..LogMetadata::default() }) && log.last() == 0 {
             return Ok(log);
         }
         let reason = "it has a log, but no file FORMAT to say which format it has".to_owned();
@@ -247,9 +247,9 @@ fn position_of(snapshot: &StoredSnapshot) -> Position {
 
 /// The hard state, moved up to a snapshot if it is behind, as when the process ended between the two. A vote belongs to
 /// its term; there was none in a term that this master never noted.
-fn not_behind(mut ballot: Ballot, snapshot: Position) -> HardState {
+fn not_behind(mut ballot: StoredHardState, snapshot: Position) -> HardState {
     if ballot.term < snapshot.term {
-        ballot = Ballot { term: snapshot.term, vote: 0, ..ballot };
+        ballot = StoredHardState { term: snapshot.term, vote: 0, ..ballot };
     }
     ballot.commit = ballot.commit.max(snapshot.index);
     ballot.into()

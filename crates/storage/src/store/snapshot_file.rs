@@ -58,8 +58,8 @@ pub(super) enum Unusable {
     Damaged(String),
 }
 
-/// Writes a file that has a temporary name until it is published. Piece by piece, because whoever syncs something else
-/// on the same disk may have to wait for all that is not on it yet.
+/// Writes a file that has a temporary name until it is published. Piece by piece, because a thread that syncs something
+/// else on the same disk may have to wait for all that is not on it yet.
 pub(super) fn prepare(path: &Path, kind: Kind, snapshot: &StoredSnapshot, members: &[u8]) -> Result<(), StoreError> {
     let (head, before) = before_state(kind, snapshot, members)?;
     durable_file::prepare(path, |file| {

@@ -38,7 +38,7 @@ pub(super) struct LogWriter {
     /// Whether it writes to a file that has a name.
     pub(super) has_file: bool,
     tasks: SyncSender<Task>,
-    /// Whether somebody has waited in vain for a line since one was written last.
+    /// Whether a thread has waited in vain for a line since one was written last.
     is_stuck: Arc<AtomicBool>,
 }
 
@@ -56,7 +56,7 @@ enum What {
 }
 
 impl LogWriter {
-    /// Appends to a file, and creates it and its folder if they are missing. It is put aside beyond `max_bytes`.
+    /// Appends to a file, and creates it and its directory if they are missing. It is put aside beyond `max_bytes`.
     ///
     /// # Errors
     /// When it cannot be opened.
@@ -102,7 +102,7 @@ impl LogWriter {
         Ok(Self { has_file: false, tasks, is_stuck })
     }
 
-    /// Goes on in the file that now has the name of the old one: whoever moved that away wants a new one.
+    /// Goes on in the file that now has the name of the old one: the program that moved that away wants a new one.
     ///
     /// # Errors
     /// When it cannot be opened. Then logging continues in the old one.

@@ -37,12 +37,7 @@ pub use recent_lines::recent_lines;
 pub enum LoggingError {
     /// The file cannot be written.
     #[error("the log file {file} cannot be written: {cause}")]
-    File {
-        /// The file.
-        file: String,
-        /// Why.
-        cause: io::Error,
-    },
+    File { file: String, cause: io::Error },
     /// The system starts no thread for it.
     #[error("no thread can be started for the log: {0}")]
     Thread(io::Error),
@@ -51,8 +46,8 @@ pub enum LoggingError {
     Started(#[from] tracing_subscriber::util::TryInitError),
 }
 
-/// What says who did what is told under this name. It goes to the log alone: whoever may look on reads the last lines on the
-/// web pages, and only operators may read the audit.
+/// What says who did what is told under this name. It goes to the log alone: a user who may look on reads the last
+/// lines on the web pages, and only operators may read the audit.
 pub const AUDIT: &str = "akrida::audit";
 
 /// What writes the log of this process.

@@ -19,7 +19,7 @@ pub(super) struct RotatingFile {
 }
 
 impl RotatingFile {
-    /// Opens a file to be appended to, and creates it and its folder if they are missing.
+    /// Opens a file to be appended to, and creates it and its directory if they are missing.
     ///
     /// # Errors
     /// When it cannot be opened.
@@ -180,7 +180,7 @@ mod tests {
     fn a_file_that_cannot_be_put_aside_is_gone_on_with() {
         let folder = folder();
         let path = folder.path().join("x.log");
-        // A folder that is not empty cannot be replaced by a file.
+        // A directory that is not empty cannot be replaced by a file.
         fs::create_dir_all(folder.path().join("x.log.1/inside")).expect("a folder");
         let mut file = RotatingFile::open(&path, Some(4), 1).expect("a file");
         for line in ["a\n", "b\n", "c\n"] {

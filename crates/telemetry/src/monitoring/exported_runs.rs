@@ -12,7 +12,6 @@ use akrida_state::run::Run;
 /// A run in the metrics.
 #[derive(Clone, Debug)]
 pub struct ExportedRun<T = RunView> {
-    /// The run.
     pub run: Arc<T>,
     /// How its gauges appear.
     pub gauges: Labelling,

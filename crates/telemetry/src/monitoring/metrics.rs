@@ -14,9 +14,7 @@ use super::exported_runs::ExportedRun;
 /// The figures of a master or worker.
 #[derive(Clone, Debug)]
 pub enum NodeMetrics {
-    /// Of a master.
     Master(Box<MasterMetrics>),
-    /// Of a worker.
     Worker(Box<WorkerMetrics>),
 }
 
@@ -42,7 +40,7 @@ pub struct MasterMetrics {
     pub connections: u64,
     /// The most connections of workers and masters that it takes.
     pub connections_max: u64,
-    /// The disk under its data folder, if the system tells.
+    /// The disk under its data directory, if the system tells.
     pub disk: Option<DiskMetrics>,
     /// What its process uses and may use.
     pub process: ProcessMetrics,
@@ -50,12 +48,11 @@ pub struct MasterMetrics {
     pub leader: Option<LeaderMetrics>,
 }
 
-/// The disk under a data folder.
+/// The disk under a data directory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskMetrics {
-    /// What the data folder takes.
+    /// What the data directory takes.
     pub data_bytes: u64,
-    /// What is free for it.
     pub free_bytes: u64,
     /// What the disk holds.
     pub size_bytes: u64,
@@ -81,7 +78,6 @@ pub struct ProcessMetrics {
 pub struct LeaderMetrics {
     /// Workers that a run waits for when it starts by itself.
     pub workers_expected: u64,
-    /// The workers.
     pub workers: Vec<WorkerObservation>,
     /// The other masters.
     pub peers: Vec<PeerObservation>,
@@ -99,7 +95,6 @@ pub struct LeaderMetrics {
     pub audited: u64,
     /// The webhooks, by name.
     pub webhooks: BTreeMap<Arc<str>, WebhookStatus>,
-    /// The runs.
     pub runs: Vec<ExportedRun>,
     /// The workers that runs want, by group.
     pub workers_wanted: BTreeMap<String, u64>,
@@ -110,11 +105,9 @@ pub struct LeaderMetrics {
 /// A worker as its leader sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorkerObservation {
-    /// Its name.
     pub name: String,
     /// Where it stands, in Locust's words and some more.
     pub state: String,
-    /// Its users.
     pub users: u64,
     /// Whether it can take part in a run.
     pub is_present: bool,
@@ -123,13 +116,12 @@ pub struct WorkerObservation {
 /// Another master as its leader sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PeerObservation {
-    /// Its name.
     pub name: String,
     /// The last entry that it is known to have; `None` until it has answered this leader.
     pub match_index: Option<u64>,
     /// Entries that it lacks; known when `match_index` is.
     pub lag: Option<u64>,
-    /// Whether it was heard within an election time-out.
+    /// Whether it was heard within an election timeout.
     pub is_healthy: bool,
     /// How long ago it was heard; `None` if it never was.
     pub heard_ago: Option<Duration>,

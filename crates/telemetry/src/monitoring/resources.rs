@@ -31,7 +31,6 @@ pub struct Limit {
 pub struct Use {
     /// The bound.
     pub limit: Limit,
-    /// What is used.
     pub used: f64,
 }
 

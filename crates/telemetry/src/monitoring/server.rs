@@ -26,7 +26,7 @@ pub trait Watched: Send + Sync + 'static {
     /// What there is to see.
     fn figures(&self) -> Answering<'_, Option<NodeMetrics>>;
 
-    /// Whether it lives, or should be started anew.
+    /// Whether it lives, or should be restarted.
     fn is_alive(&self) -> Answering<'_, bool>;
 
     /// Whether it can do its work.

@@ -17,7 +17,7 @@ pub(super) struct FreeSpace {
 }
 
 impl FreeSpace {
-    /// That under this folder; `None` where the system does not tell.
+    /// That under this directory; `None` where the system does not tell.
     pub(super) fn under(folder: &Path) -> Option<Self> {
         let Space { free_bytes, size_bytes } = read_space(folder)?;
         (size_bytes > 0).then(|| Self::new(size_bytes, free_bytes))

@@ -11,10 +11,10 @@ use crate::limits;
 
 /// Questions that wait. They are told apart by their numbers.
 #[derive(Debug, Default)]
-pub struct Questions(Mutex<Waiting>);
+pub struct Questions(Mutex<PendingRequest>);
 
 #[derive(Debug, Default)]
-struct Waiting {
+struct PendingRequest {
     last: u64,
     askers: BTreeMap<u64, oneshot::Sender<ChunkContent>>,
 }
@@ -51,7 +51,7 @@ impl Questions {
         self.waiting().askers.clear();
     }
 
-    fn waiting(&self) -> MutexGuard<'_, Waiting> {
+    fn waiting(&self) -> MutexGuard<'_, PendingRequest> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,4 +1,5 @@
-//! Chunks on disk: a folder with a file for each, named by its hash. What is read is what was written, or is not there.
+//! Chunks on disk: a directory with a file for each, named by its hash. What is read is what was written, or is not
+//! there.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, FileTimes, OpenOptions};
@@ -10,7 +11,7 @@ use std::time::{Duration, SystemTime};
 
 use akrida_model::chunks::ChunkHash;
 use akrida_model::limits::CHUNK_BYTES;
-use akrida_os::durable_folder;
+use akrida_os::durable_directory;
 
 use super::free_space::FreeSpace;
 use crate::limits;
@@ -21,7 +22,7 @@ const UNFINISHED: &str = ".tmp";
 /// How old an unfinished file is that nobody writes any more.
 const GIVEN_UP_AFTER: Duration = Duration::from_secs(3_600);
 
-/// The chunks in a folder. Several processes may share it. All calls wait for the disk.
+/// The chunks in a directory. Several processes may share it. All calls wait for the disk.
 #[derive(Debug)]
 pub struct ChunkStore {
     folder: PathBuf,
@@ -46,21 +47,16 @@ pub enum ChunkError {
     NoRoom(u64),
     /// The disk does not take it.
     #[error("a chunk cannot be kept in {folder}: {source}")]
-    Disk {
-        /// Where.
-        folder: PathBuf,
-        /// Why.
-        source: io::Error,
-    },
+    Disk { folder: PathBuf, source: io::Error },
 }
 
 impl ChunkStore {
-    /// Those in this folder, which is made if it is not there. Only its owner may read it.
+    /// Those in this directory, which is made if it is not there. Only its owner may read it.
     ///
     /// # Errors
-    /// When the folder cannot be made or read.
+    /// When the directory cannot be made or read.
     pub fn open(folder: &Path) -> io::Result<Self> {
-        durable_folder::make(folder)?;
+        durable_directory::make(folder)?;
         let (bytes, under_way, damaged) = Default::default();
         let store = Self { folder: folder.to_owned(), bytes, under_way, damaged };
         let bytes = store.list()?.iter().map(|stored| stored.bytes).sum();
@@ -154,7 +150,7 @@ impl ChunkStore {
     /// longest ago. Where the disk is short of room, a shorter while is long. Tells how many.
     ///
     /// # Errors
-    /// When the folder cannot be read, or a file not be removed.
+    /// When the directory cannot be read, or a file not be removed.
     pub fn tidy(&self, needed: &BTreeSet<ChunkHash>) -> io::Result<usize> {
         let unused_for = FreeSpace::under(&self.folder).map_or(limits::CHUNKS_KEPT_UNUSED, FreeSpace::keeps_unused_for);
         self.tidy_to(needed, unused_for, limits::CHUNKS_UNUSED_BYTES_MAX)
@@ -205,7 +201,7 @@ impl ChunkStore {
     }
 }
 
-/// A file of the folder.
+/// A file of the directory.
 struct Stored {
     name: String,
     /// `None` for a file that was never finished.

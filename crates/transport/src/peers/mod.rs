@@ -34,7 +34,6 @@ use crate::tls::{self, LinkTls};
 /// Another master, as it is configured.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerAddress {
-    /// Its name.
     pub name: Arc<str>,
     /// Its host name or address. With mutual TLS its certificate must be for it.
     pub host: Arc<str>,
@@ -194,7 +193,7 @@ impl Peers {
         peers.iter().filter_map(|(name, peer)| Some((Arc::clone(name), peer.outgoing.trouble()?))).collect()
     }
 
-    /// Ends all links. No other master is let in any more.
+    /// Ends all links. No other master is admitted any more.
     pub fn stop(&self) {
         self.set(Vec::new());
     }
@@ -207,7 +206,7 @@ impl Peers {
     pub(super) fn admit(&self, hello: &PeerHello, certificate: Option<&CertificateDer<'_>>) -> Result<(), Refusal> {
         let host = self.0.peers().get(&hello.name).map(|peer| Arc::clone(&peer.address.host));
         let host = host.ok_or_else(|| Refusal::UnknownPeer { name: Arc::clone(&hello.name) })?;
-        // Without this a worker's certificate would do for whoever says that he is a master.
+        // Without this, a worker's certificate would authenticate any peer that claims to be a master.
         if let Some(certificate) = certificate
             && !tls::is_for(certificate, &host)
         {

@@ -32,13 +32,13 @@ pub(super) struct Outgoing {
 /// One connection, as long as it is up, and the task that keeps it.
 struct Lane {
     up: Slot,
-    trouble: Trouble,
+    trouble: LastError,
     wake: Arc<Notify>,
     task: AbortHandle,
 }
 
 /// Why there is no connection, once one was tried in vain.
-type Trouble = Arc<Mutex<Option<String>>>;
+type LastError = Arc<Mutex<Option<String>>>;
 
 /// What was said last of the connections to a master. They mostly come and go together, and then one of them says it.
 #[derive(Clone, Default)]
@@ -96,7 +96,7 @@ impl Outgoing {
 
 impl Lane {
     fn start(runtime: &Handle, site: &Arc<PeerContext>, address: &PeerAddress, told: ReportedState) -> Self {
-        let (up, trouble, wake) = (Slot::default(), Trouble::default(), Arc::new(Notify::new()));
+        let (up, trouble, wake) = (Slot::default(), LastError::default(), Arc::new(Notify::new()));
         let (slot, why) = (Arc::clone(&up), Arc::clone(&trouble));
         let keeping = keep(Arc::clone(site), address.clone(), slot, why, Arc::clone(&wake), told);
         let task = runtime.spawn(keeping).abort_handle();
@@ -124,7 +124,7 @@ async fn keep(
     site: Arc<PeerContext>,
     address: PeerAddress,
     slot: Slot,
-    trouble: Trouble,
+    trouble: LastError,
     wake: Arc<Notify>,
     told: ReportedState,
 ) {
@@ -154,7 +154,7 @@ async fn keep(
                     continue;
                 }
             }
-            Err(Uncalled { error, nobody_listens }) => {
+            Err(ConnectError { error, nobody_listens }) => {
                 counters::ended(&error);
                 if nobody_listens && !std::mem::replace(&mut has_told_end, true) {
                     site.inbox.ended(name);
@@ -186,20 +186,20 @@ fn pause(attempt: u32, chance_permille: u32) -> Duration {
 
 /// Why there is no connection.
 #[derive(Debug)]
-struct Uncalled {
+struct ConnectError {
     /// What was wrong at the last address.
     error: LinkError,
     /// Whether the host has said at every address of the name that nobody listens there.
     nobody_listens: bool,
 }
 
-impl From<LinkError> for Uncalled {
+impl From<LinkError> for ConnectError {
     fn from(error: LinkError) -> Self {
         Self { error, nobody_listens: false }
     }
 }
 
-async fn call(site: &PeerContext, address: &PeerAddress) -> Result<(FrameReader, FrameWriter), Uncalled> {
+async fn call(site: &PeerContext, address: &PeerAddress) -> Result<(FrameReader, FrameWriter), ConnectError> {
     let overdue = || LinkError::HandshakeTimeout(limits::HANDSHAKE_DEADLINE);
     let resolved = timeout(limits::HANDSHAKE_DEADLINE, resolve(&address.host, address.port)).await;
     call_one_of(site, address, resolved.map_err(|_| overdue())??).await
@@ -210,9 +210,9 @@ async fn call_one_of(
     site: &PeerContext,
     address: &PeerAddress,
     candidates: Vec<SocketAddr>,
-) -> Result<(FrameReader, FrameWriter), Uncalled> {
+) -> Result<(FrameReader, FrameWriter), ConnectError> {
     let overdue = || LinkError::HandshakeTimeout(limits::HANDSHAKE_DEADLINE);
-    let mut uncalled = Uncalled { error: LinkError::NoAddressLeft, nobody_listens: !candidates.is_empty() };
+    let mut uncalled = ConnectError { error: LinkError::NoAddressLeft, nobody_listens: !candidates.is_empty() };
     for candidate in candidates {
         let called = timeout(limits::HANDSHAKE_DEADLINE, call_at(site, address, candidate)).await;
         match called.unwrap_or_else(|_| Err(overdue())) {
@@ -300,7 +300,7 @@ mod tests {
         let (listener, closed) = (bind().await, bind().await);
         let (listens, is_closed) = (listener.local_addr().expect("it"), closed.local_addr().expect("it"));
         drop(closed);
-        // Whoever listens there is busy and hangs up.
+        // The process that listens there is busy and hangs up.
         tokio::spawn(async move { while listener.accept().await.is_ok() {} });
         let b = PeerAddress { name: "b".into(), host: "127.0.0.1".into(), port: 1 };
         let nobody_listens = async |addresses: &[SocketAddr]| {

@@ -17,7 +17,7 @@ use crate::limits;
 use crate::runner::Runner;
 use crate::session::stop::{Phase, StopSignal};
 use crate::shared::context::SharedContext;
-use crate::shared::remote::RemoteLife;
+use crate::shared::remote::RemoteUserTask;
 use crate::shared::user_spec::{StopMode, UserSpec};
 use crate::steps::program::Program;
 
@@ -124,11 +124,11 @@ async fn live_out(live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
 async fn lives(context: &SharedContext, program: &Rc<Program>, spec: UserSpec, stop: &Rc<StopSignal>) {
     if let (Some(users), Some(dispatcher)) = (&context.remote_users, &context.dispatcher) {
         // Boxed, so that other users do not grow by it.
-        return Box::pin(async { RemoteLife { context, dispatcher, spec, stop }.run(&**users).await }).await;
+        return Box::pin(async { RemoteUserTask { context, dispatcher, spec, stop }.run(&**users).await }).await;
     }
     loop {
         let mut runner = Runner::new(Rc::clone(context), Rc::clone(program), spec, Rc::clone(stop));
-        // A life that panicked is thrown away whole; what outlives it is changed in single steps only.
+        // A incarnation that panicked is thrown away whole; what outlives it is changed in single steps only.
         let Err(panic) = AssertUnwindSafe(runner.run()).catch_unwind().await else { return };
         drop(runner);
         let class = &program.classes[spec.class].name;

@@ -1,4 +1,4 @@
-//! The life of a user that is debugged: alone, on the caller's thread, and by default through each task once.
+//! The incarnation of a user that is debugged: alone, on the caller's thread, and by default through each task once.
 
 use std::pin::pin;
 use std::rc::Rc;

@@ -6,7 +6,7 @@ use std::fmt;
 use std::rc::Rc;
 use std::time::Duration;
 
-use akrida_grpc::call::{Call, Interest, Outcome, Progress, ReplyRules};
+use akrida_grpc::call::{Call, CallOutcome, Interest, Progress, ReplyRules};
 use akrida_grpc::head::{Metadata, RequestHead};
 use akrida_grpc::limits::{MESSAGE_OVERHEAD_BYTES, REPLY_BYTES_MAX};
 use akrida_grpc::protos::MethodName;
@@ -288,7 +288,7 @@ impl GrpcStream<'_> {
         failure.map_or(Ok(reply), |failure| Err(TaskError::recorded(failure)))
     }
 
-    fn reply(&mut self, outcome: &mut Outcome) -> GrpcReply {
+    fn reply(&mut self, outcome: &mut CallOutcome) -> GrpcReply {
         let status = outcome.result.clone().unwrap_or(akrida_grpc::status::Status::OK);
         let messages =
             self.inbox.drain(..).map(|bytes| GrpcMessage { descriptor: self.method.output(), bytes }).collect();

@@ -44,7 +44,7 @@ pub trait User: Sized + 'static {
     /// statistics of exceptions.
     fn start(context: &mut UserContext) -> impl Future<Output = TaskResult<Self>>;
 
-    /// Called once when a user that was started stops in good order: Locust's `on_stop`. It has the time that requests
+    /// Called once when a user that was started stops gracefully: Locust's `on_stop`. It has the time that requests
     /// in flight get to end.
     fn stop(&mut self, context: &mut UserContext) -> impl Future<Output = ()> {
         let _ = context;

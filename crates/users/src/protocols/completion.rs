@@ -90,7 +90,7 @@ impl ExchangeResult for Outcome<WebSocket> {
     }
 }
 
-impl ExchangeResult for call::Outcome {
+impl ExchangeResult for call::CallOutcome {
     fn completion(&self) -> Completion {
         let Self { latency, ended, phases, content_bytes, exchanges: http_exchanges, .. } = *self;
         let completion = Completion { phases, content_bytes, http_exchanges, ..Completion::new(latency, ended) };

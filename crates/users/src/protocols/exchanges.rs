@@ -94,7 +94,7 @@ impl Exchange for HttpExchange<'_> {
 /// A gRPC call that is over. Its bodies are the first message of each direction, as JSON.
 pub(crate) struct CallExchange<'a> {
     pub(crate) method: &'a MethodDescriptor,
-    pub(crate) outcome: &'a call::Outcome,
+    pub(crate) outcome: &'a call::CallOutcome,
     pub(crate) metadata: &'a Metadata,
     /// `None` also if nothing reads the replies.
     pub(crate) first_reply: Option<&'a Bytes>,

@@ -75,7 +75,6 @@ impl Session {
         }
     }
 
-    /// All variables.
     pub(crate) fn variables(&self) -> &[(Arc<str>, Value)] {
         self.variables.own()
     }

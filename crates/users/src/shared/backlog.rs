@@ -67,7 +67,7 @@ impl Backlog {
         dropped
     }
 
-    /// Drops all arrivals and starts anew; returns how many there were.
+    /// Drops all arrivals and starts again; returns how many there were.
     pub fn clear(&mut self) -> u64 {
         std::mem::take(self).waiting.len() as u64
     }

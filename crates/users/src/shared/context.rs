@@ -132,7 +132,7 @@ impl ArbiterContext {
         Self { dispatcher, has_arrivals: true, ..self }
     }
 
-    /// The same with somebody who watches its users.
+    /// The same with an observer that watches its users.
     #[must_use]
     pub fn observed_by(self, observer: Rc<dyn Observer>) -> Self {
         Self { observer: Some(observer), ..self }

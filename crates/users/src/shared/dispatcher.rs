@@ -154,7 +154,7 @@ impl ArrivalDispatcher {
 
     /// The class that needs a user far more than one that is so far behind.
     fn in_greater_need(&self, own_us: u64, now_us: u64) -> Option<usize> {
-        // Whoever is coming serves what waits; only then is it known whether one more is needed.
+        // A user that is coming serves what waits; only then is it known whether one more is needed.
         class_in_need(self.behind_us(now_us, |line| !line.is_out_of_rows && line.coming.is_empty()), own_us)
     }
 
@@ -246,7 +246,7 @@ struct IdleGuard<'a> {
 impl Drop for IdleGuard<'_> {
     fn drop(&mut self) {
         self.seat.taken.set(false);
-        // Whoever is idle does not look again at what waits, so it has to be offered.
+        // A user that is idle does not look again at what waits, so it has to be offered.
         if let Some(arrival) = self.seat.arrival.take()
             && !self.dispatcher.offer(self.class, arrival)
         {

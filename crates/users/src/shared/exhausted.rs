@@ -8,7 +8,6 @@ use akrida_model::stop_reason::StopReason;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Message)]
 #[rtype(result = "()")]
 pub struct RunExhausted {
-    /// Which run.
     pub run: RunId,
     /// Why nothing is left.
     pub reason: StopReason,
@@ -17,7 +16,6 @@ pub struct RunExhausted {
 /// Whom a run tells that it is exhausted.
 #[derive(Clone, Debug)]
 pub struct ExhaustedNotice {
-    /// The run.
     pub run: RunId,
     /// Who takes it.
     pub to: Recipient<RunExhausted>,

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use actix::Recipient;
 use akrida_model::ids::{RunId, UserIndex};
 use akrida_model::plan::loads::IterationCount;
-use akrida_model::rows::iterations::{IterationPool, IterationStock, Turn};
+use akrida_model::rows::iterations::{IterationGrant, IterationPool, IterationStock};
 use akrida_model::rows::request::RowRequest;
 use tokio::sync::Notify;
 
@@ -53,21 +53,21 @@ impl SharedIterations {
     /// Takes an iteration as soon as there is one; false if the user has had all of its own.
     pub(crate) async fn take(&self, user: UserIndex) -> bool {
         let mut turn = self.change(|stock| stock.take(user.0));
-        while turn == Turn::Wait {
+        while turn == IterationGrant::Wait {
             let mut refilled = pin!(self.refilled.notified());
             // From here on no refill is missed.
             refilled.as_mut().enable();
             turn = self.change(|stock| {
                 let turn = stock.take(user.0);
-                stock.waiting += u64::from(turn == Turn::Wait);
+                stock.waiting += u64::from(turn == IterationGrant::Wait);
                 turn
             });
-            if turn == Turn::Wait {
-                let _waiting = Waiting(self);
+            if turn == IterationGrant::Wait {
+                let _waiting = WaitGuard(self);
                 refilled.await;
             }
         }
-        turn == Turn::Granted
+        turn == IterationGrant::Granted
     }
 
     /// An iteration that was taken has not group.
@@ -78,9 +78,9 @@ impl SharedIterations {
 }
 
 /// A user that is counted as waiting.
-struct Waiting<'a>(&'a SharedIterations);
+struct WaitGuard<'a>(&'a SharedIterations);
 
-impl Drop for Waiting<'_> {
+impl Drop for WaitGuard<'_> {
     fn drop(&mut self) {
         self.0.change(|stock| stock.waiting -= 1);
     }

@@ -44,15 +44,15 @@ pub enum RemoteStatus {
     Lost,
 }
 
-/// The life of one user.
-pub(crate) struct RemoteLife<'a> {
+/// The incarnation of one user.
+pub(crate) struct RemoteUserTask<'a> {
     pub(crate) context: &'a SharedContext,
     pub(crate) dispatcher: &'a ArrivalDispatcher,
     pub(crate) spec: UserSpec,
     pub(crate) stop: &'a StopSignal,
 }
 
-impl RemoteLife<'_> {
+impl RemoteUserTask<'_> {
     /// Lives until the user ends by itself or is told to stop.
     pub(crate) async fn run(&self, users: &dyn RemoteUsers) {
         // It would log in only to find no row.

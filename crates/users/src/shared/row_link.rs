@@ -12,9 +12,7 @@ use super::exhausted::ExhaustedNotice;
 #[derive(Clone, Debug, PartialEq, Message)]
 #[rtype(result = "()")]
 pub struct AskRows {
-    /// Which run.
     pub run: RunId,
-    /// The request.
     pub request: RowRequest,
 }
 

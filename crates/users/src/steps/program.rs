@@ -29,7 +29,6 @@ use crate::shared::context::ArbiterContext;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("user class {class}: {reason}")]
 pub struct ProgramError {
-    /// The class.
     pub class: Arc<str>,
     /// What is wrong.
     pub reason: String,

@@ -28,9 +28,9 @@ use crate::{forward, gate, limits};
 pub(super) async fn or_not_found(
     request: HttpRequest,
     payload: Payload,
-    site: Data<AppState>,
+    app: Data<AppState>,
 ) -> Result<HttpResponse, Failure> {
-    match answer(&request, payload, &site).await? {
+    match answer(&request, payload, &app).await? {
         Some(response) => Ok(response),
         None => gate::not_found().await,
     }
@@ -40,30 +40,30 @@ pub(super) async fn or_not_found(
 pub(super) async fn answer(
     request: &HttpRequest,
     payload: Payload,
-    site: &AppState,
+    app: &AppState,
 ) -> Result<Option<HttpResponse>, Failure> {
-    let elsewhere = other_master(site).filter(|_| !request.headers().contains_key(FORWARDED_BY));
-    if elsewhere.is_none() && site.setup.custom_routes.is_none() || is_ambiguous(request.path()) {
+    let elsewhere = other_master(app).filter(|_| !request.headers().contains_key(FORWARDED_BY));
+    if elsewhere.is_none() && app.setup.custom_routes.is_none() || is_ambiguous(request.path()) {
         return Ok(None);
     }
     let caller = if rules::is_open(request.method(), request.match_info().as_str()) {
         // Only our own files are open to all.
-        let Ok(caller) = site.viewer(request).await else { return Ok(None) };
+        let Ok(caller) = app.viewer(request).await else { return Ok(None) };
         caller
     } else {
         Caller::from_request(request)
     };
-    let permit = site.turns.custom_routes.permits.try_acquire();
+    let permit = app.turns.custom_routes.permits.try_acquire();
     let _permit = permit.map_err(|_| Failure::busy("this master is busy with other requests to custom routes"))?;
     let relayed = Relayed { caller, ..Relayed::changing(request, payload, limits::WEB_CUSTOM_BODY_BYTES_MAX).await? };
     let headers = headers::of_request(request.headers());
     let answering = async {
         if let Some(master) = elsewhere
-            && let Some(response) = pass_on(site, &master, &relayed, &headers).await?
+            && let Some(response) = pass_on(app, &master, &relayed, &headers).await?
         {
             return Ok(Some(response));
         }
-        call(site, &relayed, &headers).await
+        call(app, &relayed, &headers).await
     };
     timeout(limits::WEB_CUSTOM_TIMEOUT, answering).await.unwrap_or_else(|_| {
         let reason = format!("the custom route did not answer within {} s", limits::WEB_CUSTOM_TIMEOUT.as_secs());
@@ -77,26 +77,26 @@ fn is_ambiguous(path: &str) -> bool {
 }
 
 /// The master that runs the routes, if that is known to be another one.
-fn other_master(site: &AppState) -> Option<WebAddress> {
-    let view = site.cluster().views().borrow().clone();
+fn other_master(app: &AppState) -> Option<WebAddress> {
+    let view = app.cluster().views().borrow().clone();
     let of_default_run = view.and_then(|view| view.master_side.as_ref()?.owner.clone());
-    let owner = site.cluster().current_runs().hosting_master.or(of_default_run);
-    match (owner.filter(|owner| owner.kind == HostKind::Master), site.cluster().leadership().role) {
-        (Some(owner), _) if owner.name == site.setup.name => None,
-        (Some(owner), _) => site.cluster().web_address_of(&owner.name),
+    let owner = app.cluster().current_runs().hosting_master.or(of_default_run);
+    match (owner.filter(|owner| owner.kind == HostKind::Master), app.cluster().leadership().role) {
+        (Some(owner), _) if owner.name == app.setup.name => None,
+        (Some(owner), _) => app.cluster().web_address_of(&owner.name),
         // A cluster without Python answers unknown paths at once.
-        (None, Role::Following { leader }) => leader.filter(|_| site.setup.custom_routes.is_some()),
+        (None, Role::Following { leader }) => leader.filter(|_| app.setup.custom_routes.is_some()),
         (None, Role::Leading { .. }) => None,
     }
 }
 
 async fn call(
-    site: &AppState,
+    app: &AppState,
     relayed: &Relayed,
     headers: &[(HeaderName, HeaderValue)],
 ) -> Result<Option<HttpResponse>, Failure> {
-    let Some(routes) = &site.setup.custom_routes else { return Ok(None) };
-    if !site.turns.custom_routes.is_first(relayed) {
+    let Some(routes) = &app.setup.custom_routes else { return Ok(None) };
+    if !app.turns.custom_routes.is_first(relayed) {
         let reason = "a request with this idempotency key has reached the custom route before, and is not repeated";
         return Err(Failure::new(StatusCode::CONFLICT, "not_repeated", reason));
     }
@@ -123,13 +123,13 @@ async fn call(
 
 /// The response of another master; `None` if it cannot be connected to, so that nothing was sent.
 async fn pass_on(
-    site: &AppState,
+    app: &AppState,
     master: &WebAddress,
     relayed: &Relayed,
     headers: &[(HeaderName, HeaderValue)],
 ) -> Result<Option<HttpResponse>, Failure> {
-    let mut request = site.client.request(relayed.method.clone(), forward::url(site, master, relayed)).no_decompress();
-    let own = relayed.caller.headers(relayed.path(), site.cluster().access().relay_key());
+    let mut request = app.client.request(relayed.method.clone(), forward::url(app, master, relayed)).no_decompress();
+    let own = relayed.caller.headers(relayed.path(), app.cluster().access().relay_key());
     let (session, own): (Vec<_>, Vec<_>) = own.into_iter().partition(|(name, _)| name == COOKIE);
     // The other master might believe this one what a client says of its address.
     for header in headers.iter().filter(|(name, _)| name != "x-forwarded-for" && name != "x-real-ip") {
@@ -142,7 +142,7 @@ async fn pass_on(
         request = request.insert_header(header);
     }
     let lost = |error: &dyn std::fmt::Display| bad_gateway(format!("master {} did not answer: {error}", master.name));
-    let sent = request.insert_header((FORWARDED_BY, &*site.setup.name)).send_body(relayed.body.clone()).await;
+    let sent = request.insert_header((FORWARDED_BY, &*app.setup.name)).send_body(relayed.body.clone()).await;
     let mut answer = match sent {
         Ok(answer) => answer,
         Err(SendRequestError::Connect(_)) => return Ok(None),

@@ -19,7 +19,7 @@ use crate::setup::WebSetup;
 /// The picture, and what tells feeds to look at it.
 #[derive(Debug)]
 pub(crate) struct Broadcaster {
-    shown: Mutex<Shown>,
+    shown: Mutex<FeedState>,
     beats: watch::Sender<Tick>,
     places: Arc<Semaphore>,
     partition_switch: PartitionSwitch,
@@ -28,13 +28,13 @@ pub(crate) struct Broadcaster {
 }
 
 #[derive(Debug)]
-struct Shown {
+struct FeedState {
     picture: FeedSnapshot,
     /// What was said of it, by what the other side knew: feeds at the same entry are told the same.
     made: BTreeMap<Option<LogIndex>, Event>,
 }
 
-impl Shown {
+impl FeedState {
     fn event(&mut self, after: Option<LogIndex>) -> Event {
         self.made.entry(after).or_insert_with(|| self.picture.event(after)).clone()
     }
@@ -52,7 +52,7 @@ impl Broadcaster {
     pub(crate) fn new(setup: &WebSetup) -> Self {
         let picture = FeedSnapshot::new(Arc::clone(&setup.name), setup.renderers, setup.cluster.leadership());
         let places = Arc::new(Semaphore::new(limits::WEB_FEEDS_MAX));
-        let shown = Mutex::new(Shown { picture, made: BTreeMap::new() });
+        let shown = Mutex::new(FeedState { picture, made: BTreeMap::new() });
         Self {
             shown,
             beats: watch::channel(Tick::default()).0,
@@ -100,7 +100,7 @@ impl Broadcaster {
         self.shown().picture.index()
     }
 
-    fn shown(&self) -> MutexGuard<'_, Shown> {
+    fn shown(&self) -> MutexGuard<'_, FeedState> {
         self.shown.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -145,7 +145,7 @@ mod tests {
 
     #[test]
     fn an_event_is_made_once_for_all_that_know_the_same() {
-        let mut shown = Shown { picture: picture(), made: BTreeMap::new() };
+        let mut shown = FeedState { picture: picture(), made: BTreeMap::new() };
         shown.picture.look(LogIndex(4), None);
         let of_both = [None, Some(LogIndex(3))].map(|after| shown.event(after));
         for (after, first) in [None, Some(LogIndex(3))].into_iter().zip(&of_both) {

@@ -21,7 +21,7 @@ impl CatchUp {
     }
 
     /// Whether a master that has now applied the log up to `index` will not get to what the client knows: it is of another
-    /// cluster, or its log was begun anew or restored. Such a log may grow all the time and be shorter for hours.
+    /// cluster, or its log was begun again or restored. Such a log may grow all the time and be shorter for hours.
     pub(super) fn is_in_vain(&mut self, index: LogIndex, known: Option<LogIndex>, now: Instant) -> bool {
         if index != self.stands_at.0 {
             self.stands_at = (index, now);

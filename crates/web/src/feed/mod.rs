@@ -1,7 +1,7 @@
 //! The live feed: what a master has applied, as it comes, which is about once a second.
 //!
 //! Nothing is asked of the leader, so that its loss cuts no page on another master. Each event has the entry of the log
-//! that it takes in; whoever lost a connection asks another master for what came `after` it.
+//! that it takes in; a client that lost a connection asks another master for what came `after` it.
 //!
 //! - `snapshot`: what an event says, of what a master knows and what the other side knows
 //! - `broadcaster`: keeps the picture that all feeds of a master show, and tells them when to look
@@ -47,7 +47,7 @@ pub(super) async fn open(
     request: HttpRequest,
     payload: Payload,
     position: Query<Position>,
-    site: Data<AppState>,
+    app: Data<AppState>,
 ) -> Result<HttpResponse, Error> {
     // The rules that keep pages of other sites from reading answers do not hold for WebSockets.
     if origin::is_on_other_host(request.headers()) {
@@ -55,21 +55,21 @@ pub(super) async fn open(
         return Err(Failure::new(StatusCode::FORBIDDEN, "cross_site", reason).into());
     }
     let unavailable = |word, reason| Failure::new(StatusCode::SERVICE_UNAVAILABLE, word, reason);
-    if site.cluster().health().is_draining {
+    if app.cluster().health().is_draining {
         return Err(unavailable("draining", "this master is shutting down").into());
     }
-    let place = site.broadcaster.take_place();
+    let place = app.broadcaster.take_place();
     let place =
         place.ok_or_else(|| unavailable("too_many_feeds", "this master has reached its limit of live feeds"))?;
     let caller = Caller::from_request(&request);
     let broadcaster = match Relayed::reading(&request).named_run()? {
-        Some(run) => site.broadcaster.of_run(run, &site.setup),
-        None => Arc::clone(&site.broadcaster),
+        Some(run) => app.broadcaster.of_run(run, &app.setup),
+        None => Arc::clone(&app.broadcaster),
     };
-    // Somebody who has just signed in may be known to the leader alone, for as long as this master takes to catch up.
-    let (opened, was_known) = (Instant::now(), Cell::new(site.still_welcomes(&caller)));
+    // A user who has just signed in may be known to the leader alone, for as long as this master takes to catch up.
+    let (opened, was_known) = (Instant::now(), Cell::new(app.still_welcomes(&caller)));
     let is_welcome = Box::new(move || {
-        let is_known = site.still_welcomes(&caller);
+        let is_known = app.still_welcomes(&caller);
         was_known.set(was_known.get() || is_known);
         is_known || !was_known.get() && opened.elapsed() < limits::WEB_FEED_CATCH_UP_WAIT
     });

@@ -1,7 +1,7 @@
 //! One live feed: an actor for each connection.
 //!
 //! An event is followed by a ping with its number, which every WebSocket answers in turn. Until the answer has come
-//! nothing more is sent, and then what is newest: whoever is slow skips, and nothing piles up here.
+//! nothing more is sent, and then what is newest: a client that is slow skips, and nothing piles up here.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use super::broadcaster::{Broadcaster, Tick};
 use super::catch_up::CatchUp;
 use crate::limits;
-use crate::metrics::Counted;
+use crate::metrics::GaugeGuard;
 
 /// A connection.
 struct Session {
@@ -31,7 +31,7 @@ struct Session {
     unanswered: Option<Instant>,
     /// Whether there was something to say meanwhile.
     has_skipped: bool,
-    _counted: Counted,
+    _counted: GaugeGuard,
     visit: Visit,
 }
 
@@ -40,7 +40,7 @@ pub(super) struct Visit {
     /// Its place among the feeds of this master.
     #[allow(dead_code, reason = "it is given back when this is dropped")]
     pub(super) place: OwnedSemaphorePermit,
-    /// Whether whoever listens still may: they may have signed out meanwhile.
+    /// Whether the user who listens still may: they may have signed out meanwhile.
     pub(super) is_welcome: Box<dyn Fn() -> bool>,
 }
 
@@ -62,7 +62,7 @@ pub(super) fn start(
         number: 0,
         unanswered: None,
         has_skipped: false,
-        _counted: Counted::feed(),
+        _counted: GaugeGuard::feed(),
         visit,
     };
     WsResponseBuilder::new(session, request, payload).frame_size(limits::WEB_FEED_FRAME_BYTES_MAX).start()

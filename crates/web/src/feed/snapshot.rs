@@ -25,7 +25,6 @@ pub(super) struct FeedSnapshot {
     current: CurrentRuns,
 }
 
-/// An event.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Event {
     /// Where the other side is when it has taken it; `None` if it is where it was.

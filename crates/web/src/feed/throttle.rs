@@ -6,9 +6,9 @@ use crate::limits;
 
 /// Decides when all feeds are to say something: news as they come, and that there are none after some silence.
 ///
-/// Statistics come once a second, but now and then sooner. Whoever kept the second between two events would tell those late,
-/// and all that follow. So there is an allowance instead: each event uses up `limits::WEB_FEED_NEWS_EVERY` of it, and up to
-/// `limits::WEB_FEED_NEWS_AT_ONCE_MAX` events are saved.
+/// Statistics come once a second, but now and then sooner. A feed that kept the second between two events would tell
+/// those late, and all that follow. So there is an allowance instead: each event uses up `limits::WEB_FEED_NEWS_EVERY`
+/// of it, and up to `limits::WEB_FEED_NEWS_AT_ONCE_MAX` events are saved.
 #[derive(Debug)]
 pub(super) struct FeedThrottle {
     said: Instant,
@@ -50,7 +50,8 @@ mod tests {
 
     use super::*;
 
-    /// How late each of these news is told by whoever looks every 10 ms, and how many events there were, in milliseconds.
+    /// How late each of these news is told by a feed that looks every 10 ms, and how many events there were, in
+    /// milliseconds.
     fn told(news_ms: impl IntoIterator<Item = u64>) -> (Vec<u64>, usize) {
         let (began, mut news) = (Instant::now(), news_ms.into_iter().peekable());
         let (mut pace, mut waiting, mut late_ms, mut events) = (FeedThrottle::new(began), Vec::new(), Vec::new(), 0);

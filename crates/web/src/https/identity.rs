@@ -14,10 +14,10 @@ use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 /// A certificate with its key, and the files that they are in.
 pub(super) struct Identity {
     files: WebTlsFiles,
-    shown: RwLock<Shown>,
+    shown: RwLock<CurrentIdentity>,
 }
 
-struct Shown {
+struct CurrentIdentity {
     key: Arc<CertifiedKey>,
     /// What it was before, which other masters may still show.
     before: Option<CertificateDer<'static>>,
@@ -27,12 +27,12 @@ struct Shown {
 
 impl Identity {
     pub(super) fn load(files: WebTlsFiles) -> Result<Self, TlsError> {
-        let shown = RwLock::new(Shown::read(&files)?);
+        let shown = RwLock::new(CurrentIdentity::read(&files)?);
         Ok(Self { files, shown })
     }
 
     pub(super) fn renew(&self) -> Result<(), TlsError> {
-        let mut new = Shown::read(&self.files)?;
+        let mut new = CurrentIdentity::read(&self.files)?;
         let mut shown = self.shown.write().unwrap_or_else(PoisonError::into_inner);
         let is_same = new.certificate() == shown.certificate();
         new.before = if is_same { shown.before.take() } else { shown.certificate().cloned() };
@@ -45,12 +45,12 @@ impl Identity {
         self.shown().expires_unix_s
     }
 
-    fn shown(&self) -> RwLockReadGuard<'_, Shown> {
+    fn shown(&self) -> RwLockReadGuard<'_, CurrentIdentity> {
         self.shown.read().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Shown {
+impl CurrentIdentity {
     fn read(files: &WebTlsFiles) -> Result<Self, TlsError> {
         let WebTlsFiles { certificate, key } = files;
         let provider = akrida_tls::crypto_provider();

@@ -88,7 +88,7 @@ async fn let_tls_in(connection: TcpStream) -> Result<TcpStream, ()> {
     match timeout(WEB_HEAD_WAIT, connection.peek(&mut first)).await {
         Ok(Ok(1)) if first == [HANDSHAKE] => Ok(connection),
         Ok(Ok(1)) => {
-            // Whoever is too slow, or gone, hears nothing.
+            // A client that is too slow, or gone, hears nothing.
             let _ = timeout(WEB_HEAD_WAIT, send_away(connection)).await;
             Err(())
         }

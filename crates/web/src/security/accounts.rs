@@ -57,7 +57,7 @@ impl Accounts {
         self.by_name.get(name).map(|person| person.role)
     }
 
-    /// Whether a session was opened with the password that somebody has now; `key` is known to masters alone.
+    /// Whether a session was opened with the password that the user has now; `key` is known to masters alone.
     pub(super) fn opened(&self, name: &str, session: &str, key: &RelayKey) -> bool {
         let parts = session.split_once('.');
         parts.is_some_and(|(secret, seal)| {
@@ -84,7 +84,7 @@ impl Accounts {
         Some(BASE64_URL_SAFE_NO_PAD.encode(mac.finalize().into_bytes()))
     }
 
-    /// The role of somebody whose password this is. It takes a while, the same for names that nobody has.
+    /// The role of the user whose password this is. It takes a while, the same for names that nobody has.
     pub(super) fn role_by_password(&self, name: &str, given: &str) -> Option<Role> {
         let person = self.by_name.get(name);
         let is_right = match person.map(|person| &person.proof) {
@@ -131,13 +131,13 @@ mod tests {
 
     #[test]
     fn a_session_is_worth_nothing_after_a_change_of_the_password() {
-        let people = |password: &str| {
+        let accounts = |password: &str| {
             Accounts::new(&[user("ann", Proof::Password(Secret::new(password)), Role::Operator)]).expect("usable")
         };
-        let (key, before) = (RelayKey([7; 32]), people("old"));
+        let (key, before) = (RelayKey([7; 32]), accounts("old"));
         let session = before.new_session("ann", &key).expect("a session");
-        assert!(people("old").opened("ann", &session, &key), "on another master");
-        assert!(!people("new").opened("ann", &session, &key));
+        assert!(accounts("old").opened("ann", &session, &key), "on another master");
+        assert!(!accounts("new").opened("ann", &session, &key));
         assert!(!before.opened("bob", &session, &key) && !before.opened("ann", &session, &RelayKey([8; 32])));
         assert!(!before.opened("ann", "x", &key) && !before.opened("ann", "", &key));
         assert_eq!(before.new_session("bob", &key), None);
@@ -146,12 +146,12 @@ mod tests {
     #[test]
     fn a_password_is_checked_as_it_is_configured() {
         let hash = password::hash("hashed").expect("a hash");
-        let people = Accounts::new(&[
+        let accounts = Accounts::new(&[
             user("ann", Proof::Password(Secret::new("plain")), Role::Operator),
             user("bob", Proof::Hash(Secret::new(hash)), Role::Viewer),
         ]);
-        let people = people.expect("usable");
-        assert_eq!(people.role_by_earlier_check("ann", "plain"), None);
+        let accounts = accounts.expect("usable");
+        assert_eq!(accounts.role_by_earlier_check("ann", "plain"), None);
         for (name, given, role) in [
             ("ann", "plain", Some(Role::Operator)),
             ("bob", "hashed", Some(Role::Viewer)),
@@ -160,8 +160,8 @@ mod tests {
             ("eve", "plain", None),
             ("ann", "", None),
         ] {
-            assert_eq!(people.role_by_password(name, given), role, "{name} {given}");
-            assert_eq!(people.role_by_earlier_check(name, given), role, "{name} {given}, again");
+            assert_eq!(accounts.role_by_password(name, given), role, "{name} {given}");
+            assert_eq!(accounts.role_by_earlier_check(name, given), role, "{name} {given}, again");
         }
         let bad = Accounts::new(&[user("eve", Proof::Hash(Secret::new("x")), Role::Viewer)]);
         assert_eq!(bad.err(), Some(UnusableHash("eve".to_owned())));

@@ -1,8 +1,8 @@
 //! Limits how often a password may be wrong. Decisions only: the time comes in.
 //!
 //! Each attempt counts until it has turned out to be right, so that many at once are no way around. Of an address only so
-//! many may be wrong, and of an account from all addresses together; one is forgiven now and then. Whoever has signed in to
-//! the account from the same address before is not kept out by what others try.
+//! many may be wrong, and of an account from all addresses together; one is forgiven now and then. A client that has
+//! signed in to the account from the same address before is not kept out by what others try.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -12,9 +12,8 @@ use akrida_config::limits::{USER_NAME_CHARS_MAX, WEB_USERS_MAX};
 use super::client_address::Network;
 use crate::limits;
 
-/// What is counted.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Counted {
+enum AttemptKey {
     Address(Network),
     Account(String),
 }
@@ -29,7 +28,7 @@ struct Wrong {
 /// Recent attempts.
 #[derive(Debug, Default)]
 pub(super) struct Attempts {
-    wrong: BTreeMap<Counted, Wrong>,
+    wrong: BTreeMap<AttemptKey, Wrong>,
     /// From where accounts were signed in to, the latest last.
     known: VecDeque<(String, Network)>,
 }
@@ -57,7 +56,7 @@ impl Attempts {
         let is_known = self.known.iter().any(|(known, network)| *known == account && *network == from);
         let of_account = if is_known { u32::MAX } else { limits::WRONG_PASSWORDS_OF_ACCOUNT_MAX };
         let of_address = limits::WRONG_PASSWORDS_OF_ADDRESS_MAX;
-        for (counted, most) in [(Counted::Address(from), of_address), (Counted::Account(account), of_account)] {
+        for (counted, most) in [(AttemptKey::Address(from), of_address), (AttemptKey::Account(account), of_account)] {
             let wrong = self.wrong.get(&counted).copied().unwrap_or_default().at(now);
             if wrong.count >= most {
                 return Err((wrong.since + limits::WRONG_PASSWORD_FORGIVEN_EVERY).saturating_sub(now));
@@ -73,7 +72,7 @@ impl Attempts {
     pub(super) fn begin(&mut self, account: &str, from: Network, now: Duration) -> Result<(), Duration> {
         self.allow(account, from, now)?;
         self.make_room(now);
-        for counted in [Counted::Address(from), Counted::Account(counted_name(account))] {
+        for counted in [AttemptKey::Address(from), AttemptKey::Account(counted_name(account))] {
             let wrong = self.wrong.entry(counted).or_default();
             *wrong = wrong.at(now);
             wrong.count = wrong.count.saturating_add(1);
@@ -83,7 +82,7 @@ impl Attempts {
 
     /// An attempt that was counted was right.
     pub(super) fn succeeded(&mut self, account: &str, from: Network, now: Duration) {
-        for counted in [Counted::Address(from), Counted::Account(account.to_owned())] {
+        for counted in [AttemptKey::Address(from), AttemptKey::Account(account.to_owned())] {
             if let Some(wrong) = self.wrong.get_mut(&counted) {
                 *wrong = wrong.at(now);
                 wrong.count = wrong.count.saturating_sub(1);

@@ -27,12 +27,12 @@ pub(crate) struct Caller {
 }
 
 impl Caller {
-    /// Somebody who did not have to say who they are.
+    /// A client that did not have to say who they are.
     pub(super) fn anybody(client: Client) -> Self {
         Self { who: ANYBODY.into(), role: Role::Operator, client, credential: None }
     }
 
-    /// Whom the guard has let in with a request.
+    /// Whom the guard has admitted with a request.
     pub(crate) fn from_request(request: &HttpRequest) -> Self {
         request.extensions().get::<Self>().cloned().unwrap_or_else(|| Self::anybody(Client::default()))
     }

@@ -93,8 +93,8 @@ fn told_by_master(headers: &HeaderMap, path: &str, key: &RelayKey) -> Option<Cli
     Some(Client { address: address.parse().ok()?, is_https: scheme == "https" })
 }
 
-/// What a proxy says of whoever speaks to it. Each proxy adds the one before it at the end, so that the last one that is no
-/// proxy of ours is the client; what stands before it anybody may have written.
+/// What a proxy says of the client that speaks to it. Each proxy adds the one before it at the end, so that the last
+/// one that is no proxy of ours is the client; what stands before it anybody may have written.
 fn told_by_proxy(headers: &HeaderMap, peer: IpAddr, proxies: &[TrustedProxy]) -> Option<Client> {
     let is_ours = |address: &IpAddr| proxies.iter().any(|proxy| proxy.contains(*address));
     if !is_ours(&peer) {

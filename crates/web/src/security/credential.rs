@@ -23,7 +23,7 @@ const HOST_COOKIE: &str = "__Host-akrida_session";
 /// What an API token begins with, so that people and scanners recognise one that lies about.
 const TOKEN_PREFIX: &str = "akrida_";
 
-/// What somebody proves with who they are.
+/// The credential of a request.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Credential {
     /// The secret of a session.
@@ -34,7 +34,6 @@ pub(super) enum Credential {
     Password {
         /// The name.
         user: Arc<str>,
-        /// The password.
         password: Arc<str>,
     },
 }

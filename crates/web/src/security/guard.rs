@@ -26,11 +26,11 @@ pub(crate) async fn admit(
     request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<impl MessageBody>, Error> {
-    let Some(site) = request.app_data::<Data<AppState>>().cloned() else {
+    let Some(app) = request.app_data::<Data<AppState>>().cloned() else {
         return Err(Failure::no_leader().into());
     };
     let need = rules::need(request.method(), request.match_info().as_str());
-    match site.caller(request.request(), need).await {
+    match app.caller(request.request(), need).await {
         Ok(caller) => {
             request.extensions_mut().insert(caller);
             next.call(request).await.map(ServiceResponse::map_into_left_body)
@@ -39,7 +39,7 @@ pub(crate) async fn admit(
             // Without a quorum no leader can vouch for an unknown session, but its owner can sign in again.
             #[cfg(feature = "ui")]
             if (refused.status_code() == StatusCode::UNAUTHORIZED
-                || refused.may_pass() && site.cluster().outage().is_some())
+                || refused.may_pass() && app.cluster().outage().is_some())
                 && let Some(form) = super::form::way_from(request.request())
             {
                 return Ok(request.into_response(form).map_into_right_body());
@@ -140,7 +140,7 @@ impl AppState {
         };
         if credential.is_read_only() {
             let key = access.relay_key().unwrap_or(&self.security.local_key);
-            let user = read_only::verify(&self.security.people, key, secret, now_ms, self.cluster().outage()?)?;
+            let user = read_only::verify(&self.security.accounts, key, secret, now_ms, self.cluster().outage()?)?;
             return Some(Identity::read_only(&user));
         }
         let session = access.session(&hash)?;
@@ -160,7 +160,7 @@ impl AppState {
         Some(Identity::new(&session.user, role))
     }
 
-    /// The same as the leader has it: somebody who has just signed in through another master may be ahead of this one.
+    /// The same as the leader has it: a user who has just signed in through another master may be ahead of this one.
     async fn known_to_leader(
         &self,
         credential: &Credential,
@@ -183,7 +183,7 @@ impl AppState {
         }
     }
 
-    /// Whether somebody who was let in before still may be here.
+    /// Whether a user who was admitted before still may be here.
     pub(crate) fn still_welcomes(&self, caller: &Caller) -> bool {
         match &caller.credential {
             Some(credential @ (Credential::Session(secret) | Credential::Token(secret))) => {

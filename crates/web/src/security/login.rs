@@ -30,20 +30,20 @@ struct Opened {
 }
 
 /// Who makes the request.
-pub(crate) async fn identity(request: HttpRequest, site: Data<AppState>) -> HttpResponse {
+pub(crate) async fn identity(request: HttpRequest, app: Data<AppState>) -> HttpResponse {
     let caller = Caller::from_request(&request);
-    let (may_sign_out, is_read_only) = (site.security.asks(), caller.is_read_only());
+    let (may_sign_out, is_read_only) = (app.security.asks(), caller.is_read_only());
     let (name, address) = (caller.who.to_string(), (!may_sign_out).then(|| caller.client.to_string()));
     HttpResponse::Ok().json(Identity { name, role: caller.role, may_sign_out, is_read_only, address })
 }
 
-/// Signs somebody in. The answer is a secret, so no key makes a repeat of the request the same: it opens another session.
-pub(crate) async fn login(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+/// Signs a user in. The answer is a secret, so no key makes a repeat of the request the same: it opens another session.
+pub(crate) async fn login(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let relayed = Relayed { key: None, ..relayed };
-    let answer = match site.at_leader(&relayed, WEB_HOLD, async || site.open_session(&relayed).await).await {
-        Err(failure) if failure.may_pass() && !relayed.was_forwarded && site.cluster().outage().is_some() => {
-            site.open_read_only_session(&relayed).await?
+    let answer = match app.at_leader(&relayed, WEB_HOLD, async || app.open_session(&relayed).await).await {
+        Err(failure) if failure.may_pass() && !relayed.was_forwarded && app.cluster().outage().is_some() => {
+            app.open_read_only_session(&relayed).await?
         }
         answer => answer?,
     };
@@ -56,19 +56,19 @@ pub(crate) async fn login(request: HttpRequest, payload: Payload, site: Data<App
 }
 
 /// Ends the session that a request came with.
-pub(crate) async fn logout(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(crate) async fn logout(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
         if let Some(Credential::Session(secret)) = &relayed.caller.credential {
             let change = AccessChange::CloseSession { hash: hash_of(secret) };
-            site.cluster().change_access(change, relayed.caller.author("sign out"), None).await?;
+            app.cluster().change_access(change, relayed.caller.author("sign out"), None).await?;
         }
         Ok(HttpResponse::NoContent().finish())
     };
     let mut answer = if relayed.caller.is_read_only() {
         HttpResponse::NoContent().finish()
     } else {
-        site.at_leader(&relayed, WEB_HOLD, local).await?
+        app.at_leader(&relayed, WEB_HOLD, local).await?
     };
     if !relayed.was_forwarded {
         let forgotten = credential::cookie(None, relayed.caller.client.is_https);
@@ -86,7 +86,7 @@ impl AppState {
         self.security.check(&user, &password, &client).await?;
         let access = self.cluster().access();
         let key = access.relay_key().unwrap_or(&self.security.local_key);
-        let secret = read_only::issue(&self.security.people, key, &user, now_unix_ms()).ok_or(Denied::Wrong)?;
+        let secret = read_only::issue(&self.security.accounts, key, &user, now_unix_ms()).ok_or(Denied::Wrong)?;
         // The audit is part of the replicated state, which cannot be written.
         tracing::info!(who = %user, from = %client, "opened a read-only session without a quorum");
         Ok(HttpResponse::Ok().json(Opened { secret, identity: Identity::read_only(&user) }))

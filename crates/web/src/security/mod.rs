@@ -1,14 +1,15 @@
 //! Access control of the web port.
 //!
-//! Whoever the configuration names signs in with a password and gets a session; programs have API tokens. Sessions and
-//! tokens are in the replicated state, as hashes, so that each master knows them. A master that passes a request on sends
-//! along what it came with, and the leader looks at it again: no master believes another one about who somebody is.
+//! A user whom the configuration names signs in with a password and gets a session; programs have API tokens. Sessions
+//! and tokens are in the replicated state, as hashes, so that each master knows them. A master that passes a request on
+//! sends along what it came with, and the leader looks at it again: no master believes another one about who somebody
+//! is.
 //!
 //! - `rules`: what a request needs
 //! - `credential`: what a request brings
 //! - `guard`: puts the two together, before anything else happens
 //! - `accounts`, `password`: those of the configuration, and how their passwords are checked
-//! - `attempts`: how often somebody may be wrong
+//! - `attempts`: how often a client may be wrong
 //! - `origin`: from which page of a browser a request comes; `client_address`: from which machine
 //! - `login`: signs people in and out; `tokens`: makes and ends API tokens
 //! - `read_only`: sessions that are opened without a quorum
@@ -51,10 +52,10 @@ use crate::{limits, metrics};
 
 /// What all threads of a web port know about who may do what.
 pub(super) struct Security {
-    people: Arc<Accounts>,
+    accounts: Arc<Accounts>,
     proxies: Vec<TrustedProxy>,
     attempts: Mutex<Attempts>,
-    /// Those that were not let in, for the log.
+    /// Those that were rejected, for the log.
     refused: Mutex<RefusedCallers>,
     started: Instant,
     /// Passwords that may be checked at once: each takes tens of megabytes and milliseconds.
@@ -69,15 +70,12 @@ pub(super) enum Denied {
     /// The name or the password is wrong; which of them is not said.
     Wrong,
     /// There were too many of those; in so many seconds it may be tried again.
-    TooMany {
-        /// How many.
-        seconds: u64,
-    },
+    TooMany { seconds: u64 },
     /// Too many others are signing in.
     Busy,
 }
 
-/// What masters prove themselves with to each other, drawn anew.
+/// What masters prove themselves with to each other, drawn again.
 #[must_use]
 pub fn new_relay_key() -> RelayKey {
     RelayKey(credential::random_bytes())
@@ -88,7 +86,7 @@ impl Security {
     /// When the hash of a password is none.
     pub(super) fn new(users: &[WebUser], proxies: Vec<TrustedProxy>) -> Result<Self, UnusableHash> {
         Ok(Self {
-            people: Arc::new(Accounts::new(users)?),
+            accounts: Arc::new(Accounts::new(users)?),
             proxies,
             attempts: Mutex::default(),
             refused: Mutex::default(),
@@ -100,30 +98,30 @@ impl Security {
 
     /// Whether anybody has to say who they are.
     pub(super) fn asks(&self) -> bool {
-        !self.people.is_empty()
+        !self.accounts.is_empty()
     }
 
-    /// What somebody may do whom the configuration names.
+    /// What a user may do whom the configuration names.
     fn role_of(&self, user: &str) -> Option<Role> {
-        self.people.role_of(user)
+        self.accounts.role_of(user)
     }
 
-    /// The name that may be told of somebody who was not let in. What was typed may be anything, also a password.
+    /// The name that may be told of a user who was rejected. What was typed may be anything, also a password.
     fn name_to_tell<'t>(&self, typed: &'t str) -> &'t str {
         if self.role_of(typed).is_some() { typed } else { "(unknown)" }
     }
 
-    /// What somebody may do who has this session; nothing if it was opened with another password than they have now.
+    /// What a user may do who has this session; nothing if it was opened with another password than they have now.
     fn role_in(&self, session: &str, user: &str, key: Option<&RelayKey>) -> Option<Role> {
-        if key.is_some_and(|key| self.people.opened(user, session, key)) { self.people.role_of(user) } else { None }
+        if key.is_some_and(|key| self.accounts.opened(user, session, key)) { self.accounts.role_of(user) } else { None }
     }
 
-    /// The secret of a new session of somebody whom the configuration names.
+    /// The secret of a new session of a user whom the configuration names.
     fn new_session(&self, user: &str, key: &RelayKey) -> Option<String> {
-        self.people.new_session(user, key)
+        self.accounts.new_session(user, key)
     }
 
-    /// What somebody may do, if they know their password.
+    /// What a user may do, if they know their password.
     async fn check(&self, user: &str, password: &str, client: &Client) -> Result<Role, Denied> {
         let checked = self.role_by(user, password, client).await;
         checked.inspect_err(|denied| {
@@ -132,7 +130,7 @@ impl Security {
         })
     }
 
-    /// Says in the log who was not let in, but not each time: programs try again.
+    /// Says in the log who was rejected, but not each time: programs try again.
     fn log_refusal(&self, who: &str, client: &Client, why: &str) {
         let caller = format!("{who} from {client}");
         let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
@@ -143,15 +141,16 @@ impl Security {
 
     async fn role_by(&self, user: &str, password: &str, client: &Client) -> Result<Role, Denied> {
         let network = client.network();
-        // Whoever is kept out does not wait for a turn: how long that takes would tell whether the password is right.
+        // A client that is kept out does not wait for a turn: how long that takes would tell whether the password is
+        // right.
         self.attempts().allow(user, network, self.started.elapsed()).map_err(Denied::until)?;
-        let known = self.people.role_by_earlier_check(user, password);
+        let known = self.accounts.role_by_earlier_check(user, password);
         let _turn = if known.is_none() { Some(self.turn().await?) } else { None };
         // Not sooner: many right ones at once would count as wrong while they wait.
         let now = self.started.elapsed();
         self.attempts().begin(user, network, now).map_err(Denied::until)?;
         // Another one may have shown meanwhile that it is right.
-        let role = match known.or_else(|| self.people.role_by_earlier_check(user, password)) {
+        let role = match known.or_else(|| self.accounts.role_by_earlier_check(user, password)) {
             Some(role) => role,
             None => self.role_by_password(user, password).await?,
         };
@@ -168,8 +167,8 @@ impl Security {
     }
 
     async fn role_by_password(&self, user: &str, password: &str) -> Result<Role, Denied> {
-        let (people, name, given) = (Arc::clone(&self.people), user.to_owned(), password.to_owned());
-        let checked = actix_web::web::block(move || people.role_by_password(&name, &given)).await;
+        let (accounts, name, given) = (Arc::clone(&self.accounts), user.to_owned(), password.to_owned());
+        let checked = actix_web::web::block(move || accounts.role_by_password(&name, &given)).await;
         let role = checked.map_err(|_| Denied::Busy)?.ok_or(Denied::Wrong)?;
         // Programs that send their password with each request have signed in once.
         metrics::signed_in("ok");

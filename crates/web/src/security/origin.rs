@@ -28,9 +28,9 @@ pub(crate) fn is_led(headers: &HeaderMap) -> bool {
 }
 
 fn is_elsewhere_by(headers: &HeaderMap, is_same: impl Fn(&str, &str) -> bool) -> bool {
-    if let Some(site) = headers.get("sec-fetch-site") {
+    if let Some(app) = headers.get("sec-fetch-site") {
         // A page of another port or of a neighbouring host is of the same site, and gets the cookies of this one.
-        return site != "same-origin" && site != "none";
+        return app != "same-origin" && app != "none";
     }
     headers.get(ORIGIN).is_some_and(|origin| !is_of(origin, headers, is_same))
 }
@@ -75,8 +75,8 @@ mod tests {
         assert!(!asked(&[("host", "a:80"), ("origin", "http://b:80")]));
         assert!(!asked(&[("host", "[::1]:80"), ("origin", "http://[::2]:80")]));
         assert!(!asked(&[("host", "a:80"), ("origin", "null")]));
-        for site in ["cross-site", "same-site"] {
-            assert!(!asked(&[("host", "a:80"), ("origin", "http://a:80"), ("sec-fetch-site", site)]), "{site}");
+        for app in ["cross-site", "same-site"] {
+            assert!(!asked(&[("host", "a:80"), ("origin", "http://a:80"), ("sec-fetch-site", app)]), "{app}");
         }
     }
 }

@@ -6,7 +6,7 @@ use argon2::{Algorithm, Argon2, Params, Version};
 
 const MEMORY_KIB: u32 = 47_104;
 
-/// A hash that no password is known for. Whoever gives a name that nobody has waits as long as everybody else.
+/// A hash that no password is known for. A client that gives a name that nobody has waits as long as everybody else.
 pub(super) const OF_NOBODY: &str =
     "$argon2id$v=19$m=47104,t=1,p=1$YWtyaWRhLW5vYm9keQ$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 

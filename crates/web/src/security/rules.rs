@@ -7,16 +7,17 @@ use akrida_state::access::Role;
 /// What a request needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Need {
-    /// Nothing: whoever asks is answered.
+    /// Nothing: any client that asks is answered.
     Nothing,
-    /// Somebody who may do this.
+    /// A user who may do this.
     Somebody(Role),
 }
 
 /// Paths that change something also with GET, for scripts that know them so.
 const CHANGED_BY_GET: [&str; 2] = ["/stop", "/stats/reset"];
 
-/// What may be looked at by whoever comes: health, for balancers, and what a browser needs to show the form to sign in.
+/// What may be looked at by any client that comes: health, for balancers, and what a browser needs to show the form to
+/// sign in.
 const OPEN: [&str; 9] = [
     "/health",
     "/health/live",
@@ -29,7 +30,7 @@ const OPEN: [&str; 9] = [
     "/favicon.ico",
 ];
 
-/// The folder of the files of the pages.
+/// The directory of the files of the pages.
 const FILES: &str = "/assets/";
 
 /// What shows secrets, or who did what, or takes a master the time to write all of its state.
@@ -80,7 +81,7 @@ pub(crate) fn is_open(method: &Method, path: &str) -> bool {
     need(method, path) == Need::Nothing
 }
 
-/// What a request needs. What is not known here needs somebody: a new path is closed until it is named.
+/// What a request needs. What is not known here needs a login: a new path is closed until it is named.
 pub(super) fn need(method: &Method, path: &str) -> Need {
     let looks = !changes(method, path);
     if looks && (OPEN.contains(&path) || path.starts_with(FILES)) || (method == Method::POST && path == paths::LOGIN) {

@@ -22,25 +22,23 @@ type Answer = Result<HttpResponse, Failure>;
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
 
 /// Lists the tokens; what they are nobody can tell any more.
-pub(crate) async fn list(request: HttpRequest, site: Data<AppState>) -> Answer {
-    site.listed(&request, |site| {
-        let access = site.cluster().access();
+pub(crate) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
+    app.listed(&request, |app| {
+        let access = app.cluster().access();
         access.tokens().iter().map(|(name, token)| TokenListed::new(name, token)).collect::<Vec<_>>()
     })
     .await
 }
 
 /// Lists who is signed in.
-pub(crate) async fn sessions(request: HttpRequest, site: Data<AppState>) -> Answer {
-    site.listed(&request, |site| {
-        site.cluster().access().sessions().map(SessionListed::from_session).collect::<Vec<_>>()
-    })
-    .await
+pub(crate) async fn sessions(request: HttpRequest, app: Data<AppState>) -> Answer {
+    app.listed(&request, |app| app.cluster().access().sessions().map(SessionListed::from_session).collect::<Vec<_>>())
+        .await
 }
 
 /// Makes a token. It is told once, so no key makes a repeat of the request the same: the name is taken then, also when
 /// nobody has heard the first answer.
-pub(crate) async fn make(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(crate) async fn make(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, WEB_BODY_BYTES_MAX).await?;
     let relayed = Relayed { key: None, ..relayed };
     let wanted: MakeToken = relayed.parsed()?;
@@ -50,21 +48,21 @@ pub(crate) async fn make(request: HttpRequest, payload: Payload, site: Data<AppS
     }
     if wanted.role == Role::Tester {
         // An older leader must not get the request.
-        site.library().await?;
+        app.library().await?;
     }
-    site.at_leader(&relayed, limits::WEB_HOLD, async || site.token_made(&relayed, &wanted).await).await
+    app.at_leader(&relayed, limits::WEB_HOLD, async || app.token_made(&relayed, &wanted).await).await
 }
 
 /// Ends a token.
-pub(crate) async fn revoke(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+pub(crate) async fn revoke(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let change = |token: NamedToken| AccessChange::RevokeToken { name: token.name.into() };
-    site.access_changed(&request, payload, "revoke token", change).await
+    app.access_changed(&request, payload, "revoke token", change).await
 }
 
-/// Signs somebody out everywhere.
-pub(crate) async fn end_sessions(request: HttpRequest, payload: Payload, site: Data<AppState>) -> Answer {
+/// Signs a user out everywhere.
+pub(crate) async fn end_sessions(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let change = |user: NamedUser| AccessChange::CloseSessionsOf { user: user.user.into() };
-    site.access_changed(&request, payload, "end sessions", change).await
+    app.access_changed(&request, payload, "end sessions", change).await
 }
 
 impl AppState {

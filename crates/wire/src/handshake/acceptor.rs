@@ -20,7 +20,6 @@ use crate::limits::REFUSED_NAME_CHARS_MAX;
 /// Who is welcome.
 #[derive(Clone, Debug)]
 pub struct Policy {
-    /// Who this master is.
     pub master: PeerHello,
     /// What it speaks.
     pub protocol: ProtocolRange,
@@ -59,8 +58,8 @@ struct Caller {
 pub enum Progress {
     /// Send this and wait for an answer.
     Send(Frame),
-    /// The caller is who it says it is, and is welcome: see [`Acceptor::accept`]. Whoever knows more, such as whether
-    /// there is a place left, may refuse it still.
+    /// The caller is who it says it is, and is welcome: see [`Acceptor::accept`]. A caller that knows more, such as
+    /// whether there is a place left, may refuse it still.
     Verified(Role),
 }
 

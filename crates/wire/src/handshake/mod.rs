@@ -71,7 +71,6 @@ impl ProtocolRange {
 pub struct Hello {
     /// What the caller speaks.
     pub protocol: ProtocolRange,
-    /// Who it is.
     pub role: Role,
     /// Its part of what the proofs are about.
     pub nonce: Nonce,
@@ -80,7 +79,6 @@ pub struct Hello {
 /// Who calls.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Role {
-    /// A worker.
     Worker(WorkerHello),
     /// Another master.
     Peer(PeerHello),
@@ -120,7 +118,7 @@ impl Role {
 pub struct WorkerHello {
     /// Its name.
     pub id: WorkerId,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// The cluster that took it before.
     pub cluster: Option<u64>,
@@ -139,7 +137,7 @@ pub struct PeerHello {
     pub port: u16,
     /// The cluster that it belongs to; none before it is part of one.
     pub cluster: Option<u64>,
-    /// Which life of it this is.
+    /// Which incarnation of it this is.
     pub incarnation: Incarnation,
     /// The highest [version](akrida_state::cluster_version) of the replicated state that it knows.
     #[serde(default)]

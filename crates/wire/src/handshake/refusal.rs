@@ -39,24 +39,15 @@ pub enum Refusal {
     SecretUnused,
     /// They belong to different clusters.
     #[error("different clusters: the caller belongs to {caller:016x}, the master to {master:016x}")]
-    OtherCluster {
-        /// The caller's.
-        caller: u64,
-        /// The master's.
-        master: u64,
-    },
+    OtherCluster { caller: u64, master: u64 },
     /// The caller says that it is a master, but none that is configured.
     #[error("the master knows no other master of the name {name:?}")]
-    UnknownPeer {
-        /// Its name.
-        name: Arc<str>,
-    },
+    UnknownPeer { name: Arc<str> },
     /// A master answered that is not the one that was called.
     #[error("the master {called:?} was called, {answered:?} answered")]
     OtherMaster {
         /// Which was called.
         called: Arc<str>,
-        /// Which answered.
         answered: Arc<str>,
     },
     /// The caller's certificate is not that of the master that it says it is.
@@ -92,7 +83,7 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Whether the caller can only be accepted after it was changed. Everything else may be mended on the master's side,
+    /// Whether the caller can only be accepted after it was changed. Everything else may be fixed on the master's side,
     /// by an operator or by time, and a caller that stops calling would not notice.
     #[must_use]
     pub fn is_final(&self) -> bool {

@@ -15,7 +15,6 @@ pub type Mac = [u8; 32];
 /// What a secret is used as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoleKind {
-    /// A worker's.
     Worker,
     /// A master's.
     Peer,

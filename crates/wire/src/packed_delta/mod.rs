@@ -21,7 +21,6 @@ const EMPTY_MAP: &[u8] = &[0x80];
 pub struct PackedDelta {
     /// Everything but `endpoints`.
     pub delta: Box<Delta>,
-    /// Its endpoints.
     pub endpoints: PackedEndpoints,
 }
 

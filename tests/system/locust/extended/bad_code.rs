@@ -1,4 +1,4 @@
-//! Code of a locustfile that Akrida cannot carry out: the run says what it was, and where.
+//! Code of a locustfile that Akrida cannot execute: the run says what it was, and where.
 
 use crate::system::locust::locustfiles::{run, with_locustfile};
 

@@ -199,7 +199,7 @@ fn the_workers_are_shown_as_they_are() {
     leader.commit_all();
     leader.step(Input::Unlinked { worker: worker("b"), incarnation: Incarnation(1), died: true });
     leader.commit_all();
-    let vitals = Vitals { users: 9, ..Vitals::default() };
+    let vitals = WorkerHealth { users: 9, ..WorkerHealth::default() };
     leader.say("a", FromWorker::Heartbeat { sent_us: 5, running: in_run(None), vitals });
     let told = leader.told("a");
     let plan = told.iter().find_map(|message| match message {

@@ -123,7 +123,7 @@ fn users_stop_early_enough_for_the_last_delta_of_a_worker_that_leaves_however_lo
         rig.take_outputs();
         let told = rig.give(Input::Retire);
         let [Output::EndLoad { within_us: Some(within_us) }] = told[..] else { panic!("{told:?}") };
-        // They are at tasks that take as long as the stop time-out of the run.
+        // They are at tasks that take as long as the stop timeout of the run.
         rig.pass(within_us.min(60 * SECOND), true);
         rig.event(RunEvent::UsersStopped);
         let newest = rig.take_deltas().iter().map(|delta| delta.seq.0).max().expect("what was measured");

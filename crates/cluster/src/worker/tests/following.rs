@@ -78,7 +78,7 @@ fn a_launch_that_may_be_old_is_not_believed_and_plan_time_is_asked_for() {
     rig.pass(0, false);
     rig.hear(heard(0, -1));
     rig.hear(begin(Plan::new(1, rate(1.0), None)));
-    // The process stands still, and finds the launch when it goes on.
+    // The process is stalled, and finds the launch when it goes on.
     rig.pause(15 * SECOND);
     assert_eq!(rig.hear(launch(-200_000)), []);
     assert!(asks(&mut rig));

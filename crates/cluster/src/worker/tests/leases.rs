@@ -87,7 +87,7 @@ fn what_a_leader_said_to_an_earlier_greeting_renews_no_lease_and_makes_no_delta_
     let mut rig = leased(2, 100.0);
     rig.pass(3 * SECOND, true);
     let until_us = rig.worker.may_send_until_us();
-    // Another master takes the lead, while something of this one still waits on its way.
+    // Another master becomes leader, while something of this one still waits on its way.
     rig.pause(5 * SECOND);
     rig.give(Input::LeaderFound);
     rig.give(Input::Message(welcome(20, Some(LEASE_MS))));

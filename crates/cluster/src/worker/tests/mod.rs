@@ -21,7 +21,7 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::delta::Delta;
 use akrida_model::stats::measurements::{Arrivals, Measurements};
 use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
-use akrida_state::worker::Vitals;
+use akrida_state::worker::WorkerHealth;
 use akrida_wire::PlanTime;
 
 use super::*;
@@ -155,7 +155,7 @@ impl Rig {
         match output {
             Output::Send(message) => self.said.push(message),
             Output::Heartbeat { sent_us, running } => {
-                self.said.push(FromWorker::Heartbeat { sent_us, running, vitals: Vitals::default() });
+                self.said.push(FromWorker::Heartbeat { sent_us, running, vitals: WorkerHealth::default() });
             }
             Output::Prepare(assignment) => {
                 self.owned = assignment.slots;

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::parser::Expression;
 use super::term::{SPLIT, Term};
 use super::{Translator, variable_scope};
-use crate::postman::variables::{Place, Scope, ValueType};
+use crate::postman::variables::{RequestPart, Scope, ValueType};
 
 /// `Math.random()`
 const RANDOM: &str = "(random_int(0, 999999999) / 1000000000)";
@@ -119,7 +119,9 @@ impl Translator<'_> {
             (_, [Term::Constant(Value::String(text))]) => match variable_scope(name)? {
                 (scope, "get") => self.read_variable(text, scope)?,
                 (scope, "has") => self.read_variable(text, scope)?.negate().negate(),
-                (_, "replaceIn") => Term::Template(self.variables.template(text, Place::Text, self.at, self.notes)),
+                (_, "replaceIn") => {
+                    Term::Template(self.variables.template(text, RequestPart::Text, self.at, self.notes))
+                }
                 _ => return None,
             },
             _ => return None,

@@ -40,7 +40,7 @@ pub(super) struct Script {
 
 /// What the scripts of a request add to it.
 #[derive(Default)]
-pub(super) struct Outcome {
+pub(super) struct ScriptEffects {
     /// Names and templates, and whether each replaces the headers of its name.
     pub(super) headers: Vec<(String, String, bool)>,
     extract: Vec<(String, Value)>,
@@ -48,7 +48,7 @@ pub(super) struct Outcome {
     checks: Map<String, Value>,
 }
 
-impl Outcome {
+impl ScriptEffects {
     /// Gives a request its checks and extractions.
     pub(super) fn apply(self, request: &mut Request) {
         request.status = self.statuses.as_deref().map(assertion::status_check);
@@ -58,7 +58,7 @@ impl Outcome {
 }
 
 impl Script {
-    /// The enabled scripts of a collection, folder or request.
+    /// The enabled scripts of a collection, directory or request.
     pub(super) fn all_of(item: &Node) -> Vec<Self> {
         super::enabled(item.items_of("event")).filter_map(Self::of_event).collect()
     }
@@ -80,7 +80,7 @@ impl Script {
     pub(super) fn translate(
         &self,
         steps: &mut Vec<Step>,
-        outcome: &mut Outcome,
+        outcome: &mut ScriptEffects,
         variables: &mut Variables,
         notes: &mut Notes,
     ) {
@@ -153,7 +153,7 @@ struct Translator<'a> {
     script: &'a Script,
     variables: &'a mut Variables,
     notes: &'a mut Notes,
-    outcome: &'a mut Outcome,
+    outcome: &'a mut ScriptEffects,
     /// The steps of the innermost branch.
     steps: Vec<Step>,
     /// The script's own variables whose values are known.
@@ -253,7 +253,7 @@ impl Translator<'_> {
         let name = evaluate::header_name(&self.evaluate(name)?)?;
         let template = match self.evaluate(value)? {
             Term::Constant(Value::String(text)) => {
-                self.variables.template(&text, super::Place::Text, self.at, self.notes)
+                self.variables.template(&text, super::RequestPart::Text, self.at, self.notes)
             }
             value => self.template(&value)?,
         };

@@ -14,7 +14,7 @@ use crate::limits;
 use crate::python::controller::Role;
 use crate::python::process::Exited;
 
-/// Somebody who waits for an exit code.
+/// A caller that waits for an exit code.
 pub(super) struct Waiter {
     ending: Ending,
     stage: Stage,
@@ -79,7 +79,7 @@ impl Task {
                 Some(Stage::Done(code)) => {
                     self.attached = None;
                     self.warnings.clear();
-                    // Whoever asked may have been interrupted.
+                    // The caller that asked may have been interrupted.
                     let _ = waiter.answer.send(code);
                 }
                 Some(stage) => {

@@ -83,7 +83,6 @@ pub struct Point {
 /// A worker that has reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TaggedWorker<'a> {
-    /// Its name.
     pub name: &'a WorkerId,
     /// The tags of its latest incarnation.
     pub tags: &'a [Arc<str>],

@@ -32,7 +32,6 @@ pub(super) trait Cell: Default {
 /// A span of plan time within one segment of the statistics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Span {
-    /// The segment.
     pub segment: u32,
     /// Its start.
     pub from_us: u64,
@@ -66,7 +65,6 @@ struct Column {
 }
 
 impl Span {
-    /// Its width.
     #[must_use]
     pub fn width_us(&self) -> u64 {
         self.to_us.saturating_sub(self.from_us)

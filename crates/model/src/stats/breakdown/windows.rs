@@ -36,7 +36,6 @@ pub(super) struct Windows {
 pub struct TrendWindow {
     /// Their number.
     pub count: u64,
-    /// Their sum.
     pub sum: Fixed,
     /// Those that are not negative.
     histogram: Histogram,

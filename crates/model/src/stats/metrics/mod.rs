@@ -88,7 +88,6 @@ pub enum StreamMetric {
 }
 
 impl StreamMetric {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::FirstEvent, Self::EventGap, Self::EventsPerS];
 
     /// The first word of its name.
@@ -101,7 +100,6 @@ impl StreamMetric {
         }
     }
 
-    /// Its kind.
     #[must_use]
     pub fn kind(self) -> MetricKind {
         if self == Self::EventsPerS { MetricKind::Trend } else { MetricKind::Time }

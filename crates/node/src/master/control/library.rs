@@ -33,7 +33,8 @@ impl Control {
         run: RunId,
         look: impl FnOnce(&RunSpec, &ClusterState) -> T + Send + 'static,
     ) -> Result<T, ControlError> {
-        let found = self.look(move |sight| sight.state.spec_of(run).map(|spec| look(spec, sight.state))).await?;
+        let found =
+            self.look(move |snapshot| snapshot.state.spec_of(run).map(|spec| look(spec, snapshot.state))).await?;
         found.ok_or(ControlError::Refused(Refusal::NoSuchRun))
     }
 }
@@ -42,7 +43,7 @@ impl LibraryControl for Control {
     fn is_shared(&self) -> Answering<'_, bool> {
         Box::pin(async {
             let deadline = Instant::now() + PEER_VERSION_WAIT;
-            while self.look(|sight| sight.state.cluster_version() < RELEASE_0_2).await? {
+            while self.look(|snapshot| snapshot.state.cluster_version() < RELEASE_0_2).await? {
                 if Instant::now() >= deadline {
                     return Ok(false);
                 }
@@ -57,16 +58,16 @@ impl LibraryControl for Control {
     }
 
     fn named_scenarios(&self) -> Answering<'_, Vec<ScenarioListed>> {
-        Box::pin(self.look(|sight| {
-            let scenarios = sight.state.library().scenarios();
-            scenarios.map(|(name, named)| ScenarioListed::new(name, named, sight.state.baseline_of(name))).collect()
+        Box::pin(self.look(|snapshot| {
+            let scenarios = snapshot.state.library().scenarios();
+            scenarios.map(|(name, named)| ScenarioListed::new(name, named, snapshot.state.baseline_of(name))).collect()
         }))
     }
 
     fn named_scenario(&self, name: Arc<str>) -> Answering<'_, (NamedScenario, Option<RunId>)> {
         Box::pin(async move {
-            let found = self.look(move |sight| match sight.state.library().scenario(&name) {
-                Some(named) => Ok((named.clone(), sight.state.baseline_of(&name))),
+            let found = self.look(move |snapshot| match snapshot.state.library().scenario(&name) {
+                Some(named) => Ok((named.clone(), snapshot.state.baseline_of(&name))),
                 None => Err(Refusal::NoSuchScenario { name: name.to_string() }),
             });
             let (mut named, baseline) = found.await??;
@@ -104,7 +105,7 @@ impl LibraryControl for Control {
 
     fn schedules(&self) -> Answering<'_, Vec<ScheduleListed>> {
         Box::pin(async {
-            let all = self.look(|sight| sight.state.schedules().clone()).await?;
+            let all = self.look(|snapshot| snapshot.state.schedules().clone()).await?;
             apart(move || all.iter().map(|(name, one)| ScheduleListed::new(name, one, find_next(one))).collect()).await
         })
     }
@@ -116,8 +117,8 @@ impl LibraryControl for Control {
     fn trend(&self, scenario: String, run: Option<RunId>, caller: Author) -> Answering<'_, Trend> {
         Box::pin(async move {
             let wanted = scenario.clone();
-            let runs = self.look(move |sight| {
-                let namesakes = || sight.state.runs().filter(|one| *one.spec().scenario == *wanted);
+            let runs = self.look(move |snapshot| {
+                let namesakes = || snapshot.state.runs().filter(|one| *one.spec().scenario == *wanted);
                 let is_own = |spec: &RunSpec| spec.owner().is_some_and(|owner| owner.is(&caller));
                 let chosen = namesakes()
                     .max_by_key(|one| (Some(one.id()) == run, is_own(one.spec()), one.started_unix_ms()))
@@ -143,9 +144,10 @@ impl Control {
         spec: Box<RunSpec>,
     ) -> Result<Box<RunSpec>, ControlError> {
         let (pinned, mut spec) = self
-            .look(|sight| {
-                let pinned = sight.state.baseline_for(&spec).filter(|_| sight.state.cluster_version() >= RELEASE_0_3);
-                (pinned.and_then(|id| sight.state.find_run(id).cloned()), spec)
+            .look(|snapshot| {
+                let pinned =
+                    snapshot.state.baseline_for(&spec).filter(|_| snapshot.state.cluster_version() >= RELEASE_0_3);
+                (pinned.and_then(|id| snapshot.state.find_run(id).cloned()), spec)
             })
             .await?;
         let Some(pinned) = pinned else { return Ok(spec) };

@@ -214,7 +214,7 @@ impl Control {
         self.raft.heard_ago(master)
     }
 
-    /// This master, and which life of it this is.
+    /// This master, and which incarnation of it this is.
     pub(crate) fn life(&self) -> (Arc<str>, Incarnation) {
         let own = self.peer_status.own.borrow();
         (Arc::clone(&own.name), own.incarnation)
@@ -283,7 +283,7 @@ impl Control {
         logging::change_context(|context| (context.term, context.run) = (term, run));
     }
 
-    /// Gives the lead to the best other master, if this one has it, and waits until that one leads.
+    /// Gives leadership to the best other master, if this one has it, and waits until that one leads.
     pub(crate) async fn hand_over_lead(&self) {
         if !self.has_heir() || self.raft.hand_over().is_err() {
             return;
@@ -324,7 +324,7 @@ impl Control {
             heard.find(|master| Some(&master.name) == member.name.as_ref()).map(|master| master.newest_version)
         };
         let common = cluster_version::find_common(group.iter().map(newest_of));
-        let is_raised = self.look(|sight| sight.state.cluster_version()).await.is_ok_and(|used| used < common)
+        let is_raised = self.look(|snapshot| snapshot.state.cluster_version()).await.is_ok_and(|used| used < common)
             && self.propose(Command::RaiseVersion(common)).await.is_ok();
         if is_raised {
             tracing::info!(version = common, "all masters support this cluster version; it is now in use");
@@ -336,7 +336,7 @@ impl Control {
     /// master that has not connected yet gets a moment to do so.
     async fn await_newest_version(&self) -> bool {
         let deadline = Instant::now() + PEER_VERSION_WAIT;
-        while self.look(|sight| sight.state.cluster_version() < cluster_version::NEWEST).await == Ok(true) {
+        while self.look(|snapshot| snapshot.state.cluster_version() < cluster_version::NEWEST).await == Ok(true) {
             let Some(group) = self.raft.status().borrow().group.clone().filter(|group| group.leads) else {
                 return true;
             };
@@ -365,7 +365,8 @@ impl Control {
         if let Some(shortage) = self.resource_usage.shortage() {
             return Err(ControlError::Impossible(shortage));
         }
-        let awaits = |sight: CoordinatorSnapshot<'_>| sight.core.is_some_and(|core| core.awaits_workers(sight.state));
+        let awaits =
+            |snapshot: CoordinatorSnapshot<'_>| snapshot.core.is_some_and(|core| core.awaits_workers(snapshot.state));
         if self.look(awaits).await? { Err(ControlError::Unavailable) } else { Ok(()) }
     }
 

@@ -10,7 +10,7 @@ impl Control {
         let group = self.raft_status().borrow().group.clone();
         let Some(term) = group.filter(|group| group.leads).map(|group| group.term) else { return };
         let is_noted =
-            self.look(move |sight| sight.state.elections().next_back().is_some_and(|last| last.term >= term));
+            self.look(move |snapshot| snapshot.state.elections().next_back().is_some_and(|last| last.term >= term));
         if matches!(is_noted.await, Ok(false)) {
             let (leader, _) = self.life();
             // If it fails, the next look finds it missing again.

@@ -1,7 +1,8 @@
 //! What a master writes into its log of the runs that there were, of what came of them, and of who did what.
 //!
 //! Masters remember the latest runs and actions only; a log is kept for as long as its operator wants. Each master writes
-//! down what it applies. What was done before this life of it began stands in the logs of others, or of its last one.
+//! down what it applies. What was done before this incarnation of it began stands in the logs of others, or of its last
+//! one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +19,7 @@ use akrida_telemetry::logging::AUDIT;
 
 use crate::master::control::Control;
 
-/// The diary of one life of a master.
+/// The diary of one incarnation of a master.
 #[derive(Debug)]
 pub(crate) struct EventLog {
     began: Instant,
@@ -52,9 +53,9 @@ impl EventLog {
     /// Writes down what has happened since the last time.
     pub(crate) async fn write(&mut self, control: &Control) {
         let told = self.told.clone();
-        let looked = control.look(move |sight| (sight.state.time_ms(), told.news(sight.state))).await;
+        let looked = control.look(move |snapshot| (snapshot.state.time_ms(), told.news(snapshot.state))).await;
         let Ok((time_ms, news)) = looked else { return };
-        // A master that was started again applies its log anew. There, runs go on that have ended long ago.
+        // A master that was started again applies its log again. There, runs go on that have ended long ago.
         if !self.saw(time_ms) {
             return;
         }
@@ -78,7 +79,8 @@ impl EventLog {
         }
     }
 
-    /// Whether this life of the master had begun by then. Ages are compared, since a clock may be set in the meantime.
+    /// Whether this incarnation of the master had begun by then. Ages are compared, since a clock may be set in the
+    /// meantime.
     fn saw(&self, unix_ms: u64) -> bool {
         Duration::from_millis(now_unix_ms().saturating_sub(unix_ms)) <= self.began.elapsed()
     }

@@ -69,7 +69,7 @@ fn introduce(control: &Control, own: &watch::Sender<PeerHello>) {
         (status.id, status.cluster.map(|cluster| cluster.0))
     };
     own.send_if_modified(|hello| {
-        // Until the raft thread has begun, what the data folder says is known better.
+        // Until the raft thread has begun, what the data directory says is known better.
         let id = if id == RaftId(0) { hello.raft_id } else { id };
         let cluster = cluster.or(hello.cluster);
         let changed = hello.raft_id != id || hello.cluster != cluster;

@@ -113,10 +113,11 @@ impl WatchedMaster {
 
     /// What it knows as the leader; nothing if it does not say so in time.
     async fn leader(&self, raft: &RaftStatus) -> Option<LeaderMetrics> {
-        let seen = self.control.look(|sight| {
-            let now = Now { mono_us: sight.now_us, unix_ms: 0 };
-            let of_core = sight.core.map(|core| (core.workers_view(now, sight.state), core.work(now, sight.state)));
-            (of_core.unwrap_or_default(), sight.pending, sight.state.audit().noted())
+        let seen = self.control.look(|snapshot| {
+            let now = Now { mono_us: snapshot.now_us, unix_ms: 0 };
+            let of_core =
+                snapshot.core.map(|core| (core.workers_view(now, snapshot.state), core.work(now, snapshot.state)));
+            (of_core.unwrap_or_default(), snapshot.pending, snapshot.state.audit().noted())
         });
         let ((workers, work), pending, audited) = seen.await.ok()?;
         let workers = workers.into_iter().map(|worker| {
@@ -138,7 +139,7 @@ impl WatchedMaster {
         };
         let (runs, of_state) = self
             .control
-            .look(|sight| (select_runs(sight.state, now_unix_ms()), LeaderMetrics::from_state(sight.state)))
+            .look(|snapshot| (select_runs(snapshot.state, now_unix_ms()), LeaderMetrics::from_state(snapshot.state)))
             .await
             .ok()?;
         let runs = spawn_blocking(move || runs.into_iter().map(ExportedRun::into_view).collect()).await.ok()?;

@@ -67,9 +67,9 @@ async fn subscribe(wanted: BTreeSet<Subscription>, control: Arc<Control>) {
     let mut status = control.raft_status();
     while status.wait_for(|status| status.leads()).await.is_ok() {
         while leads(&control) {
-            let seen = control.look(|sight| {
-                let subscriptions: BTreeSet<_> = sight.state.subscriptions().cloned().collect();
-                sight.core.map(|_| (subscriptions, sight.state.cluster_version()))
+            let seen = control.look(|snapshot| {
+                let subscriptions: BTreeSet<_> = snapshot.state.subscriptions().cloned().collect();
+                snapshot.core.map(|_| (subscriptions, snapshot.state.cluster_version()))
             });
             if let Ok(Some((current, version))) = seen.await {
                 let supported = wanted.iter().filter(|one| one.event.first_version() <= version).cloned().collect();
@@ -120,11 +120,15 @@ async fn deliver(webhook: Webhook, control: Arc<Control>) {
 /// The oldest delivery that is not postponed, with the view of its run.
 async fn next_due(webhook: &str, postponed: BTreeSet<Delivery>, control: &Control) -> Option<(Delivery, Subject)> {
     let webhook = webhook.to_owned();
-    let due = control.look(move |sight| {
+    let due = control.look(move |snapshot| {
         // A leader that is still applying its log would repeat deliveries that are settled further on.
-        sight.core?;
-        let delivery = sight.state.pending_deliveries(&webhook).into_iter().find(|due| !postponed.contains(due))?;
-        Some((sight.state.find_run(delivery.run).cloned(), sight.state.find_unstarted(delivery.run).cloned(), delivery))
+        snapshot.core?;
+        let delivery = snapshot.state.pending_deliveries(&webhook).into_iter().find(|due| !postponed.contains(due))?;
+        Some((
+            snapshot.state.find_run(delivery.run).cloned(),
+            snapshot.state.find_unstarted(delivery.run).cloned(),
+            delivery,
+        ))
     });
     let (run, unstarted, delivery) = due.await.ok()??;
     let of_run = run.map(|run| Subject::Run(Box::new(RunView::from_run(&run))));
@@ -135,9 +139,9 @@ async fn next_due(webhook: &str, postponed: BTreeSet<Delivery>, control: &Contro
 pub(crate) async fn await_first_attempts(control: &Control) {
     let deadline = Instant::now() + EXIT_WAIT;
     loop {
-        let pending = control.look(|sight| {
-            let webhooks = sight.state.webhook_statuses().into_keys();
-            webhooks.flat_map(|webhook| sight.state.pending_deliveries(&webhook)).collect::<Vec<_>>()
+        let pending = control.look(|snapshot| {
+            let webhooks = snapshot.state.webhook_statuses().into_keys();
+            webhooks.flat_map(|webhook| snapshot.state.pending_deliveries(&webhook)).collect::<Vec<_>>()
         });
         let pending = pending.await.unwrap_or_default();
         if pending.is_empty() {

@@ -66,7 +66,7 @@ pub(crate) struct RunMode {
 /// A run that the master starts by itself.
 struct AutostartRun {
     scenario: Arc<Scenario>,
-    wish: AutostartRequest,
+    autostart: AutostartRequest,
     outputs: Outputs,
     warnings: Vec<String>,
 }
@@ -143,7 +143,7 @@ impl RunMode {
 
     /// A hash of the run that this master starts by itself, if it does.
     pub(crate) fn command(&self) -> Option<u64> {
-        self.own.as_ref().map(|own| own.wish.command)
+        self.own.as_ref().map(|own| own.autostart.command)
     }
 
     /// The load that pages offer for runs.
@@ -183,7 +183,8 @@ impl RunMode {
         if self.own.is_some() { left_early() } else { Exit::Passed }
     }
 
-    /// Does the rest, until the master is to end. On one machine, the run of an earlier life is nobody's any more.
+    /// Does the rest, until the master is to end. On one machine, the run of an earlier incarnation is nobody's any
+    /// more.
     pub(crate) async fn play(
         &mut self,
         control: &Arc<Control>,
@@ -211,10 +212,10 @@ impl RunMode {
             signals.next().await;
             return Ok(Exit::from_code(master_side::quit(host, control).await.unwrap_or(0)));
         };
-        let _intent = Intent::keep(own.wish.command, control);
+        let _intent = Intent::keep(own.autostart.command, control);
         own.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
         let begun = tokio::select! {
-            begun = await_start(&own.wish, control) => begun,
+            begun = await_start(&own.autostart, control) => begun,
             () = signals.next() => return Ok(left_early()),
         };
         // As in Locust, the file's process lasts as long as the web UI. Other masters need its exit code at once.
@@ -305,7 +306,7 @@ impl AutostartRun {
             Ok(spec)
         };
         let (spec, plain) = (create_spec(packed)?, plain.map(create_spec).transpose()?.zip(plain.cloned()));
-        let wish = AutostartRequest {
+        let autostart = AutostartRequest {
             // Masters of earlier versions know only the plain files.
             command: fingerprint(plain.as_ref().map_or(&spec, |(spec, _)| spec)),
             spec,
@@ -315,13 +316,13 @@ impl AutostartRun {
             max_wait: config.workers.expect_wait,
         };
         let warnings = run_spec::warnings_for_cluster(&packed.bundle, &scenario, options)?;
-        Ok(Self { scenario, wish, outputs: Outputs::open(test, options)?, warnings })
+        Ok(Self { scenario, autostart, outputs: Outputs::open(test, options)?, warnings })
     }
 
     /// Follows the run to its end, and says whether it was stopped from here; `None` if this master left before. The only
     /// master stops the run when it is told to end, as without a cluster; of several, one that is told to end leaves the
-    /// run to the others. With `--autostart`, whoever ended the run from here wants the end of the process, too: `signals`
-    /// reports that.
+    /// run to the others. With `--autostart`, the operator who ended the run from here wants the end of the process,
+    /// too: `signals` reports that.
     async fn followed(
         &mut self,
         run: RunId,
@@ -332,7 +333,7 @@ impl AutostartRun {
     ) -> anyhow::Result<Option<(Arc<RunView>, bool)>> {
         let group = Followed::new(run, control);
         hosting::attach(host, &group, run, None).await?;
-        let shape = self.wish.spec.bundle.as_deref().and_then(|bundle| kinds::features(bundle).shape);
+        let shape = self.autostart.spec.bundle.as_deref().and_then(|bundle| kinds::features(bundle).shape);
         let display = display(options, group.views(), shape)?;
         let is_live = matches!(display, Display::Live { .. });
         if is_live && hangup::is_loss_of_terminal() {
@@ -342,11 +343,11 @@ impl AutostartRun {
         let ended = if is_alone || is_live {
             let ended = follow(&group, Signals::listen()?, &mut self.outputs, display).await?;
             if options.mode == StartMode::Headless {
-                // It ends anyway, and those that stopped the run are no wish that it end at once.
+                // It ends anyway, and those that stopped the run are no request that it end at once.
                 *signals = Signals::listen()?;
             } else if ended.as_ref().is_none_or(|view| group.is_stopped_from_here(view)) {
                 // A live view hears keys, which are no signals.
-                *signals = Signals::after_wish()?;
+                *signals = Signals::after_first_signal()?;
             }
             ended
         } else {

@@ -32,7 +32,7 @@ pub(crate) struct BrowserRuns {
 }
 
 impl BrowserRuns {
-    /// Creates the files that grow with the runs, which are of this scenario unless somebody edits it.
+    /// Creates the files that grow with the runs, which are of this scenario unless an operator edits it.
     pub(crate) fn new(test: &Arc<dyn Test>, scenario: &Arc<Scenario>, options: &RunOptions) -> anyhow::Result<Self> {
         Ok(Self { scenario: Arc::clone(scenario), outputs: Outputs::open(test, options)? })
     }
@@ -59,7 +59,7 @@ impl BrowserRuns {
                 run = another_run(&mut views, known) => run?,
             };
             known = Some(run);
-            // Once the run is over, what somebody has edited of it is gone.
+            // Once the run is over, what an operator has edited of it is gone.
             bundle = control.scenario_of(run).await.ok().flatten();
             let display = if options.console.print_stats { Display::Tables } else { Display::Nothing };
             let followed = Followed::new(run, control);

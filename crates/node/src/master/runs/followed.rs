@@ -1,4 +1,4 @@
-//! A run that this master follows, for whoever has started it here.
+//! A run that this master follows, for the operator who has started it here.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub(crate) struct Followed {
     own_stop: LocalStop,
 }
 
-/// Whether whoever follows a run has ended it.
+/// Whether the operator who follows a run has ended it.
 #[derive(Debug, Default)]
 struct LocalStop {
     may_have_worked: Cell<bool>,
@@ -37,7 +37,7 @@ impl Followed {
         Self { run, control: Arc::clone(control), views, own_stop: LocalStop::default() }
     }
 
-    /// Whether the run, which has ended, did so because somebody stopped it from here.
+    /// Whether the run, which has ended, did so because the operator stopped it from here.
     pub(crate) fn is_stopped_from_here(&self, view: &RunView) -> bool {
         self.own_stop.has_ended(view.run.stop_reason)
     }
@@ -73,7 +73,7 @@ impl RunGroup for Followed {
 }
 
 impl LocalStop {
-    /// What came of an order to stop. One without an answer may have been carried out all the same.
+    /// What came of an order to stop. One without an answer may have been executed all the same.
     fn note(&self, done: &Result<Reply, ControlError>) {
         let may_have_worked = done.as_ref().err().is_none_or(ControlError::may_pass);
         self.may_have_worked.set(self.may_have_worked.get() || may_have_worked);

@@ -46,8 +46,8 @@ pub(crate) async fn host_requested_runs(
     let mut known = Vec::new();
     views.mark_changed();
     while views.changed().await.is_ok() {
-        let hosted = control.look(|sight| {
-            let hosted = sight.state.active_runs().filter(|run| run.master_side().is_some());
+        let hosted = control.look(|snapshot| {
+            let hosted = snapshot.state.active_runs().filter(|run| run.master_side().is_some());
             hosted.map(|run| run.id()).collect::<Vec<_>>()
         });
         let Ok(hosted) = hosted.await else { continue };

@@ -41,7 +41,7 @@ pub(crate) async fn farewell(control: &Arc<Control>) {
 
 /// Whether all have said goodbye, and that is in the log.
 async fn workers_are_gone(control: &Arc<Control>) -> bool {
-    let left = control.look(|sight| sight.state.workers().filter(|(_, worker)| worker.is_present).count());
+    let left = control.look(|snapshot| snapshot.state.workers().filter(|(_, worker)| worker.is_present).count());
     left.await.is_ok_and(|left| left == 0)
 }
 

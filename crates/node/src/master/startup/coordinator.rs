@@ -33,7 +33,7 @@ pub(crate) fn start(
         let started = akrida_storage::start(options, store, Box::new(outbound), events);
         let log = started.as_ref().map(|(handle, _)| Box::new(handle.clone()) as _);
         let log = log.unwrap_or_else(|_| Box::new(NoLog) as _);
-        // Whoever waits for it has ended the program otherwise.
+        // The task that waits for it has ended the program otherwise.
         let _ = sender.send(started);
         log
     });
@@ -66,7 +66,7 @@ fn settings(config: &MasterConfig) -> Settings {
 }
 
 /// Starts the actor on an arbiter of its own. If it panics, the process ends: the arbiter would drop it alone, and the
-/// raft threads would go on, so that this master kept the lead of workers that nobody looks after.
+/// raft threads would go on, so that this master kept leadership of workers that nobody looks after.
 fn start_actor(coordinator: CoordinatorActor) -> Addr<CoordinatorActor> {
     let (sender, receiver) = channel(COORDINATOR_MAILBOX);
     Arbiter::new().handle().spawn_fn(move || {

@@ -23,7 +23,8 @@ use crate::master::control::Control;
 use crate::master::runs::large_files;
 use crate::worker::within_master;
 
-/// Its name is the same as in a run without the web UI, but for when the worker of an earlier life still has it.
+/// Its name is the same as in a run without the web UI, except for when the worker of an earlier incarnation still has
+/// it.
 const NAMES: [&str; 2] = ["standalone", "standalone-2"];
 
 /// How often it is looked whether the master has got so far.
@@ -35,7 +36,7 @@ pub(crate) struct EmbeddedWorker {
     earlier_run: Option<RunId>,
 }
 
-/// What an earlier life of this process left in its data.
+/// What an earlier incarnation of this process left in its data.
 struct Earlier {
     workers: Vec<WorkerId>,
     run: Option<RunId>,
@@ -72,7 +73,7 @@ impl EmbeddedWorker {
         self.earlier_run
     }
 
-    /// Has its users end in good order, unless the process is told to end once more.
+    /// Has its users end gracefully, unless the process is told to end once more.
     pub(crate) async fn retire(self, signals: &mut Signals) {
         self.address.do_send(Retire);
         // It gives up by itself after `RETIRE_WAIT`; this is for one that no longer answers.
@@ -84,15 +85,15 @@ impl EmbeddedWorker {
     }
 }
 
-/// Waits until the master leads, and gives up the workers that an earlier life of this process left in its data. The run
-/// that they were in ends with them, so that it does not go on by itself. Tells what there was.
+/// Waits until the master leads, and gives up the workers that an earlier incarnation of this process left in its data.
+/// The run that they were in ends with them, so that it does not go on by itself. Tells what there was.
 async fn forget_earlier(control: &Control) -> Earlier {
     let mut workers = Vec::new();
     loop {
-        let left = control.look(|sight| {
-            let present = sight.state.workers().filter(|(_, worker)| worker.is_present);
+        let left = control.look(|snapshot| {
+            let present = snapshot.state.workers().filter(|(_, worker)| worker.is_present);
             let present = present.map(|(id, worker)| (id.clone(), worker.incarnation)).collect::<Vec<_>>();
-            sight.core.is_some().then_some((present, sight.state.run().map(|run| run.id())))
+            snapshot.core.is_some().then_some((present, snapshot.state.run().map(|run| run.id())))
         });
         let Ok(Some((left, run))) = left.await else {
             sleep(LOOK_EVERY).await;
@@ -113,8 +114,8 @@ async fn forget_earlier(control: &Control) -> Earlier {
 
 async fn is_taken(control: &Control, worker: &WorkerId, incarnation: Incarnation) -> bool {
     let worker = worker.clone();
-    let taken = control.look(move |sight| {
-        sight.state.worker(&worker).is_some_and(|known| known.incarnation == incarnation && known.is_present)
+    let taken = control.look(move |snapshot| {
+        snapshot.state.worker(&worker).is_some_and(|known| known.incarnation == incarnation && known.is_present)
     });
     taken.await.unwrap_or(false)
 }

@@ -17,8 +17,9 @@ use tokio::sync::watch;
 use crate::master::files::Files;
 use crate::master::host_router::HostRouter;
 
-/// What this master says of itself. What its data folder says of it is known before anybody else hears of it: a link that
-/// was made without would carry messages of another cluster. `command` is a hash of the run that it is to start by itself.
+/// What this master says of itself. What its data directory says of it is known before anybody else hears of it: a link
+/// that was made without would carry messages of another cluster. `command` is a hash of the run that it is to start by
+/// itself.
 pub(crate) fn own_hello(
     node: &NodeConfig,
     identity: Option<Identity>,
@@ -38,18 +39,18 @@ pub(crate) struct RaftInbound {
     raft: OnceLock<RaftHandle>,
     files: OnceLock<Arc<Files>>,
     hosts: OnceLock<Arc<HostRouter>>,
-    /// Which life of each other master was heard last.
+    /// Which incarnation of each other master was heard last.
     lives: Mutex<BTreeMap<Arc<str>, Incarnation>>,
 }
 
 impl RaftInbound {
     /// From now on, messages reach the raft thread and hosts, and questions about files are answered.
     pub(crate) fn open(&self, raft: RaftHandle, files: Arc<Files>, hosts: Arc<HostRouter>) {
-        // It is opened once, by whoever made it.
+        // It is opened once, by the task that made it.
         let _ = (self.raft.set(raft), self.files.set(files), self.hosts.set(hosts));
     }
 
-    /// Whether another life of this master was heard before.
+    /// Whether another incarnation of this master was heard before.
     fn is_restarted(&self, peer: &PeerHello) -> bool {
         let mut lives = self.lives.lock().unwrap_or_else(PoisonError::into_inner);
         lives.insert(Arc::clone(&peer.name), peer.incarnation).is_some_and(|before| before != peer.incarnation)

@@ -13,13 +13,13 @@ use tempfile::TempDir;
 
 use crate::role::MasterRole;
 
-/// The folder of large files of scenarios in the data folder.
+/// The directory of large files of scenarios in the data directory.
 pub const FILES: &str = "files";
 
 /// A configuration as this process follows it.
 pub(crate) struct Placement {
     pub(crate) config: MasterConfig,
-    /// The folder of data files if they go with the process; the log is in memory then.
+    /// The directory of data files if they go with the process; the log is in memory then.
     _temporary: Option<TempDir>,
 }
 
@@ -55,8 +55,8 @@ impl Placement {
     }
 }
 
-/// A data folder that the system refuses, or that another process has, may be free a moment later. What is in it stays
-/// as it is.
+/// A data directory that the system refuses, or that another process has, may be free a moment later. What is in it
+/// stays as it is.
 fn unusable(error: StoreError) -> anyhow::Error {
     let (may_pass, what) = (error.may_pass(), "the data directory cannot be used");
     let error = anyhow::Error::new(error);

@@ -4,7 +4,7 @@ use akrida_config::master::WebConfig;
 use akrida_config::network::is_every_address;
 use akrida_kind::options::StartMode;
 
-/// Lines for the terminal of whoever started the program, whose web UI has this port.
+/// Lines for the terminal of the operator who started the program, whose web UI has this port.
 pub(crate) fn welcome(web: &WebConfig, port: u16, mode: StartMode) -> String {
     let url = web.display_name.clone().unwrap_or_else(|| address(web, port));
     let has_pages = cfg!(feature = "ui") || web.build_path.is_some();

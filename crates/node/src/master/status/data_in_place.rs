@@ -1,5 +1,5 @@
 //! Notices that the data of a running master was deleted, moved away or covered by something else. The master can go on
-//! with the files that it has open, and would say nothing until it is started again, with an empty folder.
+//! with the files that it has open, and would say nothing until it is started again, with an empty directory.
 
 use std::fs;
 use std::io::ErrorKind;

@@ -1,4 +1,4 @@
-//! The disk under the data folder of a master.
+//! The disk under the data directory of a master.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,24 +11,24 @@ use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
-/// How long a disk may take to answer. Whoever asks has other figures to tell, and little time.
+/// How long a disk may take to answer. The caller that asks has other figures to tell, and little time.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// The disk under a folder.
+/// The disk under a directory.
 pub(crate) struct Disk {
     folder: PathBuf,
-    patience: Duration,
+    wait_max: Duration,
     /// One thread waits for it at a time. If it does not answer, each question would keep another one.
     turn: Arc<Semaphore>,
 }
 
 impl Disk {
     pub(crate) fn under(folder: &Path) -> Self {
-        Self { folder: folder.to_owned(), patience: PATIENCE, turn: Arc::new(Semaphore::new(1)) }
+        Self { folder: folder.to_owned(), wait_max: PATIENCE, turn: Arc::new(Semaphore::new(1)) }
     }
 
-    /// What the folder takes and what is left for it; `None` where the system does not tell, or not in time. The calling
-    /// thread is not kept: there may be many files, or a disk that does not answer.
+    /// What the directory takes and what is left for it; `None` where the system does not tell, or not in time. The
+    /// calling thread is not kept: there may be many files, or a disk that does not answer.
     pub(crate) async fn figures(&self) -> Option<DiskMetrics> {
         self.told_by(measured).await
     }
@@ -46,7 +46,7 @@ impl Disk {
             });
             measuring.await.ok()?
         };
-        timeout(self.patience, told).await.ok()?
+        timeout(self.wait_max, told).await.ok()?
     }
 }
 
@@ -55,7 +55,7 @@ fn measured(folder: &Path) -> Option<DiskMetrics> {
     Some(DiskMetrics { data_bytes: size_of(folder), free_bytes, size_bytes })
 }
 
-/// The files of a folder and of those in it. What goes away meanwhile does not count.
+/// The files of a directory and of those in it. What goes away meanwhile does not count.
 fn size_of(folder: &Path) -> u64 {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let size = |entry: fs::DirEntry| match entry.metadata() {
@@ -87,7 +87,7 @@ mod tests {
     #[actix_rt::test]
     async fn a_disk_that_does_not_answer_keeps_one_thread_and_nobody_who_asks() {
         let folder = tempfile::tempdir().expect("a folder");
-        let mut disk = Disk { patience: Duration::ZERO, ..Disk::under(folder.path()) };
+        let mut disk = Disk { wait_max: Duration::ZERO, ..Disk::under(folder.path()) };
         let (answer, answered) = channel::<()>();
         let silent = move |_: &Path| {
             // Until the test lets go of the other end.
@@ -99,7 +99,7 @@ mod tests {
         assert_eq!(disk.told_by(move |folder| ask.send(()).ok().and(measured(folder))).await, None);
         assert!(asked.recv().is_err(), "another thread waits for the disk");
         drop(answer);
-        disk.patience = Duration::from_secs(60);
+        disk.wait_max = Duration::from_secs(60);
         assert!(disk.figures().await.is_some());
     }
 }

@@ -52,7 +52,7 @@ pub(crate) struct Links {
     pub(crate) connected: Vec<PeerHello>,
     /// Why other masters cannot be reached.
     pub(crate) troubles: BTreeMap<Arc<str>, String>,
-    /// Who was not let in recently.
+    /// Who was rejected recently.
     pub(crate) refused: Vec<RefusedCaller>,
 }
 
@@ -60,7 +60,6 @@ pub(crate) struct Links {
 pub(crate) struct Configured<'a> {
     /// Which of the masters it is.
     pub(crate) own: &'a NodeConfig,
-    /// All of them.
     pub(crate) nodes: &'a [NodeConfig],
     /// How many workers a run that starts by itself waits for.
     pub(crate) workers: usize,
@@ -71,22 +70,26 @@ pub(crate) struct Configured<'a> {
 }
 
 impl Observation {
-    pub(crate) fn from_sight(sight: CoordinatorSnapshot<'_>) -> Self {
-        let now = Now { mono_us: sight.now_us, unix_ms: 0 };
-        let excluded = sight.state.open_runs().flat_map(|run| run.excluded());
-        let contested = sight.core.into_iter().flat_map(|core| core.contested_names(now));
+    pub(crate) fn from_sight(snapshot: CoordinatorSnapshot<'_>) -> Self {
+        let now = Now { mono_us: snapshot.now_us, unix_ms: 0 };
+        let excluded = snapshot.state.open_runs().flat_map(|run| run.excluded());
+        let contested = snapshot.core.into_iter().flat_map(|core| core.contested_names(now));
         Self {
             excluded: excluded.map(|(worker, reason)| (worker.clone(), Arc::clone(reason))).collect(),
             contested: contested.cloned().collect(),
-            warnings: warnings::of_state(&sight, now),
-            applied: sight.state.applied().0,
-            cluster_version: sight.state.cluster_version(),
-            members: sight.state.members().to_vec(),
-            workers: workers(&sight),
-            run: sight.state.run().map(|run| RunListed::from_line(&RunLine::from_run(run))),
-            active_runs: sight.state.active_runs().map(|run| RunListed::from_line(&RunLine::from_run(run))).collect(),
-            queue: QueueEntry::all(sight.state),
-            elections: sight.state.elections().map(election_status).collect(),
+            warnings: warnings::of_state(&snapshot, now),
+            applied: snapshot.state.applied().0,
+            cluster_version: snapshot.state.cluster_version(),
+            members: snapshot.state.members().to_vec(),
+            workers: workers(&snapshot),
+            run: snapshot.state.run().map(|run| RunListed::from_line(&RunLine::from_run(run))),
+            active_runs: snapshot
+                .state
+                .active_runs()
+                .map(|run| RunListed::from_line(&RunLine::from_run(run)))
+                .collect(),
+            queue: QueueEntry::all(snapshot.state),
+            elections: snapshot.state.elections().map(election_status).collect(),
         }
     }
 }
@@ -100,11 +103,11 @@ fn election_status(election: &Election) -> ElectionStatus {
     }
 }
 
-fn workers(sight: &CoordinatorSnapshot<'_>) -> Vec<WorkerStatus> {
-    let now = Now { mono_us: sight.now_us, unix_ms: 0 };
-    match sight.core {
-        Some(core) => core.workers_view(now, sight.state).into_iter().map(worker_status).collect(),
-        None => sight.state.workers().map(|(id, worker)| worker_status(unheard_of(id, worker))).collect(),
+fn workers(snapshot: &CoordinatorSnapshot<'_>) -> Vec<WorkerStatus> {
+    let now = Now { mono_us: snapshot.now_us, unix_ms: 0 };
+    match snapshot.core {
+        Some(core) => core.workers_view(now, snapshot.state).into_iter().map(worker_status).collect(),
+        None => snapshot.state.workers().map(|(id, worker)| worker_status(unheard_of(id, worker))).collect(),
     }
 }
 

@@ -7,7 +7,7 @@ use akrida_os::memory;
 use akrida_telemetry::monitoring::resources::{CpuMeter, Limit, Use, Warned};
 use akrida_transport::connection_permits::ConnectionPermits;
 
-/// Who a warning is about: whoever reads it asks this master.
+/// Who a warning is about: the operator who reads it asks this master.
 const WHO: &str = "this master";
 
 /// What happens beyond most limits. A run that goes on is never touched.

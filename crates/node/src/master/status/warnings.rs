@@ -50,7 +50,7 @@ fn of_group(raft: &RaftStatus, nodes: &[NodeConfig], troubles: &BTreeMap<Arc<str
         }));
         warnings.extend(quorum(raft, members));
         warnings.extend(even_number(members));
-        // A leader hears everybody. Without one, whoever cannot be reached may be the cause.
+        // A leader hears everybody. Without one, a master that cannot be reached may be the cause.
         let (leads, hears_none) = (raft.leads(), raft.leader().is_none());
         let silent = members.iter().filter(|member| hears_none || (leads && !member.is_healthy));
         let known = silent.filter_map(|member| troubles.get_key_value(member.name.as_deref()?));
@@ -60,7 +60,7 @@ fn of_group(raft: &RaftStatus, nodes: &[NodeConfig], troubles: &BTreeMap<Arc<str
     warnings
 }
 
-/// Masters that wait with an empty data folder, and what to do about them.
+/// Masters that wait with an empty data directory, and what to do about them.
 fn of_joiners(raft: &RaftStatus, members: &[MemberStatus], troubles: &BTreeMap<Arc<str>, String>) -> Vec<String> {
     let waits = |member: &&MemberStatus| raft.joiners.iter().any(|joiner| Some(&joiner.name) == member.name.as_ref());
     let voters = members.iter().filter(|member| member.is_voter);
@@ -73,7 +73,7 @@ fn of_joiners(raft: &RaftStatus, members: &[MemberStatus], troubles: &BTreeMap<A
     }
     let one = |name: &str| match troubles.get(name) {
         None => format!("{name} waits with an empty data directory; run 'akrida cluster replace {name}'"),
-        // It calls, and would be let in, but never hear of it.
+        // It calls, and would be admitted, but never hear of it.
         Some(why) => format!(
             "{name} waits with an empty data directory, and {0} cannot reach it at its address: {why}; if it has \
              moved, write its new address into the configuration of all masters, and restart them one at a time",
@@ -126,7 +126,7 @@ fn of_workers(seen: &Observation) -> Vec<String> {
     left_out.chain(twice).collect()
 }
 
-/// Callers that were not let in.
+/// Callers that were rejected.
 fn of_callers(refused: &[RefusedCaller]) -> Vec<String> {
     let shown = refused.iter().take(limits::REFUSED_SHOWN_MAX);
     let told = shown.map(|RefusedCaller { caller, reason, times }| match times {
@@ -154,13 +154,13 @@ fn users_limit(most: u64) -> Limit {
 }
 
 /// Workers above their `cpu_limit`, and schedules that do not run.
-pub(super) fn of_state(sight: &CoordinatorSnapshot<'_>, now: Now) -> Vec<String> {
-    let workers = sight.core.into_iter().flat_map(|core| core.workers_view(now, sight.state));
+pub(super) fn of_state(snapshot: &CoordinatorSnapshot<'_>, now: Now) -> Vec<String> {
+    let workers = snapshot.core.into_iter().flat_map(|core| core.workers_view(now, snapshot.state));
     let running = workers.filter(|one| one.run.is_some());
     let of_cpu = running.filter_map(|one| {
         Use::above_cpu_limit(one.vitals?.cpu_millis, one.profile.cpu_limit_millis?)?.warning(&one.worker.0)
     });
-    let active = sight.state.schedules().iter().filter(|(_, schedule)| !schedule.is_paused);
+    let active = snapshot.state.schedules().iter().filter(|(_, schedule)| !schedule.is_paused);
     let of_schedules = active.filter_map(|(name, schedule)| {
         if schedule.settled_unix_ms > now_unix_ms() + OCCURRENCE_DELAY_MAX.as_millis() as u64 {
             return Some(format!("schedule {name} is ahead of the clock, which went back; delete it and add it again"));

@@ -123,13 +123,13 @@ fn sample_entries() -> Vec<Entry> {
 }
 
 /// A log of several transactions: as it is on disk while the process that wrote it runs, and after a clean end.
-fn sample() -> ([Vec<u8>; 2], Facts) {
+fn sample() -> ([Vec<u8>; 2], LogMetadata) {
     let disk = Disk::default();
     let mut log = LogFile::create(path(), disk.clone()).unwrap();
     let identity = Identity { cluster_id: Some(ClusterId(7)), raft_id: RaftId(9), name: "one".into() };
     log.set_identity(identity).unwrap();
     for pair in sample_entries().chunks(2) {
-        log.append(pair, Some(Ballot { term: pair[1].term, vote: 9, commit: pair[0].index })).unwrap();
+        log.append(pair, Some(StoredHardState { term: pair[1].term, vote: 9, commit: pair[0].index })).unwrap();
     }
     let (running, facts) = (disk.content(), log.facts().clone());
     drop(log);
@@ -138,7 +138,7 @@ fn sample() -> ([Vec<u8>; 2], Facts) {
 
 /// Opens a file with these bytes and reads all of it: whether it is what was written, whole. Otherwise it must be an
 /// error that says so.
-fn is_whole(bytes: Vec<u8>, facts: &Facts) -> bool {
+fn is_whole(bytes: Vec<u8>, facts: &LogMetadata) -> bool {
     let read = LogFile::open(path(), Disk::with(bytes), facts.writes).and_then(|log| Ok((log.entries()?, log)));
     match read {
         Err(StoreError::Damaged { .. }) => false,
@@ -173,7 +173,7 @@ fn bits_that_matter(image: &[u8]) -> Vec<usize> {
 }
 
 /// Flips each of the bits that matter in turn; most must be noticed.
-fn flips_are_noticed(image: &[u8], facts: &Facts) {
+fn flips_are_noticed(image: &[u8], facts: &LogMetadata) {
     let bits = bits_that_matter(image);
     let is_noticed = |bit: &&usize| !is_whole(flipped(image, **bit), facts);
     let noticed = bits.iter().filter(is_noticed).count();
@@ -230,7 +230,7 @@ fn a_power_failure_loses_nothing_acknowledged_and_halves_nothing() {
     for turn in 0..40 {
         let first = random.u64(log.facts().ballot.commit + 1..=log.last() + 1);
         let entries: Vec<Entry> = (first..first + random.u64(1..4)).map(|at| entry(at, turn, 700)).collect();
-        log.append(&entries, Some(Ballot { term: turn, vote: 0, commit: first - 1 })).unwrap();
+        log.append(&entries, Some(StoredHardState { term: turn, vote: 0, commit: first - 1 })).unwrap();
         let after = (log.entries().unwrap(), log.facts().clone());
         for torn in std::mem::take(&mut disk.state().torn) {
             let log = LogFile::open(path(), Disk::with(torn), before.1.writes).unwrap();
@@ -300,10 +300,13 @@ fn a_wrong_record_in_a_sound_database_is_named() {
 #[test]
 fn what_would_break_the_log_is_refused_and_changes_nothing() {
     let mut log = LogFile::create(path(), Disk::default()).unwrap();
-    log.append(&[entry(1, 1, 1), entry(2, 1, 1), entry(3, 1, 1)], Some(Ballot { term: 1, vote: 0, commit: 2 }))
-        .unwrap();
+    log.append(
+        &[entry(1, 1, 1), entry(2, 1, 1), entry(3, 1, 1)],
+        Some(StoredHardState { term: 1, vote: 0, commit: 2 }),
+    )
+    .unwrap();
     let before = (log.entries().unwrap(), log.facts().clone());
-    let commits = |commit| Some(Ballot { term: 1, vote: 0, commit });
+    let commits = |commit| Some(StoredHardState { term: 1, vote: 0, commit });
     for (entries, ballot) in [
         (vec![entry(0, 1, 1)], None),
         (vec![entry(2, 2, 1)], None),

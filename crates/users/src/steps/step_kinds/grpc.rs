@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
-use akrida_grpc::call::{Call, CallError, Interest, Outcome, Progress, ReplyRules};
+use akrida_grpc::call::{Call, CallError, CallOutcome, Interest, Progress, ReplyRules};
 use akrida_grpc::head::RequestHead;
 use akrida_grpc::limits::{MESSAGE_OVERHEAD_BYTES, REPLY_BYTES_MAX};
 use akrida_grpc::protos::MethodName;
@@ -61,7 +61,7 @@ struct Binding {
 pub(crate) struct Attempt<'p> {
     endpoint: EndpointId,
     method: &'p MethodDescriptor,
-    outcome: Outcome,
+    outcome: CallOutcome,
     replies: Vec<Bytes>,
 }
 

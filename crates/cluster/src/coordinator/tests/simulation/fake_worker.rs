@@ -15,7 +15,7 @@ const SECOND_US: i64 = 1_000_000;
 pub(super) struct FakeWorker {
     pub(super) id: WorkerId,
     pub(super) incarnation: Incarnation,
-    /// The life that its link was made by.
+    /// The incarnation that its link was made by.
     pub(super) linked_as: Incarnation,
     pub(super) paused_until_us: u64,
     dead_until_us: Option<u64>,
@@ -123,7 +123,7 @@ impl FakeWorker {
         let mut said = Vec::new();
         if now_us >= self.heartbeat_us + 1_000_000 {
             self.heartbeat_us = now_us;
-            let (running, vitals) = (self.running(now_us), Vitals::default());
+            let (running, vitals) = (self.running(now_us), WorkerHealth::default());
             said.push(FromWorker::Heartbeat { sent_us: now_us, running, vitals });
         }
         let Some(run) = &mut self.run else { return said };

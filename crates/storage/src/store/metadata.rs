@@ -14,7 +14,7 @@ pub(super) struct Position {
 
 /// The term that a master knows, its vote in that term, and what it knows to be committed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Ballot {
+pub(super) struct StoredHardState {
     pub(super) term: u64,
     pub(super) vote: u64,
     pub(super) commit: u64,
@@ -22,11 +22,11 @@ pub(super) struct Ballot {
 
 /// What is known beside the entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Facts {
+pub(super) struct LogMetadata {
     /// Transactions so far, the one that wrote this included.
     pub(super) writes: u64,
     /// The hard state.
-    pub(super) ballot: Ballot,
+    pub(super) ballot: StoredHardState,
     /// The last entry that is not there any more: the log begins after it.
     pub(super) start: Position,
     /// The newest snapshot that was saved.
@@ -37,21 +37,21 @@ pub(super) struct Facts {
     pub(super) purging: bool,
 }
 
-impl Facts {
+impl LogMetadata {
     /// Where the newest snapshot that was saved ends; 0 without one.
     pub(super) fn snapshot_index(&self) -> u64 {
         self.snapshot.unwrap_or_default().index
     }
 }
 
-impl From<&HardState> for Ballot {
+impl From<&HardState> for StoredHardState {
     fn from(state: &HardState) -> Self {
         Self { term: state.term, vote: state.vote, commit: state.commit }
     }
 }
 
-impl From<Ballot> for HardState {
-    fn from(ballot: Ballot) -> Self {
+impl From<StoredHardState> for HardState {
+    fn from(ballot: StoredHardState) -> Self {
         Self { term: ballot.term, vote: ballot.vote, commit: ballot.commit, ..Self::default() }
     }
 }

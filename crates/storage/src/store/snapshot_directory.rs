@@ -1,4 +1,4 @@
-//! The snapshots of a data folder: `snapshot-INDEX-TERM.akrida`, the newest two.
+//! The snapshots of a data directory: `snapshot-INDEX-TERM.akrida`, the newest two.
 
 use std::ffi::OsString;
 use std::fs;
@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use tracing::warn;
 
 use super::error::StoreError;
-use super::facts::Position;
+use super::metadata::Position;
 use super::snapshot_file::{self, Kind, Unusable};
 use super::{StoredSnapshot, durable_file};
 use crate::limits::SNAPSHOTS_KEPT;
@@ -19,21 +19,21 @@ const SUFFIX: &str = ".akrida";
 /// What a damaged snapshot is called after its name.
 const SET_ASIDE: &str = ".damaged";
 
-/// The snapshots in a data folder.
+/// The snapshots in a data directory.
 #[derive(Clone)]
-pub(super) struct SnapshotFolder {
+pub(super) struct SnapshotDirectory {
     folder: PathBuf,
 }
 
-impl SnapshotFolder {
-    /// Those in this folder. Files that were never finished are removed.
+impl SnapshotDirectory {
+    /// Those in this directory. Files that were never finished are removed.
     pub(super) fn open(folder: &Path) -> Result<Self, StoreError> {
         let snapshots = Self { folder: folder.to_owned() };
         snapshots.remove_unfinished()?;
         Ok(snapshots)
     }
 
-    /// Writes a snapshot that counts once it is published. The folder may be used otherwise meanwhile.
+    /// Writes a snapshot that counts once it is published. The directory may be used otherwise meanwhile.
     pub(super) fn prepare(&self, snapshot: &StoredSnapshot) -> Result<(), StoreError> {
         let position = Position { index: snapshot.index, term: snapshot.term };
         snapshot_file::prepare(&self.folder.join(name_of(position)), Kind::Snapshot, snapshot, &[])

@@ -15,7 +15,7 @@ use super::listener::Listener;
 use super::plan::{Plan, deposes};
 use super::roster::Roster;
 use crate::drill::verdict::ATTACHED_WITHIN;
-use crate::drill::{Counted, Load, Outcome};
+use crate::drill::{DrillOutcome, Load, RequestCounts};
 
 /// How long the cluster is looked at before.
 const CONTROL: Duration = Duration::from_secs(5);
@@ -23,7 +23,7 @@ const CONTROL: Duration = Duration::from_secs(5);
 /// How long it is looked at from the beginning of a fault on, at least.
 const WINDOW: Duration = Duration::from_secs(6);
 
-/// How long a leader stands still or is cut off: longer than it takes to elect another one.
+/// How long a leader is stalled or is cut off: longer than it takes to elect another one.
 const ABSENCE: Duration = Duration::from_secs(4);
 
 /// How long the cluster may take to be whole, before and after.
@@ -42,7 +42,7 @@ const BEHIND_MAX: u64 = 50;
 const ONCE: RetryPolicy = RetryPolicy { total: Duration::ZERO, pause_min: Duration::ZERO, pause_max: Duration::ZERO };
 
 /// Where drills are done.
-pub(super) struct Course {
+pub(super) struct DrillRunner {
     client: Rc<ClusterClient>,
     orders: ClusterClient,
     masters: Vec<MasterUrl>,
@@ -58,7 +58,7 @@ struct Began {
     last: Instant,
 }
 
-impl Course {
+impl DrillRunner {
     /// Identifies the masters, and checks these drills in their order as far as that takes no fault.
     pub(super) async fn prepare(
         client: Rc<ClusterClient>,
@@ -92,7 +92,7 @@ impl Course {
     }
 
     /// Does a drill and measures it; `run` is what goes on meanwhile.
-    pub(super) async fn drill(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<Outcome> {
+    pub(super) async fn drill(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<DrillOutcome> {
         let status = await_whole(&self.client).await?;
         let leader = status.leader.as_ref().map(|leader| leader.name.clone()).context("nobody leads")?;
         let plan = Plan::new(drill, &status, &leader)?;
@@ -123,7 +123,7 @@ impl Course {
             _ => None,
         };
         let audit = end.map(|end| end.incidents.audit).unwrap_or_default();
-        Ok(Outcome {
+        Ok(DrillOutcome {
             drill,
             round,
             node: if let [node] = &plan.nodes[..] { node.clone() } else { "all masters".to_owned() },
@@ -133,7 +133,7 @@ impl Course {
             attached: attached(),
             load,
             feed_gap: [listener.longest_gap(control, since), listener.longest_gap(since, Instant::now())],
-            counted: Counted { lost: audit.lost(), doubled: audit.doubled(), received: None },
+            counted: RequestCounts { lost: audit.lost(), doubled: audit.doubled(), received: None },
         })
     }
 

@@ -13,7 +13,7 @@ use crate::stored::{FOUNDING_TERM, Stored, StoredSnapshot};
 
 /// A log without gaps, behind a base that is compacted away.
 #[derive(Debug, Default)]
-pub(super) struct Mirror {
+pub(super) struct MemoryLog {
     initial: RaftState,
     /// Index and term of the entry before the first one.
     base: (u64, u64),
@@ -23,7 +23,7 @@ pub(super) struct Mirror {
     wanted: Cell<bool>,
 }
 
-impl Mirror {
+impl MemoryLog {
     /// The log as it was stored. Entries that do not continue the snapshot are left out.
     ///
     /// # Errors
@@ -127,7 +127,7 @@ impl Mirror {
     }
 }
 
-impl Storage for Mirror {
+impl Storage for MemoryLog {
     fn initial_state(&self) -> raft::Result<RaftState> {
         Ok(self.initial.clone())
     }

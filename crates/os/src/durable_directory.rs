@@ -1,22 +1,22 @@
-//! Folders that are still there after a power failure.
+//! Directories that are still there after a power failure.
 
 use std::fs::{DirBuilder, File};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
-/// Makes a folder that only its owner may read, and those above it that are missing. Their names are on disk when it
-/// returns: what is written into a folder whose name is lost is lost with it.
+/// Makes a directory that only its owner may read, and those above it that are missing. Their names are on disk when it
+/// returns: what is written into a directory whose name is lost is lost with it.
 ///
 /// # Errors
-/// When a folder cannot be made, or the disk does not take its name.
+/// When a directory cannot be made, or the disk does not take its name.
 pub fn make(path: &Path) -> io::Result<()> {
     let changed = folders_changed_by(path);
     DirBuilder::new().recursive(true).mode(0o700).create(path)?;
     changed.into_iter().try_for_each(sync)
 }
 
-/// The folders that get a new name when this one is made: none if it is there.
+/// The directories that get a new name when this one is made: none if it is there.
 fn folders_changed_by(path: &Path) -> Vec<&Path> {
     let missing = path.ancestors().take_while(|folder| !folder.exists());
     let above = missing.filter_map(Path::parent);
@@ -25,7 +25,7 @@ fn folders_changed_by(path: &Path) -> Vec<&Path> {
 
 fn sync(folder: &Path) -> io::Result<()> {
     match File::open(folder).and_then(|folder| folder.sync_all()) {
-        // One may make folders in a folder that one may not read. It cannot be synced then.
+        // One may make directories in a directory that one may not read. It cannot be synced then.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => Ok(()),
         synced => synced,
     }

@@ -8,9 +8,9 @@ use akrida_os::PreciseTimer;
 
 /// A timer of the system, opened when it is first set. It has one time: only one may wait for it.
 #[derive(Debug, Default)]
-pub(super) struct Alarm(OnceCell<Option<PreciseTimer>>);
+pub(super) struct LazyTimer(OnceCell<Option<PreciseTimer>>);
 
-impl Alarm {
+impl LazyTimer {
     /// Resolves at this instant.
     pub(super) async fn wait_until(&self, due: Instant) {
         let timer = self.0.get_or_init(|| {
@@ -37,19 +37,19 @@ mod tests {
 
     #[actix_rt::test]
     async fn it_never_wakes_early_although_an_earlier_time_was_given_up() {
-        let alarm = Alarm::default();
+        let timer = LazyTimer::default();
         for _ in 0..20 {
             let given_up = Instant::now() + Duration::from_micros(200);
-            let _ = alarm.wait_until(given_up).now_or_never();
+            let _ = timer.wait_until(given_up).now_or_never();
             tokio::time::sleep_until(given_up.into()).await;
             let due = Instant::now() + Duration::from_micros(700);
-            alarm.wait_until(due).await;
+            timer.wait_until(due).await;
             assert!(Instant::now() >= due);
         }
     }
 
     #[actix_rt::test]
     async fn what_is_due_already_is_not_waited_for() {
-        assert!(Alarm::default().wait_until(Instant::now()).now_or_never().is_some());
+        assert!(LazyTimer::default().wait_until(Instant::now()).now_or_never().is_some());
     }
 }

@@ -1,17 +1,17 @@
-//! The data folder of a master: one owner at a time, a known format, and no foreign files.
+//! The data directory of a master: one owner at a time, a known format, and no foreign files.
 
 use std::fs::{self, File, OpenOptions, Permissions, TryLockError};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use akrida_os::durable_folder;
+use akrida_os::durable_directory;
 use tracing::warn;
 
 use super::durable_file;
 use super::error::StoreError;
 
-/// The format that is written. Builds that know less refuse the folder.
+/// The format that is written. Builds that know less refuse the directory.
 const VERSION: u32 = 1;
 
 const FORMAT: &str = "FORMAT";
@@ -22,30 +22,30 @@ pub const LOG: &str = "log.redb";
 /// What the format file says before the version.
 const FORMAT_TITLE: &str = "akrida data folder, format ";
 
-/// What may be in a folder that is not a data folder yet: what an interrupted first start leaves, and what file systems
-/// put at their root.
+/// What may be in a directory that is not a data directory yet: what an interrupted first start leaves, and what file
+/// systems put at their root.
 const HARMLESS: &[&str] = &[LOCK, LOG, "ACKNOWLEDGED", "log.redb.tmp", "FORMAT.tmp", "lost+found"];
 
 /// Longest format file that is read.
 const FORMAT_BYTES_MAX: u64 = 256;
 
-/// A data folder that this process owns until this is dropped.
-pub(super) struct DataFolder {
+/// A data directory that this process owns until this is dropped.
+pub(super) struct DataDirectory {
     path: PathBuf,
     is_complete: bool,
     _lock: File,
 }
 
-impl DataFolder {
-    /// Makes the folder if it is not there, and takes it for this process.
+impl DataDirectory {
+    /// Makes the directory if it is not there, and takes it for this process.
     pub(super) fn open(path: &Path) -> Result<Self, StoreError> {
-        durable_folder::make(path).map_err(StoreError::io("create directory", path))?;
+        durable_directory::make(path).map_err(StoreError::io("create directory", path))?;
         let has_format = || path.join(FORMAT).try_exists().map_err(StoreError::io("read", &path.join(FORMAT)));
         if !has_format()? {
             refuse_foreign(path)?;
         }
         let lock = lock(path)?;
-        // Asked again, as whoever had the folder a moment ago may have made it complete.
+        // Asked again, as whoever had the directory a moment ago may have made it complete.
         let is_complete = has_format()?;
         if is_complete {
             check_format(&path.join(FORMAT))?;
@@ -54,7 +54,6 @@ impl DataFolder {
         Ok(Self { path: path.to_owned(), is_complete, _lock: lock })
     }
 
-    /// Where it is.
     pub(super) fn path(&self) -> &Path {
         &self.path
     }
@@ -69,7 +68,7 @@ impl DataFolder {
         self.is_complete
     }
 
-    /// Notes that all that belongs in the folder is there.
+    /// Notes that all that belongs in the directory is there.
     pub(super) fn complete(&mut self) -> Result<(), StoreError> {
         durable_file::write(&self.path.join(FORMAT), |file| writeln!(file, "{FORMAT_TITLE}{VERSION}"))?;
         self.is_complete = true;
@@ -88,7 +87,7 @@ fn refuse_foreign(path: &Path) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Takes the folder. The system lets go of the lock when the process ends, however it ends.
+/// Takes the directory. The system lets go of the lock when the process ends, however it ends.
 fn lock(folder: &Path) -> Result<File, StoreError> {
     let path = folder.join(LOCK);
     let opened = OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(0o600).open(&path);
@@ -121,8 +120,8 @@ fn check_format(path: &Path) -> Result<(), StoreError> {
     }
 }
 
-/// Takes the folder away from other users: it holds scenarios and hashes of sessions. Where a volume belongs to another
-/// user, as in some containers, that is not possible; the files themselves are closed to others in any case.
+/// Takes the directory away from other users: it holds scenarios and hashes of sessions. Where a volume belongs to
+/// another user, as in some containers, that is not possible; the files themselves are closed to others in any case.
 fn close_to_others(path: &Path) -> Result<(), StoreError> {
     let mode = fs::metadata(path).map_err(StoreError::io("read", path))?.permissions().mode();
     if mode & 0o077 == 0 {

@@ -6,15 +6,15 @@ use akrida_model::bundle::Bundle;
 
 /// The last such scenario, and what was made of it.
 #[derive(Debug)]
-pub(super) struct Kept<T>(Mutex<Option<(Bundle, T)>>);
+pub(super) struct ScenarioCache<T>(Mutex<Option<(Bundle, T)>>);
 
-impl<T> Default for Kept<T> {
+impl<T> Default for ScenarioCache<T> {
     fn default() -> Self {
         Self(Mutex::new(None))
     }
 }
 
-impl<T: Clone> Kept<T> {
+impl<T: Clone> ScenarioCache<T> {
     /// What was made of this scenario, if it is the last one.
     pub(super) fn get(&self, bundle: &Bundle) -> Option<T> {
         self.last().as_ref().filter(|(last, _)| last == bundle).map(|(_, made)| made.clone())
@@ -42,7 +42,7 @@ mod tests {
     use akrida_model::bundle::{BundleKind, BundleSelection};
     use akrida_model::chunks::ChunkedFile;
     use akrida_scenario::Format;
-    use akrida_web::{Document, Shown};
+    use akrida_web::{Document, DocumentSource};
 
     use super::super::{make_document_of, outline_of};
     use super::*;
@@ -75,7 +75,8 @@ mod tests {
         let told = |name: &str| {
             let bundle = with_task(name);
             let outline = outline(&bundle);
-            let tasks = document(Document::Tasks, &Shown { view: None, bundle: Some(bundle) }).expect("a document");
+            let tasks =
+                document(Document::Tasks, &DocumentSource { view: None, bundle: Some(bundle) }).expect("a document");
             (outline, tasks.text, reads.load(Ordering::Relaxed))
         };
         let first = told("one");
