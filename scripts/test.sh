@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Runs the lints and the tests, after installing what they need.
 #
-# usage: scripts/test.sh [--full]
+# usage: scripts/test.sh [--full] [STEP...]
 #
-# --full  adds what needs root or takes long; CONTRIBUTING.md lists the steps of both tiers
+# --full  adds what needs root or takes long; CONTRIBUTING.md describes both tiers
+# STEP    runs only these steps, after those that they need; --list prints the names
 #
 # Runs every step even if one fails, names the failures at the end, and ends with the line `N passed, N failed`, in which
 # a test counts as one and so does any other step.
@@ -11,18 +12,22 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 exec </dev/null
 
-if [[ $# -eq 0 ]]; then
-  is_full=false
-elif [[ $# -eq 1 && "$1" == --full ]]; then
-  is_full=true
-else
-  sed -n '2,6s/^# \{0,1\}//p' scripts/test.sh >&2
-  exit 2
-fi
-if "$is_full" && [[ "$(id -u)" -ne 0 ]]; then
-  echo "--full needs root: its tests create network namespaces, mount file systems and boot systemd" >&2
-  exit 2
-fi
+is_full=false
+is_listing=false
+# A step that is named or listed is not left out for what the machine lacks.
+has_names=false
+selected=()
+for argument in "$@"; do
+  case "$argument" in
+    --full) is_full=true ;;
+    --list) is_listing=true has_names=true ;;
+    -*)
+      sed -n '2,7s/^# \{0,1\}//p' scripts/test.sh >&2
+      exit 2
+      ;;
+    *) selected+=("$argument") has_names=true ;;
+  esac
+done
 
 export CARGO_TERM_COLOR=never
 export RUST_BACKTRACE="${RUST_BACKTRACE:-1}"
@@ -69,14 +74,21 @@ count() {
   if [[ "$3" -gt 0 ]]; then failures+=("$1"); fi
 }
 
+# is_selected NAME: whether a step is to run.
+is_selected() {
+  [[ ${#selected[@]} -eq 0 || " ${selected[*]} " == *" $1 "* ]]
+}
+
 # check NAME COMMAND...: a step that counts as one.
 check() {
+  is_selected "$1" || return 0
   if run "$@"; then count "$1" 1 0; else count "$1" 0 1; fi
 }
 
 # tests NAME COMMAND...: a step whose tests count one each. One that fails without a failed test counts as one failure.
 tests() {
   local name="$1" status=0 in_log
+  is_selected "$name" || return 0
   run "$@" || status=$?
   in_log="$(tests_in_log)"
   if [[ "$status" -ne 0 && "${in_log#* }" -eq 0 ]]; then
@@ -125,13 +137,6 @@ if cargo nextest --version >/dev/null 2>&1; then
   test_command=(cargo nextest run "${WORKSPACE[@]}" --cargo-profile ci)
 fi
 
-# A test's module path decides its tier. Those in `many_seeds` are too slow without optimisation.
-skipped=(--skip many_seeds::)
-if ! "$is_full"; then skipped+=(--skip privileged:: --skip extended::); fi
-
-pytest_options=(--quiet)
-if "$is_full"; then pytest_options+=(--full); fi
-
 default_steps() {
   check format cargo fmt --all --check
   check shellcheck bash scripts/check-shell.sh
@@ -143,8 +148,10 @@ default_steps() {
   # By itself, so that compiling and running have a time limit each.
   check build "${test_command[@]}" --no-run
   tests tests "${test_command[@]}" --no-fail-fast -- "${skipped[@]}"
-  # `cargo test` has run them already.
-  if "$has_nextest"; then tests doctests cargo test "${WORKSPACE[@]}" --profile ci --doc --no-fail-fast; fi
+  # Without nextest, the step `tests` has run them.
+  if "$has_nextest" || "$has_names"; then
+    tests doctests cargo test "${WORKSPACE[@]}" --profile ci --doc --no-fail-fast
+  fi
   tests differential env AKRIDA=target/ci/akrida target/tools/locust/bin/pytest tests/differential "${pytest_options[@]}"
   tests verdicts env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/verdicts "${pytest_options[@]}"
   tests unattended env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/unattended "${pytest_options[@]}"
@@ -155,7 +162,7 @@ full_steps() {
   check documentation env RUSTDOCFLAGS='-D warnings' cargo doc "${WORKSPACE[@]}" --profile ci --no-deps
   check workflows target/tools/actionlint/bin/actionlint
   check dependencies cargo deny --locked check --hide-inclusion-graph bans licenses sources
-  if [[ -d "${CARGO_HOME:-$HOME/.cargo}/advisory-dbs" ]]; then
+  if [[ -d "${CARGO_HOME:-$HOME/.cargo}/advisory-dbs" ]] || "$has_names"; then
     check advisories cargo deny --locked --offline check advisories
   else
     printf '\nadvisories are not checked: there is no database (cargo deny fetch db)\n'
@@ -175,10 +182,55 @@ full_steps() {
   check instructions bash benches/instructions.sh "$INSTRUCTIONS_PER_REQUEST_MAX" --akrida target/release/akrida
 }
 
+# list_steps FUNCTION: prints the names of its steps, and runs none. The functions of the subshell replace those above.
+# shellcheck disable=SC2317
+list_steps() (
+  check() { echo "$1"; }
+  tests() { echo "$1"; }
+  "$1"
+)
+
+# Rejects unknown names, and adds the tier and the steps that the named ones need.
+complete_selection() {
+  local name needed=(tools)
+  for name in "${selected[@]}"; do
+    if grep -qxF -- "$name" <<<"$(list_steps full_steps)"; then
+      is_full=true
+    elif [[ "$name" != tools ]] && ! grep -qxF -- "$name" <<<"$(list_steps default_steps)"; then
+      echo "unknown step \"$name\"; allowed: tools $({ list_steps default_steps && list_steps full_steps; } | xargs)" >&2
+      exit 2
+    fi
+    case "$name" in
+      tests | differential | verdicts | unattended | comparisons | api | kubernetes | credentials | k6 | manual) needed+=(build) ;;
+      instructions) needed+=(release-build) ;;
+    esac
+  done
+  selected+=("${needed[@]}")
+}
+
+if "$is_listing"; then
+  echo "default: tools $(list_steps default_steps | xargs)"
+  echo "--full:  $(list_steps full_steps | xargs)"
+  exit
+fi
+if "$has_names"; then complete_selection; fi
+if "$is_full" && is_selected tests && [[ "$(id -u)" -ne 0 ]]; then
+  echo "--full needs root: its tests create network namespaces, mount file systems and boot systemd" >&2
+  exit 2
+fi
+
+# A test's module path decides its tier. Those in `many_seeds` are too slow without optimisation.
+skipped=(--skip many_seeds::)
+tier=()
+if "$is_full"; then tier=(--full); else skipped+=(--skip privileged:: --skip extended::); fi
+pytest_options=(--quiet "${tier[@]}")
+
 # The first steps use one core, so building begins on the others. The step `build` goes on from there, and shows any error.
-timeout "$STEP_TIME_MAX" "${test_command[@]}" --no-run &>/dev/null &
-early_build="$!"
-check tools bash scripts/install-test-tools.sh "$@"
+if is_selected build; then
+  timeout "$STEP_TIME_MAX" "${test_command[@]}" --no-run &>/dev/null &
+  early_build="$!"
+fi
+check tools bash scripts/install-test-tools.sh "${tier[@]}"
 default_steps
 if "$is_full"; then full_steps; fi
 

@@ -12,6 +12,16 @@ permissions:
 
 jobs:
   test:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # Together these are the default tier: scripts/test.sh --list.
+        include:
+          - { name: lints, profile: check, steps: format shellcheck python pages clippy }
+          - { name: rust, profile: build, steps: tests doctests }
+          - { name: locust, profile: build, steps: differential }
+          - { name: verdicts, profile: build, steps: verdicts unattended comparisons }
     runs-on: ubuntu-24.04
     # Ubuntu has Chromium only as a snap, and the scripts name Debian's packages.
     container:
@@ -25,7 +35,18 @@ jobs:
           node-version: 22
       - run: git config --global --add safe.directory "$PWD"
       - run: rustup component add clippy rustfmt
-      - run: scripts/test.sh
+      # Dependencies only: the crates of the workspace change with most commits.
+      - uses: Swatinem/rust-cache@v2
+        with:
+          shared-key: ${{ matrix.profile }}
+      # After that action, so that it is saved before that one cleans the build directory.
+      - uses: actions/cache@v4
+        with:
+          path: |
+            target/tools
+            ~/.npm
+          key: tools-${{ hashFiles('scripts/install-test-tools.sh', 'ui/package-lock.json') }}
+      - run: scripts/test.sh ${{ matrix.steps }}
 
   advisories:
     runs-on: ubuntu-24.04
