@@ -5,6 +5,8 @@ mod imports;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use toml_edit::DocumentMut;
+
 use self::imports::Modules;
 
 /// The most lines that a file may have, its tests included.
@@ -136,4 +138,14 @@ fn the_generator_does_not_know_the_cluster() {
 fn results_are_derived_above_the_state() {
     assert!(dependencies_of("results").iter().any(|one| one == "state"));
     assert_eq!(dependencies_of("cluster").iter().find(|one| *one == "results"), None, "no decision reads a view");
+}
+
+#[test]
+fn packages_optimise_every_crate() {
+    let manifest: DocumentMut = fs::read_to_string(root().join("Cargo.toml")).expect("text").parse().expect("TOML");
+    let (release, dist) = (&manifest["profile"]["release"]["package"], &manifest["profile"]["dist"]["package"]);
+    for (name, inherited) in release.as_table().expect("crates with their own level") {
+        let level = &dist.get(name).unwrap_or(inherited)["opt-level"];
+        assert_ne!(level.as_integer(), Some(0), "{name}");
+    }
 }
