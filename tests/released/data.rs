@@ -8,16 +8,19 @@ use serde_json::Value;
 use super::{file_of, run};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::raw_http;
+use crate::support::target::Target;
 
-const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
+/// Each release, and how many runs its data has.
+const RELEASES: [(&str, usize); 3] = [("0.1.0", 2), ("0.2.0", 2), ("0.3.0", 3)];
 
 /// Keys whose values are no figures of a run: the build that answers, and sentences that may be reworded.
 const FREE_KEYS: [&str; 2] = ["akrida_version", "reasons"];
 
-/// A cluster whose only master has stopped and has no data directory.
+/// A cluster whose processes have stopped, and whose only master has no data directory.
 fn prepare_master() -> Cluster {
     let options = Options { masters: 1, login: Some("ann:a-password".to_owned()), ..Options::default() };
-    let mut cluster = Cluster::start(&options, &[]);
+    let mut cluster = Cluster::start(&options, &["worker-2"]);
+    cluster.end_worker(0);
     cluster.end_master(0);
     cluster.wipe_master(0);
     cluster
@@ -28,7 +31,7 @@ fn a_master_starts_on_the_released_data_directory() {
     RELEASES.into_iter().for_each(start_on_data_directory);
 }
 
-fn start_on_data_directory(release: &str) {
+fn start_on_data_directory((release, runs): (&str, usize)) {
     let mut cluster = prepare_master();
     let data = cluster.data(0);
     fs::create_dir(&data).expect("a directory");
@@ -38,7 +41,8 @@ fn start_on_data_directory(release: &str) {
         .arg("-C")
         .arg(&data));
     cluster.start_master(0);
-    assert_released_responses(&cluster, release);
+    assert_released_responses(&cluster, release, runs);
+    assert_secret_is_decrypted(&mut cluster, release);
 
     // A master sets aside a snapshot that it cannot read, and does without it if the log reaches back far enough.
     let files = fs::read_dir(&data).expect("the directory").map(|file| file.expect("a file").file_name());
@@ -52,7 +56,7 @@ fn the_released_backup_is_restored() {
     RELEASES.into_iter().for_each(restore_backup);
 }
 
-fn restore_backup(release: &str) {
+fn restore_backup((release, runs): (&str, usize)) {
     let mut cluster = prepare_master();
     run(Command::new("tar")
         .args(["--no-same-owner", "-xzf"])
@@ -63,16 +67,17 @@ fn restore_backup(release: &str) {
     run(restore.env("AKRIDA_NODE", cluster.name(0)).env("AKRIDA_DATA_DIR", "restored"));
     fs::rename(cluster.folder().join("restored").join(cluster.name(0)), cluster.data(0)).expect("the restored data");
     cluster.start_master(0);
-    assert_released_responses(&cluster, release);
+    assert_released_responses(&cluster, release, runs);
+    assert_secret_is_decrypted(&mut cluster, release);
 }
 
 /// Asks with the API token that is part of the data.
-fn assert_released_responses(cluster: &Cluster, release: &str) {
+fn assert_released_responses(cluster: &Cluster, release: &str, runs: usize) {
     let released: Value =
         serde_json::from_slice(&fs::read(file_of(release, "data.json")).expect("a file")).expect("JSON");
     let authorization = format!("Bearer {}", released["token"].as_str().expect("a token"));
     let responses = released["responses"].as_object().expect("responses by their paths");
-    assert_eq!(responses["/api/v1/runs"].as_array().map(Vec::len), Some(2));
+    assert_eq!(responses["/api/v1/runs"].as_array().map(Vec::len), Some(runs));
 
     let url = cluster.url(cluster.leader());
     for (path, expected) in responses {
@@ -89,6 +94,18 @@ fn assert_released_responses(cluster: &Cluster, release: &str) {
         "0.1.0 has no series: {}",
         ranking.text()
     );
+}
+
+/// The saved scenario fails unless its variable has the value that the release has encrypted.
+fn assert_secret_is_decrypted(cluster: &mut Cluster, release: &str) {
+    if !file_of(release, "secret.yml").exists() {
+        return;
+    }
+    let (target, masters) = (Target::start(&[]), cluster.addresses());
+    cluster.start_worker(0);
+    let start = ["scenarios", "start", "secret", "-H", target.url(), "--wait-for-turn", "5m", "--masters", &masters];
+    run(&mut cluster.command(&start));
+    assert_eq!(target.received(), 1);
 }
 
 /// Objects may have gained keys; everything else is equal.

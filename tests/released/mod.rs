@@ -1,6 +1,6 @@
 //! What releases promise: their data is read, and nothing of their interface goes away. Additions pass.
 //!
-//! Each has a directory with what its build wrote; `0.1.0/` also has an inventory for each kind of name. None of it ever
+//! Each has a directory with what its build wrote; some also have an inventory for each kind of name. None of it ever
 //! changes.
 
 mod command_line;
@@ -17,12 +17,9 @@ mod routes;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// The release of the inventories.
-const VERSION: &str = "0.1.0";
-
-/// A file of the release.
+/// A file of the first release.
 fn released_file(name: &str) -> PathBuf {
-    file_of(VERSION, name)
+    file_of("0.1.0", name)
 }
 
 fn file_of(version: &str, name: &str) -> PathBuf {
