@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
 
 use crate::support::cluster::Cluster;
 use crate::support::cluster::run::{Run, assert_exact, await_requests};
@@ -109,8 +108,13 @@ fn a_master_that_was_removed_while_it_was_away_is_told_so() {
     let name = cluster.name(away).to_owned();
     cluster.kill_master(away);
     cluster.operated(&["remove", &name]);
-    // For half a second the leader tries to tell it, which is another case.
-    thread::sleep(Duration::from_secs(2));
+    // The leader that applied the removal sends notices for a while, which is another case. A restart ends them, and the
+    // other master sends none, since it has applied the removal as a follower.
+    cluster.agreed_state();
+    let leader = cluster.leader();
+    cluster.end_master(leader);
+    cluster.start_master(leader);
+    cluster.agreed_state();
     cluster.start_master(away);
     cluster.await_log(away, "it was removed while it was ");
     assert_eq!(cluster.try_get(away, "/ready").map(|reply| reply.status), Some(503));

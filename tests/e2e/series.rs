@@ -83,17 +83,28 @@ fn series_add_up_through_the_loss_of_the_leader() {
 
 #[test]
 fn a_local_run_writes_its_series_with_the_warm_up_apart() {
+    assert_warm_up_is_apart(SCENARIO);
+}
+
+/// Its only user is nearly always in a request, so one spans the end of the warm-up.
+#[test]
+fn a_request_across_the_end_of_the_warm_up_is_in_no_series_and_is_reported() {
+    let users = "users: { A: { wait_time: 0s, tasks: { t: [ get: /delay/700 ] } } }";
+    assert_eq!(assert_warm_up_is_apart(users), 1);
+}
+
+/// Returns how many requests were left out because they spanned the end of the warm-up.
+fn assert_warm_up_is_apart(users: &str) -> u64 {
     let target = Target::start(&[]);
-    let akrida = Akrida::with_scenario(&format!("load: {{ warm_up: 1s }}\n{SCENARIO}"));
+    let akrida = Akrida::with_scenario(&format!("load: {{ warm_up: 1s }}\n{users}"));
     let ended = akrida.run(&["-H", target.url(), "-t", "2s", "-s", "30s", "--csv", "out", "--html", "out.html"]);
-    let counted = ended.total("requests");
+    let (counted, left_out) = (ended.total("requests"), ended.total("sent_before_reset"));
     for file in ["out_endpoint_series.csv", "out_worker_series.csv"] {
         let sums = [false, true].map(|is_warm_up| requests_in(&akrida.folder().join(file), is_warm_up));
-        assert_eq!(sums[0], counted, "{file}");
-        // The only user may be in a request when the warm-up ends, which then counts on neither side.
-        assert!(matches!(target.received().checked_sub(counted + sums[1]), Some(0 | 1)), "{file}: {sums:?}");
+        assert_eq!(sums, [counted, target.received() - counted - left_out], "{file}");
     }
     assert!(std::fs::read_to_string(akrida.folder().join("out.html")).unwrap().contains("<details class=\"series\""));
+    left_out
 }
 
 mod extended {

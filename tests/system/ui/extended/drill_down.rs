@@ -27,7 +27,10 @@ fn site_with_failures() -> (Site, Value) {
         .extend((0..6).map(|page| json!({"get": "/missing", "name": format!("{}/{page}", "/long-segment".repeat(9))})));
     let thresholds: Vec<String> = (1..=7).map(|seconds| format!("p95 < {seconds}0s")).collect();
     let users = json!({"Visitor": {"wait_time": "20ms", "tasks": {"all": steps}}});
-    let text = json!({"host": site.target.url(), "thresholds": thresholds, "users": users}).to_string();
+    // A stall of this machine would make the run INVALID, and that warning adds a line to the overview.
+    let validity = json!({"degraded_lag": "60s", "invalid_lag": "60s"});
+    let text =
+        json!({"host": site.target.url(), "thresholds": thresholds, "validity": validity, "users": users}).to_string();
     let start = json!({
         "text": text, "users": 2, "spawn_rate_per_s": 50, "run_time_ms": 5000,
         "trace_context": true, "trace_url": "http://127.0.0.1:1/trace/{trace_id}",
