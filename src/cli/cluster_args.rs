@@ -320,13 +320,13 @@ pub enum ClusterCommand {
     },
     /// Transfer leadership to another master
     Transfer {
-        /// Its name
+        /// The master that is to lead
         #[arg(value_name = "NAME")]
         to: String,
     },
     /// Add a master, which waits with an empty data directory
     Add {
-        /// Its name
+        /// The name that the master has in its configuration
         #[arg(value_name = "NAME")]
         name: String,
         /// Its host, as the other masters and the workers reach it
@@ -335,7 +335,7 @@ pub enum ClusterCommand {
         /// Its port for masters and workers
         #[arg(long, value_name = "PORT", default_value_t = 5557)]
         port: u16,
-        /// Its web port
+        /// Its port for the web UI and the HTTP API
         #[arg(long, value_name = "PORT", default_value_t = WEB_PORT)]
         web_port: u16,
         /// Its priority, shown until it reports the one in its own configuration
@@ -344,25 +344,25 @@ pub enum ClusterCommand {
     },
     /// Remove a master
     Remove {
-        /// Its name
+        /// The master to remove
         #[arg(value_name = "NAME")]
         name: String,
     },
     /// Replace a master that lost its data directory
     Replace {
-        /// Its name
+        /// The master to replace
         #[arg(value_name = "NAME")]
         name: String,
     },
     /// Release a worker from quarantine
     Readmit {
-        /// Its name
+        /// The id of the worker
         #[arg(value_name = "NAME")]
         name: String,
     },
     /// Write a backup of the replicated state to a file
     Snapshot {
-        /// The file
+        /// The backup file to write
         #[arg(value_name = "FILE")]
         file: PathBuf,
     },
@@ -373,7 +373,7 @@ pub enum ClusterCommand {
 /// What a new cluster is made of. The master must not run, and its data directory must be empty.
 #[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
 pub struct RestoreArgs {
-    /// The file
+    /// The backup file to restore
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// The configuration of the masters

@@ -28,7 +28,7 @@ pub enum ScenariosCommand {
     },
     /// Show the version, the files, the load and the text of a scenario
     Show {
-        /// Its name
+        /// The name of the scenario
         #[arg(value_name = "NAME", value_parser = scenario_name)]
         name: String,
         /// Print JSON
@@ -37,7 +37,7 @@ pub enum ScenariosCommand {
     },
     /// Run a scenario, and show and judge it here
     Start {
-        /// Its name
+        /// The name of the scenario
         #[arg(value_name = "NAME", value_parser = scenario_name)]
         name: String,
         /// What differs from the saved load
@@ -49,7 +49,7 @@ pub enum ScenariosCommand {
     },
     /// Delete a scenario; its runs stay
     Delete {
-        /// Its name
+        /// The name of the scenario
         #[arg(value_name = "NAME", value_parser = scenario_name)]
         name: String,
     },

@@ -20,19 +20,19 @@ pub enum SchedulesCommand {
     },
     /// Skip the occurrences of a schedule until it is resumed
     Pause {
-        /// Its name
+        /// The name of the schedule
         #[arg(value_name = "NAME", value_parser = schedule_name)]
         name: String,
     },
     /// Resume a paused schedule
     Resume {
-        /// Its name
+        /// The name of the schedule
         #[arg(value_name = "NAME", value_parser = schedule_name)]
         name: String,
     },
     /// Delete a schedule; its runs stay
     Delete {
-        /// Its name
+        /// The name of the schedule
         #[arg(value_name = "NAME", value_parser = schedule_name)]
         name: String,
     },

@@ -11,6 +11,7 @@ mod cluster_members;
 mod cluster_restore;
 mod debug_user;
 mod demo;
+mod descriptions;
 mod drills;
 mod feed;
 mod feeders;

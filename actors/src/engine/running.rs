@@ -24,7 +24,6 @@ use super::host_orders::{
 use super::stats_collector::{Drain, Drained, StatsCollector};
 use super::user_pool::{Acknowledgement, UserPool};
 
-/// The users of a run, over all arbiters.
 #[derive(Debug)]
 pub(super) struct RunningUsers {
     arbiters: Vec<ArbiterActors>,

@@ -28,7 +28,6 @@ pub trait UserPool: fmt::Debug {
     /// or later.
     fn launch(&mut self, clock: PlanClock, slots: SlotSet, from_us: u64) -> Acknowledgement;
 
-    /// Starts users.
     fn start(&self, specs: Vec<UserSpec>) -> Acknowledgement;
 
     /// Stops users. Done when the order is taken, not when the users have ended.

@@ -48,7 +48,6 @@ impl StopWaiters {
         answer(receiver)
     }
 
-    /// A user has ended.
     pub(super) fn user_ended(&mut self, user: UserIndex) {
         for waiting in &mut self.for_others {
             waiting.left -= usize::from(!waiting.slots.owns_user(user.0)).min(waiting.left);

@@ -17,7 +17,6 @@ pub(super) const LOCAL: LinkId = LinkId(u16::MAX);
 /// The links of a worker.
 #[derive(Debug)]
 pub(super) struct Masters {
-    /// How many masters there are.
     count: usize,
     links: BTreeMap<LinkId, Link>,
     leader: Leader<LinkId>,

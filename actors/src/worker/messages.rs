@@ -42,7 +42,6 @@ pub struct GiveUp {
 #[rtype(result = "WorkerEnd")]
 pub struct AwaitEnd;
 
-/// How a worker ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WorkerEnd {
     /// As it was asked to.

@@ -54,7 +54,6 @@ pub struct RunFacts {
 /// What a subject is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
 pub enum SubjectKind {
     Aggregate,
     Request,
@@ -87,7 +86,6 @@ pub struct Subject {
 /// A figure of a subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
 pub enum Figure {
     P50Us,
     P95Us,

@@ -26,7 +26,6 @@ const SINGLE_TEST: f64 = 0.5;
 /// The result for a figure or a whole comparison; only the latter can be no_baseline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
 pub enum Outcome {
     Regressed,
     Improved,

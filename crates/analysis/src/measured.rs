@@ -48,7 +48,6 @@ pub struct MeasuredLine<'a> {
     pub overdue: u64,
     /// Their rate.
     pub per_s: f64,
-    /// Their latencies.
     pub latency: &'a Histogram,
     /// Connecting, TLS, the time to the first byte, and the service time.
     pub phases: [&'a Histogram; 4],

@@ -154,7 +154,6 @@ pub const LOGIN: &str = "/api/v1/login";
 /// Signs a user out.
 pub const LOGOUT: &str = "/api/v1/logout";
 
-/// The API tokens.
 pub const TOKENS: &str = "/api/v1/tokens";
 
 /// Ends an API token.

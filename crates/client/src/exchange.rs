@@ -123,7 +123,6 @@ impl Masters {
         }
     }
 
-    /// The addresses of all masters.
     pub(super) fn addresses(&self) -> impl Iterator<Item = String> {
         self.all.iter().map(ToString::to_string)
     }

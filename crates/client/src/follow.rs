@@ -51,7 +51,6 @@ impl FollowedRun {
         self.views.clone()
     }
 
-    /// The client that follows it.
     #[must_use]
     pub fn client(&self) -> Rc<ClusterClient> {
         Rc::clone(&self.client)

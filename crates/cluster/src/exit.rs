@@ -10,10 +10,7 @@ pub enum Exit {
     /// A run has failed, with the code of its verdict.
     /// Also 1 when the system refused a port or the data directory to a master or worker: it may do better when it is
     /// started again.
-    Failed {
-        /// The exit code.
-        code: i32,
-    },
+    Failed { code: i32 },
     /// 2: an option, a configuration file or a scenario is wrong.
     Usage,
 }
@@ -25,7 +22,6 @@ impl Exit {
         if code == 0 { Self::Passed } else { Self::Failed { code: code.into() } }
     }
 
-    /// The exit code.
     #[must_use]
     pub fn code(self) -> i32 {
         match self {

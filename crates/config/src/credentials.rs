@@ -16,7 +16,6 @@ const SAMPLE: (&str, &str) = ("admin", "secure_password");
 pub struct Credentials {
     /// The name; no colon in it.
     pub user: String,
-    /// The password as it is.
     pub password: Secret,
 }
 

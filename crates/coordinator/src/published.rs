@@ -43,7 +43,6 @@ pub struct CurrentRuns {
     pub hosting_master: Option<HostId>,
 }
 
-/// The scenarios of runs.
 type Scenarios = Vec<(RunId, Arc<Bundle>)>;
 
 /// What a coordinator publishes.

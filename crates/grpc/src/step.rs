@@ -47,7 +47,6 @@ pub const KEYS: &[&str] = &[
     "extract",
 ];
 
-/// Its JSON Schema.
 pub const SCHEMA: &str = include_str!("step.schema.json");
 
 const CHECK_KEYS: &[&str] = &["status", "header", "body", "regex", "json", "time"];

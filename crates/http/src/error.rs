@@ -108,7 +108,6 @@ pub enum HttpError {
 
 /// What is invalid in a response. No text quotes the response, so that like failures are counted together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[allow(missing_docs, reason = "the texts say it")]
 pub enum ResponseDefect {
     #[error("the status line does not start with HTTP/")]
     NotHttp,

@@ -7,7 +7,6 @@ use akrida_model::document;
 /// Where an option was given.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// On the command line.
     CommandLine,
     /// In an environment variable.
     Variable(String),

@@ -146,7 +146,6 @@ pub struct WorkerRun<'a> {
     pub kind: &'a dyn TestKind,
     /// Reads its large files.
     pub read_large: &'a ReadLarge,
-    /// The worker's own options.
     pub options: &'a RunOptions,
     /// The local runner of a host in this process.
     pub hosted: Option<Arc<dyn ExternalRunner>>,

@@ -41,7 +41,6 @@ pub struct SecretOptions {
     pub arguments: Vec<String>,
 }
 
-/// A kind of test.
 pub trait TestKind {
     /// The values of its own options that a form keeps from a run with this outline.
     fn find_kept_options(&self, _: &Bundle, _earlier_outline: &str) -> BTreeMap<String, Value> {

@@ -48,7 +48,7 @@ pub(super) fn load(options: &RunOptions, purpose: Purpose) -> anyhow::Result<Con
         outline: OutlineRequest {
             arguments: Some(options.locust.arguments.clone()),
             contested: options.locust.contested.clone(),
-            is_cut_by_unread_run_time: options.locust.is_drop_in,
+            ignores_run_time: options.locust.is_drop_in,
             ..questions::build_request(&options.params, &options.selection())
         },
     };

@@ -40,6 +40,6 @@ pub(super) fn build_request(params: &RunParams, selection: &BundleSelection) -> 
         options: options.map(|(name, value)| (name.to_owned(), value)).into(),
         seconds_max: SHAPE_LOOKED_AT.as_secs(),
         stages_max: limits::LOAD_STAGES_MAX,
-        is_cut_by_unread_run_time: false,
+        ignores_run_time: false,
     }
 }

@@ -14,7 +14,6 @@ use crate::plan::slots::SlotSet;
 use crate::samples::CaptureSettings;
 use crate::settings::RunSettings;
 
-/// A worker's part of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Assignment {
     pub run: RunId,

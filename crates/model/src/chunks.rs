@@ -87,7 +87,6 @@ pub struct ChunkedFile {
 }
 
 impl ChunkedFile {
-    /// A file with this content.
     #[must_use]
     pub fn from_content(content: &[u8]) -> Self {
         Self { bytes: content.len() as u64, chunks: content.chunks(CHUNK_BYTES).map(ChunkHash::compute).collect() }

@@ -86,7 +86,6 @@ impl fmt::Debug for HookValues {
     }
 }
 
-/// How a hook ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HookEnd {
     /// All of its steps passed.
@@ -102,7 +101,6 @@ pub enum HookEnd {
 /// The result of a hook.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct HookOutcome {
-    /// How it ended.
     pub end: HookEnd,
     /// The values at that moment; after a failure, those that were set until then.
     pub values: HookValues,

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Why a run was stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StopReason {
     /// Its run time is over.

@@ -54,7 +54,6 @@ pub enum FormationMessage {
 pub struct FormationMalformed(#[from] rmp_serde::decode::Error);
 
 impl FormationMessage {
-    /// The message as bytes.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         rmp_serde::to_vec(self).expect("writing to memory does not fail")

@@ -297,7 +297,6 @@ impl Replica {
         self.proceed();
     }
 
-    /// Its own id.
     #[must_use]
     pub fn id(&self) -> RaftId {
         self.config.id

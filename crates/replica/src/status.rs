@@ -48,7 +48,6 @@ pub enum Role {
     Candidate,
     /// It has no vote: it is new, or does not know the group yet.
     Learner,
-    /// It was removed.
     Removed,
 }
 

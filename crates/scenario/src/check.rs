@@ -47,14 +47,12 @@ pub enum Check {
     Json {
         /// Where to look.
         query: JsonQuery,
-        /// What is expected there.
         expected: JsonExpectation,
     },
     /// What an XPath expression finds in the body is as expected.
     XPath {
         /// Where to look.
         query: XPathQuery,
-        /// What is expected there.
         expected: JsonExpectation,
     },
     /// The response is complete in less than this time.
@@ -73,7 +71,6 @@ pub struct StatusRange {
 /// What is expected of a header.
 #[derive(Clone, Debug)]
 pub enum HeaderExpectation {
-    /// It is there.
     Present,
     /// It is not there.
     Absent,

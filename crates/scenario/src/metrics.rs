@@ -16,7 +16,6 @@ pub struct Recording {
     pub name: Arc<str>,
     /// Its kind, as declared.
     pub kind: MetricKind,
-    /// What is recorded.
     pub value: ValueTemplate,
 }
 

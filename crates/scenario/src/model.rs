@@ -428,7 +428,6 @@ pub enum PartContent {
 pub enum ValueTemplate {
     /// A value without templates.
     Literal(minijinja::Value),
-    /// Text with templates.
     Text(Template),
     /// A single expression, whose value is kept as it is.
     Expression(akrida_template::ValueExpression),

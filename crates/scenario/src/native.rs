@@ -82,7 +82,6 @@ pub struct NativeTask {
     pub name: String,
     /// Relative frequency.
     pub weight: u32,
-    /// Tags of its own.
     pub tags: Vec<String>,
 }
 

@@ -32,7 +32,6 @@ impl<'a> Field<'a> {
     }
 }
 
-/// A response as checks and extractions see it.
 #[derive(Clone, Copy)]
 pub struct ResponseView<'a> {
     /// The status code.

@@ -33,7 +33,6 @@ pub struct StreamRules {
     pub filter: Option<EventMatch>,
     /// The event that ends it.
     pub until: Option<EventMatch>,
-    /// The event that fails it.
     pub fail_on: Option<EventMatch>,
     /// The number of events that ends it.
     pub count: Option<u64>,

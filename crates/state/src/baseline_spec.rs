@@ -5,7 +5,6 @@ use std::sync::Arc;
 use akrida_analysis::comparison::Rules;
 use serde::{Deserialize, Serialize};
 
-/// How a run is compared with a baseline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BaselineSpec {
     /// What the comparison means for its verdict.

@@ -62,7 +62,10 @@ pub enum Command {
         present: Present,
     },
     /// Gives up a run that masters were to start; nothing once it was started.
-    CancelIntended { run: RunId, reason: Arc<str> },
+    CancelIntended {
+        run: RunId,
+        reason: Arc<str>,
+    },
     /// Prepares a run with the registered workers that it selects, or queues it if they are busy and it may wait.
     StartRun {
         /// The new run.
@@ -70,16 +73,23 @@ pub enum Command {
         spec: Box<RunSpec>,
     },
     /// Starts the load of a run whose participants are ready.
-    LaunchRun { run: RunId },
+    LaunchRun {
+        run: RunId,
+    },
     /// Leaves a worker out of a run that it cannot take part in.
-    ExcludeWorker { run: RunId, worker: WorkerId, reason: Arc<str> },
+    ExcludeWorker {
+        run: RunId,
+        worker: WorkerId,
+        reason: Arc<str>,
+    },
     /// Has workers that registered since the start get ready for a run, and evens out the slots.
-    Rebalance { run: RunId },
+    Rebalance {
+        run: RunId,
+    },
     /// Gives a worker that joins a run, and is ready, its share of the slots.
     AdmitWorker {
         run: RunId,
         worker: WorkerId,
-        /// Its incarnation.
         incarnation: Incarnation,
     },
     /// Notes that a master became leader in mid-run, or went on after it had stalled.
@@ -92,7 +102,6 @@ pub enum Command {
     ReleaseSlots {
         run: RunId,
         worker: WorkerId,
-        /// Its incarnation.
         incarnation: Incarnation,
         /// The distribution of the slots that it knew.
         epoch: u64,
@@ -101,23 +110,25 @@ pub enum Command {
     LeaseRows {
         run: RunId,
         worker: WorkerId,
-        /// Its incarnation.
         incarnation: Incarnation,
         feeder: u32,
         /// The number of the request: a repeat of the last one gets the same answer.
         request: u64,
-        /// Rows that were used.
         used: Vec<RowRange>,
         /// How many more are wanted.
         want: u64,
     },
     /// Takes rows of a feeder back from a worker, and leases it others.
-    ExchangeRows { run: RunId, worker: WorkerId, incarnation: Incarnation, request: Box<RowExchange> },
+    ExchangeRows {
+        run: RunId,
+        worker: WorkerId,
+        incarnation: Incarnation,
+        request: Box<RowExchange>,
+    },
     /// Takes back what a worker did not use of a `unique` feeder.
     CloseRows {
         run: RunId,
         worker: WorkerId,
-        /// Its incarnation.
         incarnation: Incarnation,
         feeder: u32,
         /// What it did not use.
@@ -144,7 +155,11 @@ pub enum Command {
         keep_series: bool,
     },
     /// Ends the plan at an instant of plan time. Cancels the run if it is queued.
-    StopRun { run: RunId, at_us: u64, reason: StopReason },
+    StopRun {
+        run: RunId,
+        at_us: u64,
+        reason: StopReason,
+    },
     /// Merges deltas of workers.
     MergeDeltas(Box<DeltaBatch>),
     /// Ends a run although deltas of some workers are missing.
@@ -154,13 +169,15 @@ pub enum Command {
         missing: Vec<WorkerId>,
     },
     /// Notes what a drill in mid-run has cost.
-    NoteDrill { run: RunId, drill: Box<DrillNote> },
+    NoteDrill {
+        run: RunId,
+        drill: Box<DrillNote>,
+    },
     /// Changes nothing: a request that is executed outside of the state is noted by its key.
     NoteRequest,
     /// Names the masters, if they are still named as the client that wants that has seen them: of two that change them
     /// at the same time, the second one has to look again.
     ChangeMembers {
-        /// What was seen.
         seen: Vec<Member>,
         /// What they are to be.
         wanted: Vec<Member>,
@@ -188,9 +205,14 @@ pub enum Command {
     /// Changes a named scenario or a baseline.
     Library(LibraryChange),
     /// Forgets how often a worker was lost, so that it may come back.
-    ReadmitWorker { worker: WorkerId },
+    ReadmitWorker {
+        worker: WorkerId,
+    },
     /// Advances the setup, a refresh or the teardown of a run.
-    Hook { run: RunId, change: HookChange },
+    Hook {
+        run: RunId,
+        change: HookChange,
+    },
     /// Changes the subscriptions of webhooks, or records an attempt to deliver one.
     Webhook(WebhookChange),
     /// Gives the next epoch of a run's master side to a host, if the run has none.
@@ -244,13 +266,20 @@ pub enum Command {
         at_us: u64,
     },
     /// Starts a queued run whose turn has come.
-    StartQueued { run: RunId },
+    StartQueued {
+        run: RunId,
+    },
     /// Removes a run from the queue without starting it.
-    Dequeue { run: RunId, reason: DequeueReason },
+    Dequeue {
+        run: RunId,
+        reason: DequeueReason,
+    },
     /// Notes which workers can take further runs.
     SetAvailability(Vec<AvailabilityChange>),
-    /// Changes a schedule.
-    Schedule { name: Arc<str>, change: ScheduleChange },
+    Schedule {
+        name: Arc<str>,
+        change: ScheduleChange,
+    },
 }
 
 /// What people say of a run. What is `None` stays as it is when the entry is applied, so that one who changes the label and

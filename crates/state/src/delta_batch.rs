@@ -19,11 +19,8 @@ pub struct DeltaBatch {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeltaPart {
     pub worker: WorkerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
-    /// The first delta.
     pub first: Seq,
-    /// The last delta.
     pub last: Seq,
     /// Whether the last one is the worker's last of the run.
     pub finished: bool,

@@ -52,7 +52,6 @@ pub struct HookJob {
 pub struct HookRecord {
     /// Where it ran; `None` if no worker was left for it.
     pub worker: Option<WorkerId>,
-    /// How it ended.
     pub end: HookEnd,
 }
 

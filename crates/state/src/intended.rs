@@ -37,10 +37,11 @@ pub struct IntendedRun {
 pub enum IntentStatus {
     /// It waits for its workers.
     Waiting,
-    /// It was started.
     Started,
     /// It will not be started.
-    Cancelled { reason: Arc<str> },
+    Cancelled {
+        reason: Arc<str>,
+    },
 }
 
 impl IntendedRun {

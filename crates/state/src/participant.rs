@@ -13,7 +13,6 @@ use crate::worker::{LossReason, Worker};
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Participant {
     pub worker: WorkerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
     /// Where it stands.
     pub state: ParticipantState,

@@ -75,7 +75,6 @@ pub struct Content {
 }
 
 impl Content {
-    /// The content of a bundle.
     #[must_use]
     pub fn from_bundle(bundle: &Bundle) -> Self {
         let mut files = bundle.files.clone();

@@ -26,7 +26,6 @@ pub const VERSION: u8 = 1;
 const FORMAT: Format = Format { what: "record", version: VERSION };
 
 impl Record {
-    /// The record as bytes.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         FORMAT.write(self)

@@ -35,7 +35,6 @@ pub enum Refusal {
         worker: WorkerId,
         /// What came.
         first: Seq,
-        /// What was expected.
         expected: Seq,
     },
     /// The key of the request was used for another one.
@@ -67,7 +66,6 @@ pub enum Refusal {
         subject: String,
         owner: String,
     },
-    /// No scenario has that name.
     #[error("there is no scenario named {name}")]
     NoSuchScenario { name: String },
     /// A queued run still needs the scenario.
@@ -206,10 +204,8 @@ pub enum Refusal {
         /// Its name.
         schedule: String,
     },
-    /// No schedule has that name.
     #[error("there is no schedule named {name}")]
     NoSuchSchedule { name: String },
-    /// A schedule has that name.
     #[error("a schedule named {name} exists already; delete it first")]
     ScheduleExists { name: String },
     /// The limit of schedules is reached.

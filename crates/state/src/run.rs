@@ -386,7 +386,6 @@ impl Run {
         self.launched_unix_ms.is_some()
     }
 
-    /// Its end.
     #[must_use]
     pub fn ended_unix_ms(&self) -> Option<u64> {
         self.ended_unix_ms

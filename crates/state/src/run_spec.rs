@@ -45,7 +45,6 @@ pub struct RunSpec {
     pub reset_when_spawned: bool,
     /// How long after the start the statistics are reset; 0 without a warm-up.
     pub warm_up_ms: u64,
-    /// The thresholds of the run.
     pub thresholds: Vec<Threshold>,
     /// The scenario as workers get it; `None` when they have it.
     pub bundle: Option<Arc<Bundle>>,

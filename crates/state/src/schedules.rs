@@ -39,7 +39,6 @@ pub struct Schedule {
     pub settled_unix_ms: u64,
     /// The latest ones, newest first.
     pub occurrences: VecDeque<Occurrence>,
-    /// How many it has missed in all.
     pub missed: u64,
     last_run: Option<RunId>,
     /// When the cluster was last restored from a backup.
@@ -63,7 +62,6 @@ pub struct DueSpan {
     pub after_unix_ms: u64,
     /// The last one.
     pub due_unix_ms: u64,
-    /// How many there are.
     pub count: u64,
 }
 

@@ -10,7 +10,6 @@ use crate::worker::{WorkerHealth, WorkerProfile};
 pub struct WorkerView {
     /// Its name.
     pub worker: WorkerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
     /// What it says of itself.
     pub profile: WorkerProfile,
@@ -46,7 +45,6 @@ pub enum WorkerState {
 }
 
 impl WorkerView {
-    /// Whether it is there.
     #[must_use]
     pub fn is_present(&self) -> bool {
         !matches!(self.state, WorkerState::Gone | WorkerState::Quarantined)

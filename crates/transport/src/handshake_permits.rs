@@ -48,7 +48,6 @@ impl Handshakes {
         }
     }
 
-    /// Runs a handshake.
     pub(super) fn run(&self, turn: HandshakePermit, handshake: impl Future<Output = ()> + Send + 'static) {
         let mut running = self.running();
         let number = running.last_key_value().map_or(0, |(number, _)| number + 1);

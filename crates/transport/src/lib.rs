@@ -71,7 +71,6 @@ pub enum Downlink {
 pub struct Uplink {
     /// Who says it.
     pub worker: WorkerId,
-    /// Which incarnation of it.
     pub incarnation: Incarnation,
     pub message: FromWorker,
 }
@@ -82,7 +81,6 @@ pub struct Uplink {
 pub struct Attach {
     /// Its name.
     pub worker: WorkerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
     /// Where its messages go.
     pub downlink: Recipient<Downlink>,
@@ -94,7 +92,6 @@ pub struct Attach {
 pub struct Detach {
     /// Its name.
     pub worker: WorkerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
     /// The link that ended.
     pub downlink: Recipient<Downlink>,

@@ -26,7 +26,6 @@ pub struct MasterLinksOptions {
     pub masters: Vec<MasterAddress>,
     /// The worker's name.
     pub worker: WorkerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
     /// What it proves itself with.
     pub secret: Option<Secret>,
@@ -72,7 +71,6 @@ pub(super) struct Group {
     pub(super) known: Arc<Mutex<LinkedMasters>>,
 }
 
-/// The masters that there are links to.
 #[derive(Debug, Default)]
 pub(super) struct LinkedMasters {
     addresses: BTreeSet<MasterAddress>,
@@ -145,7 +143,6 @@ impl MasterLinks {
         Self { known, cycles }
     }
 
-    /// How many links there are.
     #[must_use]
     pub fn count(&self) -> usize {
         self.links().len()

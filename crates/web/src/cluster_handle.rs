@@ -211,7 +211,6 @@ pub struct Leadership {
 /// What a master is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// It leads.
     Leading {
         /// Whether it has applied the first entry of its own term and has heard a quorum since: before that it must not
         /// act.
@@ -230,7 +229,6 @@ pub struct WebAddress {
     /// The master's name.
     pub name: Arc<str>,
     pub host: Arc<str>,
-    /// Its web port.
     pub port: u16,
 }
 

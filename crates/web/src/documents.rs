@@ -102,7 +102,6 @@ async fn report(request: HttpRequest, wanted: Query<ReportQuery>, app: Data<AppS
     app.document(&request, Document::Report(theme), !wanted.download.is_empty()).await
 }
 
-/// How many workers there are.
 async fn worker_count(request: HttpRequest, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {

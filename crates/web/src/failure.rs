@@ -60,7 +60,6 @@ impl Failure {
         self.body.error == error
     }
 
-    /// There is no such run.
     pub(super) fn no_such_run() -> Self {
         Self::new(StatusCode::NOT_FOUND, "no_such_run", "there is no such run")
     }

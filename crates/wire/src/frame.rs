@@ -54,7 +54,6 @@ pub enum FrameKind {
 }
 
 impl FrameKind {
-    /// All kinds.
     pub const ALL: [Self; 16] = [
         Self::Hello,
         Self::Challenge,

@@ -94,7 +94,6 @@ pub struct HostStatus {
     pub has_begun_setup: bool,
     /// The exit code of [`HostAction::Finish`], once that is applied.
     pub finished: Option<Finished>,
-    /// The phase of the run.
     pub phase: RunPhase,
     /// Plan time; `None` before the launch, or while the leader does not know it.
     pub plan_us: Option<i64>,

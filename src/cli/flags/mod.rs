@@ -189,7 +189,7 @@ pub(crate) enum Subcommand {
     Target(TargetArgs),
     /// Print a completion script for a shell
     Completions {
-        /// The shell
+        /// The shell to write the completions for
         #[arg(value_name = "SHELL")]
         shell: clap_complete::Shell,
     },

@@ -36,7 +36,6 @@ pub struct Finding {
 /// A kind of finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
 pub enum FindingKind {
     Regression,
     Errors,
@@ -49,7 +48,6 @@ pub enum FindingKind {
 /// A part of the report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "comments would make alternatives of the schema's enum")]
 pub enum Evidence {
     Throughput,
     Latency,

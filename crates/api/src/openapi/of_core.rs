@@ -28,7 +28,6 @@ fn hash() -> Object {
     text("[0-9a-f]{64}")
 }
 
-/// The name of a named scenario.
 pub(crate) fn scenario_name() -> Object {
     text(&format!("[A-Za-z0-9][A-Za-z0-9._-]{{0,{}}}", limits::SCENARIO_NAME_CHARS_MAX - 1))
 }

@@ -55,7 +55,7 @@ fn runs(api: &mut Writer) {
         .gives::<Done>(200);
     api.get("getRunLatencies", paths::RUN_LATENCIES, "The latency distribution of a run.")
         .asked::<String>("method", "The method of an endpoint to return beside the aggregate.")
-        .asked::<String>("name", "Its name.")
+        .asked::<String>("name", "The name of the endpoint, as in the statistics.")
         .fails(&[400])
         .gives_as(200, JSON, anything());
     api.get("getRunObserved", paths::RUN_OBSERVED, "The series of the queries that observe the target of a run.")

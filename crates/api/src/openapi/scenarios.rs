@@ -12,7 +12,7 @@ pub(super) fn write(api: &mut Writer) {
         .takes::<SaveScenario>()
         .gives::<ScenarioListed>(200);
     api.get("showScenario", paths::SCENARIOS_SHOW, "A named scenario with its outline.")
-        .asked::<String>("name", "Its name.")
+        .asked::<String>("name", "The name under which the scenario is saved.")
         .fails(&[400, 404, 409])
         .gives::<ScenarioDetails>(200);
     api.post("startScenario", paths::SCENARIOS_START, "Starts a named scenario.")

@@ -7,7 +7,7 @@ use crate::series::{TimeSeries, WorkerRanking};
 pub(super) fn write(api: &mut Writer) {
     api.get("getEndpointSeries", paths::RUN_ENDPOINT_SERIES, "The time series of an endpoint.")
         .asked::<String>("method", "Its method; GROUP for a transaction.")
-        .asked::<String>("name", "Its name.")
+        .asked::<String>("name", "The name of the endpoint, as in the statistics.")
         .fails(&[400])
         .gives::<TimeSeries>(200);
     api.get("getWorkerSeries", paths::RUN_WORKER_SERIES, "The time series of a worker, of a tag, or of all workers.")

@@ -34,7 +34,6 @@ pub enum StartStep {
     Idle,
     /// Too few workers are there.
     AwaitWorkers {
-        /// How many are there.
         connected: usize,
         /// If the wait is over, propose `CancelIntended` for this run.
         cancel: Option<RunId>,

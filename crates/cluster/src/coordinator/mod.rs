@@ -131,18 +131,12 @@ pub struct Now {
 #[derive(Clone, Debug)]
 pub enum Input {
     /// A worker said something.
-    Message {
-        worker: WorkerId,
-        /// Which incarnation of it.
-        incarnation: Incarnation,
-        message: FromWorker,
-    },
+    Message { worker: WorkerId, incarnation: Incarnation, message: FromWorker },
     /// A host of master-side code has sent a request.
     Host(FromHost),
     /// The link of a worker ended.
     Unlinked {
         worker: WorkerId,
-        /// Which incarnation of it.
         incarnation: Incarnation,
         /// Whether its process is certainly gone.
         died: bool,
@@ -205,7 +199,6 @@ pub enum OperatorCommand {
 /// What a leader does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// Propose a command.
     Propose(Command),
     /// Tell a worker something, in the incarnation that this leader speaks with: see [`Coordinator::life_of`].
     Send(WorkerId, ToWorker),

@@ -24,7 +24,6 @@ pub enum HostEvent {
     Reacquired,
     /// Another host has taken over.
     Deposed,
-    /// An action of this host is applied.
     Applied(HostAction),
     /// The worker at this position sent a message.
     Message(usize, Vec<u8>),

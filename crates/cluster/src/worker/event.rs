@@ -117,7 +117,6 @@ pub enum Output {
         /// The worker's slots by now.
         slots: SlotSet,
     },
-    /// Start users.
     Start(Vec<UserStart>),
     /// Stop users, in this order, with the run's stop timeout.
     Stop(Vec<u64>),
@@ -163,7 +162,10 @@ pub enum Output {
     /// Pass this on to its feeder.
     RowReply(RowReply),
     /// These rows of a `unique` feeder were leased; none when no row is left.
-    GiveRows { feeder: u32, rows: Vec<RowRange> },
+    GiveRows {
+        feeder: u32,
+        rows: Vec<RowRange>,
+    },
     /// Everything of the run is safe; forget it.
     Finished(RunId),
     /// Stop all users of a run at once and forget it.
@@ -178,11 +180,15 @@ pub enum Output {
         lost_deltas: usize,
     },
     /// The leader does not want the worker now, and is asked again later. Told each time.
-    PutOff { reason: Arc<str> },
+    PutOff {
+        reason: Arc<str>,
+    },
     /// A drill: the process ends at once, as if it had been killed.
     Die,
     /// The worker is not wanted, or cannot reach any master: its process is to end with an error.
-    Rejected { reason: Arc<str> },
+    Rejected {
+        reason: Arc<str>,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

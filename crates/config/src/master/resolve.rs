@@ -101,7 +101,6 @@ fn meant(name: &str, known: &[String]) -> String {
 }
 
 impl MasterFile {
-    /// The names of the masters in the file.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
         self.cluster.nodes.iter().map(|node| node.name.clone()).collect()

@@ -73,7 +73,6 @@ pub enum TargetLimit {
     GrowingBacklog,
 }
 
-/// What limited the generator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GeneratorLimit {
     /// A worker was short of CPU.
@@ -89,7 +88,6 @@ pub enum GeneratorLimit {
 /// Why a step says nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Disturbance {
-    /// A worker was lost.
     WorkerLost,
     /// Workers did not serve all arrivals: they got the plan late, were paused or had no lease.
     MissedArrivals,

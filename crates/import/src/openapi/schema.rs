@@ -150,7 +150,6 @@ impl<'n> Schema<'n> {
         self.property_maps.iter().flat_map(|properties| properties.entries())
     }
 
-    /// The schema of a property.
     pub(super) fn property(&self, document: &Document<'n>, name: &str) -> Self {
         Self::new(document, self.parts.iter().flat_map(|part| property_schemas(document, part, name)))
     }

@@ -32,7 +32,6 @@ pub struct Shape {
 /// A part of a load shape.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ShapeStage {
-    /// How many users there are to be.
     pub users: u64,
     /// Users started or stopped per second to get there.
     pub spawn_rate: f64,

@@ -150,7 +150,7 @@ pub struct OutlineRequest {
     /// The most stages that it may have.
     pub stages_max: usize,
     /// Whether a load shape goes on after the run time, as in Locust.
-    pub is_cut_by_unread_run_time: bool,
+    pub ignores_run_time: bool,
 }
 
 /// Why nothing is known of a locustfile.

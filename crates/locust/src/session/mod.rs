@@ -78,12 +78,13 @@ pub struct Send {
 /// How far a run is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
-    /// There is none.
     None,
     /// Users may run.
     Running,
     /// They stop, and the last reports are awaited until then.
-    Ending { until: Duration },
+    Ending {
+        until: Duration,
+    },
     /// Nothing more is to come.
     Over,
 }

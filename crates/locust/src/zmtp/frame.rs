@@ -95,7 +95,6 @@ impl Flags {
         if self.0 & LONG == 0 { 1 } else { 8 }
     }
 
-    /// Whether it is a command.
     #[must_use]
     pub fn is_command(self) -> bool {
         self.0 & COMMAND != 0

@@ -116,7 +116,6 @@ impl Problems {
         self.list.extend(other.list.into_iter().take(room));
     }
 
-    /// Adds a problem.
     pub fn add(&mut self, at: Position, path: &str, message: impl Into<String>) {
         if self.is_full() {
             self.left_out += 1;

@@ -115,7 +115,6 @@ impl ArrivalRate {
         valid.then_some(Self { per_million_s: (rate * 1e6).round() as u64 })
     }
 
-    /// The rate per second.
     #[must_use]
     pub fn as_per_second(self) -> f64 {
         self.per_million_s as f64 / 1e6

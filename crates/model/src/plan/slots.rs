@@ -81,7 +81,6 @@ impl SlotSet {
         Self { words, before, len: u64::from(len) }
     }
 
-    /// All slots.
     #[must_use]
     pub fn all() -> Self {
         Self::from_fn(|_| true)

@@ -22,7 +22,6 @@ pub struct RowSet {
 }
 
 impl RowRange {
-    /// How many rows.
     #[must_use]
     pub fn count(self) -> u64 {
         self.high.saturating_sub(self.low)

@@ -96,7 +96,6 @@ crate::layout!(LoadReport { time, users_out_of_rows } optional { loads, iteratio
 /// The reports for intervals that begin in the same second.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct MergedLoadReports {
-    /// How many there are.
     pub count: u64,
     /// One for each distinct span: mostly that second alone.
     pub spans: Vec<LoadSpan>,

@@ -26,7 +26,6 @@ impl HistogramSum {
         Self { totals: Histogram::new(digits), counts: Vec::new(), is_touched: Vec::new() }
     }
 
-    /// Adds a histogram.
     pub fn add(&mut self, histogram: &Histogram) {
         self.totals.merge_totals(histogram.count(), histogram.exact());
         histogram.buckets.iter().for_each(|&(bucket, count)| self.add_bucket(histogram.digits(), bucket, count));

@@ -59,7 +59,6 @@ fn after_sequence(input: &[u8]) -> &[u8] {
 /// Another load.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Edit {
-    /// How many users there are to be.
     pub users: u64,
     /// How fast the change is made, in users per second; in an open model the rate of arrivals.
     pub spawn_rate_per_s: f64,

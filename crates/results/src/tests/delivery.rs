@@ -6,6 +6,7 @@ use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LateP
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
+use akrida_model::stats::measurements::Arrivals;
 use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::command::UniqueFeeder;
@@ -262,8 +263,8 @@ fn arrivals_that_were_dropped_while_an_older_worker_kept_rows_count_as_lost() {
         let returned = vec![RowRange { low: 0, high: unused }];
         let mut interval = Interval { to_us: SECOND, load: load(65_536, 0), ..Interval::default() };
         interval.load.iter_mut().for_each(|report| _ = report.users_out_of_rows.0.insert("ids".into(), 20));
-        let arrivals = &mut interval.measurements.arrivals();
-        (arrivals.due, arrivals.started, arrivals.dropped) = (50, 30, 20);
+        let arrivals = Arrivals { due: 50, started: 30, late: 0, dropped: 20 };
+        interval.measurements = interval.measurements.with_arrivals(arrivals);
         let mut intervals = MergedIntervals::default();
         intervals.add(&worker("b"), &interval);
         for command in [

@@ -2,7 +2,8 @@
 
 use akrida_state::run::Run;
 
-use super::{Validity, idle, no_requests};
+use super::idle::{self, Idle};
+use super::{Validity, Verdict, no_requests};
 use crate::view::hooks::HooksView;
 use crate::view::progress::arrivals;
 use crate::view::search::SearchView;
@@ -22,18 +23,18 @@ pub(crate) fn validity(run: &Run, incidents: &Incidents) -> Validity {
     let silence = Silence::from_run(run);
     let no_requests = no_requests::reason(run).filter(|_| silence.is_none());
     Validity::judge(run.stats(), arrivals(run), limits, shortfall::excused_arrivals(run, &incidents.users_out_of_rows))
-        .with_reasons(Shortfall::from_run(run).iter().filter_map(Shortfall::reason).collect())
+        .with_reasons(Shortfall::from_run(run).iter().filter_map(Shortfall::reason))
         .with_reasons(loads::reasons(run))
         .without_figures_of(run.missing())
         .of_run_that_stopped(stop_reason, incidents)
         .after(incidents, run.plan().users_max(), limits.accepted, run.load_measured_since_us())
-        .with_idle_time(idle::longest_of(run).filter(|_| !run.spec().is_segmented()))
+        .with_reasons(idle::longest_of(run).filter(|_| !run.spec().is_segmented()).map(Idle::reason))
         .with_reasons(super::fixed_parts::find_shortfalls(run))
-        .with_silence(silence)
-        .with_reasons(no_requests.into_iter().collect())
-        .with_reasons(crate::validity::resolution::notes(&run.stats().total))
+        .with_reasons(silence.map(|silence| (Verdict::Degraded, silence.to_string())))
+        .with_reasons(no_requests)
+        .with_reasons(super::resolution::notes(&run.stats().total))
         .with_reasons(master_side::reasons(run))
         .with_reasons(hooks.reasons())
         .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))
-        .with_reasons(crate::validity::stranded_rows::reasons(run, &incidents.users_out_of_rows))
+        .with_reasons(super::stranded_rows::reasons(run, &incidents.users_out_of_rows))
 }

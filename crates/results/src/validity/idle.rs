@@ -6,6 +6,8 @@ use akrida_model::stats::series::Point;
 use akrida_state::limits;
 use akrida_state::run::Run;
 
+use super::{Verdict, format_interval};
+
 /// A time without any user, in plan time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Idle {
@@ -15,6 +17,14 @@ pub(crate) struct Idle {
     pub(crate) to_us: u64,
     /// Users that the plan had at its beginning.
     pub(crate) users: u64,
+}
+
+impl Idle {
+    /// No scenario can accept it: there was no load.
+    pub(super) fn reason(self) -> (Verdict, String) {
+        let interval = format_interval(self.from_us as f64 / 1e6, self.to_us as f64 / 1e6);
+        (Verdict::Degraded, format!("no users ran {interval}, though {} were requested", self.users))
+    }
 }
 
 /// The longest such time of a run that lost its leader or workers. In others, users have left by themselves.

@@ -45,9 +45,9 @@ pub struct Validity {
 impl Validity {
     /// The same with further reasons.
     #[must_use]
-    pub(crate) fn with_reasons(mut self, reasons: Vec<(Verdict, String)>) -> Self {
-        self.verdict = reasons.iter().map(|(weight, _)| *weight).fold(self.verdict, Verdict::max);
+    pub(crate) fn with_reasons(mut self, reasons: impl IntoIterator<Item = (Verdict, String)>) -> Self {
         self.reasons.extend(reasons);
+        self.verdict = self.reasons.iter().map(|(weight, _)| *weight).fold(self.verdict, Verdict::max);
         self
     }
 }

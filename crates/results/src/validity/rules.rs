@@ -13,9 +13,7 @@ use akrida_model::validity_limits::{Accepted, ValidityLimits};
 use akrida_state::limits;
 use akrida_state::worker::LossReason;
 
-use super::idle::Idle;
 use super::{Validity, Verdict, format_interval};
-use crate::view::silence::Silence;
 use crate::view::{ArrivalsView, Incidents, LostWorkerView};
 
 impl Validity {
@@ -36,26 +34,21 @@ impl Validity {
 
     /// The same for a run that ended without the last figures of some workers: what they did is not in the statistics.
     #[must_use]
-    pub fn without_figures_of(mut self, missing: &[WorkerId]) -> Self {
-        for worker in missing {
-            self.verdict = Verdict::Invalid;
-            let reason = format!("worker {worker} did not report its last statistics in time");
-            self.reasons.push((Verdict::Invalid, reason));
-        }
-        self
+    pub fn without_figures_of(self, missing: &[WorkerId]) -> Self {
+        let reason = |worker| (Verdict::Invalid, format!("worker {worker} did not report its last statistics in time"));
+        self.with_reasons(missing.iter().map(reason))
     }
 
     /// The same for a run that stopped for this reason: one that no worker could prepare measured nothing.
     #[must_use]
-    pub fn of_run_that_stopped(mut self, reason: Option<StopReason>, incidents: &Incidents) -> Self {
-        if reason == Some(StopReason::NoWorkerReady) {
-            self.verdict = Verdict::Invalid;
-            let workers = incidents.excluded_workers.iter();
-            let reasons = workers.map(|(worker, why)| format!("worker {worker} could not take part: {}", summary(why)));
-            self.reasons.push((Verdict::Invalid, "no worker could take part".to_owned()));
-            self.reasons.extend(reasons.map(|reason| (Verdict::Invalid, reason)));
+    pub fn of_run_that_stopped(self, reason: Option<StopReason>, incidents: &Incidents) -> Self {
+        if reason != Some(StopReason::NoWorkerReady) {
+            return self;
         }
-        self
+        let workers = incidents.excluded_workers.iter();
+        let reasons = workers.map(|(worker, why)| format!("worker {worker} could not take part: {}", summary(why)));
+        let reasons = ["no worker could take part".to_owned()].into_iter().chain(reasons);
+        self.with_reasons(reasons.map(|reason| (Verdict::Invalid, reason)))
     }
 
     /// The same after what happened to the cluster in mid-run, for a plan with `users_max` users. Once the load is
@@ -81,28 +74,6 @@ impl Validity {
             reasons.push((weight(accepted.worker_losses && !incidents.lost_workers.is_empty()), reason));
         }
         self.with_reasons(reasons)
-    }
-
-    /// The same for a run in which nobody ran for a time. No scenario can accept that: there was no load.
-    #[must_use]
-    pub(crate) fn with_idle_time(mut self, idle: Option<Idle>) -> Self {
-        if let Some(Idle { from_us, to_us, users }) = idle {
-            let interval = format_interval(from_us as f64 / 1e6, to_us as f64 / 1e6);
-            let reason = format!("no users ran {interval}, though {users} were requested");
-            self.verdict = self.verdict.max(Verdict::Degraded);
-            self.reasons.push((Verdict::Degraded, reason));
-        }
-        self
-    }
-
-    /// The same for a run at whose end the target was silent: how long its last answers take is in no figure.
-    #[must_use]
-    pub(crate) fn with_silence(mut self, silence: Option<Silence>) -> Self {
-        if let Some(silence) = silence {
-            self.verdict = self.verdict.max(Verdict::Degraded);
-            self.reasons.push((Verdict::Degraded, silence.to_string()));
-        }
-        self
     }
 }
 
@@ -214,6 +185,7 @@ mod tests {
     use akrida_model::stats::run::Streak;
 
     use super::*;
+    use crate::validity::idle::Idle;
 
     fn judge(stats: &RunStats) -> Validity {
         Validity::judge(stats, None, ValidityLimits::default(), 0)
@@ -298,7 +270,7 @@ mod tests {
     #[test]
     fn a_time_without_load_degrades_a_run_whatever_it_accepts() {
         let idle = Idle { from_us: 14_000_000, to_us: 29_000_000, users: 20 };
-        let judged = judge(&RunStats::default()).with_idle_time(Some(idle));
+        let judged = judge(&RunStats::default()).with_reasons([idle.reason()]);
         let reason = "no users ran from 14 s to 29 s, though 20 were requested";
         assert_eq!((judged.verdict, judged.reasons), (Verdict::Degraded, vec![(Verdict::Degraded, reason.to_owned())]));
     }

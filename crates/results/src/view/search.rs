@@ -37,7 +37,6 @@ pub enum Outcome {
     AboveRange,
     /// The lowest rate of the range failed.
     BelowRange,
-    /// The generator was the limit.
     GeneratorLimited,
     /// The target did not recover from a step.
     NotRecovered,

@@ -31,7 +31,6 @@ type PointStart = (u64, u64);
 /// What the whole series adds up to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SeriesSums {
-    /// How many points it has.
     pub points: u64,
     pub requests: u64,
 }

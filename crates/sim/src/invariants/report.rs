@@ -88,7 +88,6 @@ pub struct Counts {
     pub rounded: u64,
     /// Seconds of batches with a widened interval.
     pub widened: u64,
-    /// Batches that were refused.
     pub refused_batches: u64,
     /// Times that a master began to lead.
     pub leads: u64,

@@ -27,7 +27,6 @@ pub(crate) struct SharingWatch {
     started: BTreeSet<RunId>,
     /// The run and the position of each worker that is in a run.
     places: BTreeMap<(WorkerId, Incarnation), (RunId, usize)>,
-    /// The active runs.
     active: Vec<RunId>,
     /// The hosted runs that need a host, oldest first.
     hosted: Vec<RunId>,

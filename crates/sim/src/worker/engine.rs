@@ -43,7 +43,6 @@ pub(crate) struct Load {
     pub(crate) anchor_us: Option<i64>,
     /// Up to where the oracle knows its load, on the worker's clock.
     pub(crate) recorded_us: u64,
-    /// How many slots it has.
     pub(crate) slots: u64,
     /// The users that move with their slots.
     pub(crate) slot_users: Range<u64>,
@@ -111,7 +110,6 @@ impl Load {
         self.users.iter().map(|(token, user)| (*token, user.index))
     }
 
-    /// How many there are.
     pub(crate) fn len(&self) -> usize {
         self.users.len()
     }

@@ -51,7 +51,6 @@ impl Iterations {
         Some(turn)
     }
 
-    /// A user has ended.
     pub(super) fn end_user(&mut self, token: u64, user: u64, plan_us: u64) {
         let is_for_good = self.end_turn(token, user, false, plan_us) == Some(IterationGrant::Done);
         self.stock_of(user).into_iter().for_each(|(_, stock)| stock.end_user(user, is_for_good, plan_us));

@@ -154,7 +154,6 @@ pub struct WorkerMetrics {
     pub builtins: akrida_model::stats::metrics::Metrics,
     /// Names whose addresses were known when a user connected.
     pub names_known: u64,
-    /// Names that were looked up.
     pub names_looked_up: u64,
     /// Idle connections that were closed because their user may keep no more.
     pub connections_displaced: u64,

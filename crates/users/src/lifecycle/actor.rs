@@ -32,7 +32,6 @@ pub struct Stop(pub StopMode);
 pub struct UserEnded {
     /// Its place in the plan, which may have a new user by now.
     pub index: UserIndex,
-    /// Which user it was.
     pub user: Addr<UserActor>,
 }
 

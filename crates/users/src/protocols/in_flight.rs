@@ -59,7 +59,6 @@ impl InFlight {
         self.context.recorder.borrow_mut().mark_long_lived(self.endpoint);
     }
 
-    /// It has a timeout of its own.
     pub(crate) fn mark_within_timeout(&mut self) {
         self.silent_state = RequestState::WithinTimeout;
     }

@@ -97,7 +97,6 @@ impl ArrivalDispatcher {
         !self.closed.get() && self.classes[class].borrow_mut().backlog.push(arrival)
     }
 
-    /// Whether arrivals wait.
     #[must_use]
     pub fn has_waiting(&self) -> bool {
         self.classes.iter().any(|line| !line.borrow().backlog.is_empty())

@@ -36,7 +36,6 @@ pub trait RemoteUser {
 pub enum RemoteStatus {
     /// It has finished `on_start` or a task.
     Idle,
-    /// It has ended.
     Ended,
     /// It has ended because no row of data was left for it.
     OutOfRows,

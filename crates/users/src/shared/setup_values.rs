@@ -22,7 +22,6 @@ struct Current {
 }
 
 impl SetupValues {
-    /// Replaces all values.
     pub fn replace(&self, values: &HookValues) {
         let decoded = decode_values(values).unwrap_or_default();
         let mut current = self.lock();

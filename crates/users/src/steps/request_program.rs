@@ -60,7 +60,6 @@ pub(crate) enum OutgoingSource {
     Broken(String),
 }
 
-/// A request with templates in it.
 #[derive(Debug)]
 pub(crate) struct RequestTemplate {
     method: Method,

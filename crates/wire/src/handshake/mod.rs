@@ -118,7 +118,6 @@ impl Role {
 pub struct WorkerHello {
     /// Its name.
     pub id: WorkerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
     /// The cluster that took it before.
     pub cluster: Option<u64>,
@@ -137,7 +136,6 @@ pub struct PeerHello {
     pub port: u16,
     /// The cluster that it belongs to; none before it is part of one.
     pub cluster: Option<u64>,
-    /// Which incarnation of it this is.
     pub incarnation: Incarnation,
     /// The highest [version](akrida_state::cluster_version) of the replicated state that it knows.
     #[serde(default)]

@@ -15,7 +15,6 @@ pub struct Counts {
     pub failures: u64,
     /// Requests that have a response time.
     pub timed: u64,
-    /// Sum of their latencies.
     pub latency_sum_us: u64,
     /// The longest of them; 0 without any.
     pub max_us: u64,
