@@ -103,7 +103,11 @@ fn assert_warm_up_is_apart(users: &str) -> u64 {
         let sums = [false, true].map(|is_warm_up| requests_in(&akrida.folder().join(file), is_warm_up));
         assert_eq!(sums, [counted, target.received() - counted - left_out], "{file}");
     }
-    assert!(std::fs::read_to_string(akrida.folder().join("out.html")).unwrap().contains("<details class=\"series\""));
+    assert!(
+        std::fs::read_to_string(akrida.folder().join("out.html"))
+            .expect("a report")
+            .contains("<details class=\"series\"")
+    );
     left_out
 }
 

@@ -14,7 +14,7 @@ pub const ATTEMPTS: usize = 5;
 /// Time between two looks.
 const GLANCE: Duration = Duration::from_millis(10);
 
-/// Whether something happens before timeout ends.
+/// Whether something happens before the timeout.
 pub fn eventually(mut happened: impl FnMut() -> bool) -> bool {
     let deadline = Instant::now() + PATIENCE;
     while !happened() {

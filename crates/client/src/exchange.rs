@@ -66,7 +66,7 @@ impl Masters {
         Self { all, preferred: Cell::new(0), answered: Cell::new(false), retry_policy, http }
     }
 
-    /// Makes a request with one key, until a master answers it or timeout ends. There is none with masters that have
+    /// Makes a request with one key, until a master answers it or the retries end. There is none with masters that have
     /// never answered and cannot without a change of options or certificates.
     pub(super) async fn send(&self, request: &Request) -> Result<Answer, ClientError> {
         let started = Instant::now();

@@ -353,7 +353,7 @@ async fn a_leader_that_cannot_prove_that_it_leads_renews_no_lease() {
     masters.group.lock().unwrap().is_silent = false;
     assert!(!has_heard(|_| true).await, "{:?}", heard.lock().unwrap());
 
-    // As leader again it listens again.
+    // Back as leader, it listens again.
     masters.elect(0);
     say(heartbeat(3)).await.unwrap();
     assert!(has_heard(|message| matches!(message, ToWorker::HeartbeatHeard { sent_us: 3, .. })).await);

@@ -31,7 +31,7 @@ pub struct ReplicaConfig {
 }
 
 impl ReplicaConfig {
-    /// The limits of the program, no fail-back, and endless timeout with the disk.
+    /// The limits of the program, no fail-back, and no timeout for the disk.
     #[must_use]
     pub fn new(id: RaftId, election_ticks: usize, heartbeat_ticks: usize, priority: i64, seed: u64) -> Self {
         Self {

@@ -3,7 +3,7 @@
 //! Several masters may be told to start the same run. The first one that leads writes down that it is to be started, and
 //! under which id; the master that leads when its workers are there starts it, once.
 //!
-//! Masters that start again are told the same again. While one of those that were there before lives on, they come back to
+//! Masters that restart are told the same again. While one of those that were there before lives on, they come back to
 //! what it takes part in, even if that has ended; once all of them have restarted, a new run is meant.
 
 use std::collections::BTreeMap;

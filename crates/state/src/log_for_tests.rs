@@ -24,6 +24,7 @@ pub struct Log {
 }
 
 impl Log {
+    #[allow(clippy::new_without_default, reason = "tests")]
     pub fn new() -> Self {
         Self { state: ClusterState::default(), next: 1, time_ms: 1_000, has_twin: true }
     }

@@ -96,7 +96,7 @@ async fn a_master_that_is_gone_is_passed_over() {
 async fn requests_that_find_the_same_master_silent_go_on_to_the_next_one_each() {
     let (silent, asked) = scripted(&[UNAVAILABLE, UNAVAILABLE]);
     let (leader, done) = scripted(&[DONE, DONE]);
-    // Without timeout: each master is asked once.
+    // Without retries: each master is asked once.
     let client = client(&[silent, leader], 0);
     let (one, other) = join(client.transfer("m2"), client.transfer("m3")).await;
     one.and(other).unwrap();
@@ -131,7 +131,7 @@ async fn an_answer_of_something_else_is_an_error_and_no_panic() {
         "HTTP/1.1 404 Not Found\r\ncontent-length: 6\r\nconnection: close\r\n\r\n<html>",
         "HTTP/1.1 302 Found\r\nlocation: /login\r\ncontent-length: 0\r\nconnection: close\r\n\r\n",
     ] {
-        // The state of the cluster, what the master itself sees, and once more with timeout.
+        // The state of the cluster, what the master itself sees, and once more with retries.
         let (port, served) = scripted(Box::leak(Box::new([answer; 3])));
         let error = client(&[port], 30).status().await.unwrap_err();
         assert!(matches!(error, ClientError::Malformed { .. }), "{error:?}");

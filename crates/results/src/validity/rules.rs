@@ -13,7 +13,7 @@ use akrida_model::validity_limits::{Accepted, ValidityLimits};
 use akrida_state::limits;
 use akrida_state::worker::LossReason;
 
-use super::{Validity, Verdict, format_interval};
+use super::{Validity, Verdict};
 use crate::view::{ArrivalsView, Incidents, LostWorkerView};
 
 impl Validity {
@@ -185,6 +185,7 @@ mod tests {
     use akrida_model::stats::run::Streak;
 
     use super::*;
+    use crate::validity::format_interval;
     use crate::validity::idle::Idle;
 
     fn judge(stats: &RunStats) -> Validity {

@@ -51,10 +51,10 @@ impl UserContext {
     {
         self.give_way().await;
         self.may_begin().await;
-        let (endpoint, mut fault) = (self.endpoint_named(method, name), None);
-        let run = async |_: &mut Self, in_flight: &mut InFlight| {
+        let (endpoint, began, mut fault) = (self.endpoint_named(method, name), Instant::now(), None);
+        let run = async |_: &mut Self, _: &mut InFlight| {
             let result = request.await;
-            let completion = Completion::between(in_flight.began(), Instant::now());
+            let completion = Completion::between(began, Instant::now());
             Ok(match result {
                 Ok(content) => (Completion { content_bytes: content.content_bytes(), ..completion }, Ok(content)),
                 Err(error) => {
@@ -64,7 +64,7 @@ impl UserContext {
                 }
             })
         };
-        match self.measure_exchange(endpoint, Start::Now, run).await {
+        match self.measure_exchange(endpoint, Start::At(began), run).await {
             Ok((completion, result)) => {
                 self.record_exchange(endpoint, &completion, result.as_ref().err().map(String::as_str), None);
                 result.map_err(TaskError::recorded)

@@ -30,16 +30,13 @@ pub(crate) struct InFlight {
 pub(crate) enum Start {
     /// As the meter of its HTTP client has it, which spares reading the clock.
     Metered(Rc<Meter>),
-    /// When it may be sent.
-    Now,
-    /// It only waits for the reply to what was sent then, and so needs no permit.
-    Sent(Instant),
+    /// It has begun already, so it waits for no permit.
+    At(Instant),
 }
 
 impl InFlight {
     /// Only for an exchange that outlives the call that starts it; all others use [`Runner::measure_exchange`].
     pub(crate) fn begin(runner: &Runner, endpoint: EndpointId, start: Start) -> Self {
-        let start = if matches!(start, Start::Now) { Start::Sent(Instant::now()) } else { start };
         runner.stop.set_under_way(true);
         let (context, stop) = (Rc::clone(&runner.context), Rc::clone(&runner.stop));
         Self {
@@ -68,14 +65,6 @@ impl InFlight {
         self.last_message = Some(Instant::now());
     }
 
-    pub(crate) fn began(&self) -> Instant {
-        match &self.start {
-            Start::Metered(meter) => meter.began(),
-            Start::Sent(began) => *began,
-            Start::Now => Instant::now(),
-        }
-    }
-
     /// Counts its HTTP exchanges. Returns what this machine ran out of, if that ended it.
     #[inline]
     pub(crate) fn end(mut self, result: &impl ExchangeResult) -> Option<GeneratorFault> {
@@ -88,10 +77,11 @@ impl InFlight {
     #[cold]
     fn record_unanswered(&self) {
         let Ok(mut recorder) = self.context.recorder.try_borrow_mut() else { return };
-        if let Start::Metered(meter) = &self.start {
-            recorder.count_exchanges(meter.exchanges_over());
-        }
-        let began = self.began();
+        let (began, exchanges) = match &self.start {
+            Start::Metered(meter) => (meter.began(), meter.exchanges_over()),
+            Start::At(began) => (*began, 0),
+        };
+        recorder.count_exchanges(exchanges);
         let state = classify(self.silent_state, began, self.last_message);
         recorder.record_unanswered(self.endpoint, state, began.elapsed().as_micros() as u64);
         if self.stop.phase() < Phase::Cut {

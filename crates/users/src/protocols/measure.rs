@@ -26,7 +26,7 @@ impl Runner {
         start: Start,
         run: impl AsyncFnOnce(&mut Self, &mut InFlight) -> Result<R, Flow>,
     ) -> Result<R, Flow> {
-        if !matches!(start, Start::Sent(_)) {
+        if !matches!(start, Start::At(_)) {
             self.permitted().await?;
         }
         let mut in_flight = InFlight::begin(self, endpoint, start);

@@ -244,7 +244,7 @@ impl Runner {
                 Err(_) => (waited.timed_out(), Err(format!("no expected message within {timeout:?}"))),
             })
         };
-        let message = match self.measure_exchange(endpoint, Start::Sent(since), wait).await? {
+        let message = match self.measure_exchange(endpoint, Start::At(since), wait).await? {
             (_, Ok(message)) => message,
             (waited, Err(failure)) => {
                 self.record_exchange(endpoint, &waited, Some(&failure), None);

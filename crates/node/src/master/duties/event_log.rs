@@ -55,7 +55,7 @@ impl EventLog {
         let told = self.told.clone();
         let looked = control.look(move |snapshot| (snapshot.state.time_ms(), told.news(snapshot.state))).await;
         let Ok((time_ms, news)) = looked else { return };
-        // A master that was started again applies its log again. There, runs go on that have ended long ago.
+        // A master that was restarted replays its log. There, runs go on that have ended long ago.
         if !self.saw(time_ms) {
             return;
         }
