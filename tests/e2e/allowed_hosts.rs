@@ -63,3 +63,14 @@ users:
     assert_eq!(other.counts().received, 0);
     assert_eq!(ended.total("http_exchanges"), allowed.counts().received, "what was not sent is no exchange");
 }
+
+#[test]
+fn a_debugged_user_does_not_show_a_refused_request_as_sent() {
+    let (allowed, other) = (target(), target());
+    let users = "users: { A: { tasks: { a: [ get: /, get: '{{ there }}/refused' ] } } }";
+    let akrida = Akrida::with_scenario(&format!("variables: {{ there: '{}' }}\n{users}", other.url()));
+    let ended = akrida.run(&["-H", &allowed.url(), "--allow-host", &host_of(&allowed), "--debug-user", "A"]);
+    let sent: Vec<_> = ended.stdout.lines().filter(|line| line.contains("> GET ")).map(str::trim).collect();
+    assert_eq!(sent, ["> GET / HTTP/1.1"], "{}", ended.stdout);
+    assert!(ended.stdout.contains("host not allowed"), "{}", ended.stdout);
+}

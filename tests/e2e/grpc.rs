@@ -143,6 +143,15 @@ users: {{ A: {{ tasks: {{ t: [ {{ grpc: '{server}/shop.Cart/Add', proto: shop.pr
 }
 
 #[test]
+fn http2_sends_no_white_space_around_a_header_value() {
+    let target = target();
+    let scenario = r#"connection: { http2: always }
+users: { A: { tasks: { t: [ { post: /echo, headers: { X-Own: ' a b ' }, check: { body: '"a b"' } } ] } } }"#;
+    let ended = debug(scenario, &target.url(), &[]);
+    assert_eq!(ended.code, Some(0), "{}", ended.stdout);
+}
+
+#[test]
 fn http_requests_speak_h2c_when_they_are_told_to() {
     let target = target();
     let scenario = "connection: { http2: always }

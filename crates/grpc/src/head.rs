@@ -111,7 +111,8 @@ pub(crate) fn metadata_value(key: &str, value: &[u8]) -> Result<HeaderValue, Str
         let bytes = decode_base64(value).ok_or_else(|| format!("metadata {key}: expected bytes in Base64"))?;
         STANDARD_NO_PAD.encode(bytes).into_bytes().into()
     } else {
-        value.into()
+        // HTTP/2 forbids white space around a value.
+        value.trim_ascii().into()
     };
     let is_printable = value.iter().all(|byte| matches!(byte, b' '..=b'~'));
     HeaderValue::from_bytes(&value).ok().filter(|_| is_printable).ok_or_else(|| {
@@ -166,5 +167,13 @@ impl Headers for Metadata {
 
     fn set_cookie(&self, _: &str) -> Option<String> {
         None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_value_has_no_white_space_around_it() {
+        assert_eq!(super::metadata_value("authorization", b" Bearer ").expect("valid"), "Bearer");
     }
 }

@@ -249,12 +249,11 @@ impl<T: Transport> Session<T> {
     }
 
     async fn once(&self, exchange: &Exchange<'_>) -> Result<Response, HttpError> {
-        let watch = self
-            .connector
-            .network
-            .observer
-            .as_deref()
-            .map(|observer| Watch::begin(observer, exchange, &self.connector.meter));
+        let (network, target) = (&self.connector.network, exchange.target);
+        // A request that the connector will refuse is not shown as sent.
+        let observer =
+            network.observer.as_deref().filter(|_| network.permits(target.authority().host(), target.port()));
+        let watch = observer.map(|observer| Watch::begin(observer, exchange, &self.connector.meter));
         let result = self.transport.exchange(exchange).await;
         if let Some(watch) = watch {
             watch.end(&result);

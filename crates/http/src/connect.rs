@@ -73,6 +73,10 @@ impl Network {
         }
     }
 
+    pub(super) fn permits(&self, host: &str, port: u16) -> bool {
+        self.allowed.as_deref().is_none_or(|allowed| allowed.iter().any(|one| one.permits_server(host, Some(port))))
+    }
+
     /// The same, with an observer that sees every exchange.
     #[must_use]
     pub fn observed_by(self, observer: Option<Rc<dyn Observer>>) -> Self {
@@ -94,8 +98,8 @@ impl UserConnector {
     ///
     /// Every connection is opened here and is reused only for its own server, so this is where hosts are restricted.
     pub(super) async fn connect(&self, server: &Authority, port: u16, websocket: bool) -> Result<Stream, HttpError> {
-        let (host, allowed) = (server.host(), self.network.allowed.as_deref());
-        if allowed.is_some_and(|allowed| !allowed.iter().any(|one| one.permits_server(host, Some(port)))) {
+        let host = server.host();
+        if !self.network.permits(host, port) {
             return Err(HttpError::NotAllowed(server.as_str().into()));
         }
         self.meter.on_opening();

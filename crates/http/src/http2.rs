@@ -193,7 +193,8 @@ fn headers_of(head: &http::response::Parts) -> ResponseHeaders {
     ResponseHeaders::new(headers)
 }
 
-/// Request line and headers. What speaks of the connection has no place in HTTP/2 (RFC 9113, section 8.2.2).
+/// Request line and headers. What speaks of the connection has no place in HTTP/2, nor has white space around
+/// a value (RFC 9113, section 8.2).
 fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
     let path = exchange.target.uri().path_and_query().map_or("/", |path| path.as_str());
     let of_host = exchange.headers().find(|(name, _)| *name == HOST).map(|(_, value)| value);
@@ -208,12 +209,12 @@ fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
         if *name == COOKIE {
             own_cookies.push(value.as_bytes());
         } else if !dropped && !no_place.iter().any(|other| name.as_str().eq_ignore_ascii_case(other)) {
-            request = request.header(name.as_str(), value.as_bytes());
+            request = request.header(name.as_str(), value.as_bytes().trim_ascii());
         }
     }
     let cookies = exchange.cookie.map_or_else(|| own_cookies.join(&b"; "[..]), |all| all.as_bytes().to_vec());
     if !cookies.is_empty() {
-        request = request.header("cookie", cookies);
+        request = request.header("cookie", cookies.trim_ascii());
     }
     let length = exchange.request.body.as_ref().filter(|_| exchange.with_body).map(Bytes::len);
     if let Some(length) = length.or(expects_body(exchange.method).then_some(0)) {
