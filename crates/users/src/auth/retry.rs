@@ -37,7 +37,7 @@ impl Runner {
             None => step.send_once(self).await?,
             Some(_) => Box::pin(self.send_with_credentials(step)).await?,
         };
-        if step.is_unauthorized(&reply) && self.can_authorize() {
+        if self.is_to_authorize(step, &reply) {
             return Box::pin(self.authorize_and_retry(step, reply)).await;
         }
         Ok(reply)
@@ -52,7 +52,11 @@ impl Runner {
         Ok(reply)
     }
 
-    async fn authorize_and_retry<'r, S: Retryable<'r>>(
+    pub(crate) fn is_to_authorize<'r, S: Retryable<'r>>(&self, step: S, reply: &S::Reply) -> bool {
+        step.is_unauthorized(reply) && self.can_authorize()
+    }
+
+    pub(crate) async fn authorize_and_retry<'r, S: Retryable<'r>>(
         &mut self,
         step: S,
         rejected: S::Reply,

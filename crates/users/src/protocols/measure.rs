@@ -26,8 +26,8 @@ impl Runner {
         start: Start,
         run: impl AsyncFnOnce(&mut Self, &mut InFlight) -> Result<R, Flow>,
     ) -> Result<R, Flow> {
-        if !matches!(start, Start::At(_)) {
-            self.permitted().await?;
+        if !matches!(start, Start::At(_)) && !self.context.permit.holds() {
+            Box::pin(self.await_permit()).await?;
         }
         let mut in_flight = InFlight::begin(self, endpoint, start);
         let result = run(self, &mut in_flight).await?;

@@ -8,7 +8,6 @@ use minijinja::Value;
 
 use super::program::ParallelProgram;
 use super::request_program::RequestProgram;
-use crate::auth::retry::Retryable;
 use crate::flow::Flow;
 use crate::protocols::parallel::{Batch, Queued};
 use crate::protocols::recording::Answer;
@@ -40,9 +39,7 @@ impl Batch for StepBatch<'_> {
         {
             return challenged.push(Queued { index, lag_us: runner.lag_us() });
         }
-        if let Some(refused) =
-            self.refused.as_mut().filter(|_| request.is_unauthorized(&answer) && runner.can_authorize())
-        {
+        if let Some(refused) = self.refused.as_mut().filter(|_| runner.is_to_authorize(request, &answer)) {
             return refused.push((Queued { index, lag_us: runner.lag_us() }, answer));
         }
         runner.session.deferred = Some(Vec::new());

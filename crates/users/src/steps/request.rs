@@ -62,10 +62,24 @@ impl<'r> Retryable<'r> for &'r RequestProgram {
 impl Runner {
     /// Sends a request and records what came of it.
     pub(crate) async fn request(&mut self, request: &RequestProgram) -> Flow {
-        match self.send_with_retries(request).await {
-            Ok(answer) => self.judge(request, &answer),
-            Err(flow) => flow,
-        }
+        let answer = if request.auth.is_some() {
+            Box::pin(self.send_with_retries(request)).await
+        } else {
+            // `send_with_retries` without its layers, each of which copies the response: 5 % of a plain request.
+            let (endpoint, outgoing) = match self.ready(request) {
+                Ok(ready) => ready,
+                Err(flow) => return flow,
+            };
+            let answer = match self.exchange(endpoint, &outgoing).await {
+                Ok(outcome) => Answer { endpoint, request: outgoing, outcome },
+                Err(flow) => return flow,
+            };
+            if !self.is_to_authorize(request, &answer) {
+                return self.judge(request, &answer);
+            }
+            Box::pin(self.authorize_and_retry(request, answer)).await
+        };
+        answer.map_or_else(|flow| flow, |answer| self.judge(request, &answer))
     }
 
     /// A request that is ready to be sent, and where it is counted. One that cannot be rendered is recorded.
