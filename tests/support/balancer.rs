@@ -58,7 +58,8 @@ impl Balancer {
             let mut command = kind.command(folder.path());
             let mut process = command.stdout(Stdio::null()).stderr(log).spawn().expect("it was there a moment ago");
             let [plain_port, tls_port, stats_port] = ports;
-            if listens(&mut process, tls_port) {
+            // It opens its ports one after the other.
+            if ports.iter().all(|port| listens(&mut process, *port)) {
                 return Self { folder, plain_port, tls_port, stats_port, process };
             }
             let _ = process.kill();

@@ -65,7 +65,7 @@ impl Runner {
         let answer = if request.auth.is_some() {
             Box::pin(self.send_with_retries(request)).await
         } else {
-            // `send_with_retries` without its layers, each of which copies the response: 5 % of a plain request.
+            // `send_with_retries` without its layers, each of which copies the response and slows every request.
             let (endpoint, outgoing) = match self.ready(request) {
                 Ok(ready) => ready,
                 Err(flow) => return flow,
