@@ -103,9 +103,9 @@ mod tests {
 
     #[test]
     fn only_a_file_that_a_run_takes_for_yaml_is_written() {
-        let folder = tempfile::tempdir().expect("temporary folder");
+        let directory = tempfile::tempdir().expect("temporary folder");
         for name in ["akrida.json", "akrida.toml", "akrida"] {
-            let path = folder.path().join(name);
+            let path = directory.path().join(name);
             assert!(matches!(write(&path), Err(InitError::NotYaml)), "{name}");
             assert!(!path.exists(), "{name}");
         }
@@ -113,8 +113,8 @@ mod tests {
 
     #[test]
     fn the_commands_in_a_file_name_that_file() {
-        let folder = tempfile::tempdir().expect("temporary folder");
-        let path = folder.path().join("shop.yml");
+        let directory = tempfile::tempdir().expect("temporary folder");
+        let path = directory.path().join("shop.yml");
         write(&path).expect("new file");
         let text = std::fs::read_to_string(&path).expect("written");
         assert_eq!(text.matches(&format!(" {}", path.display())).count(), 3, "{text}");
@@ -123,8 +123,8 @@ mod tests {
 
     #[test]
     fn a_file_is_written_once() {
-        let folder = tempfile::tempdir().expect("temporary folder");
-        let path = folder.path().join("akrida.yml");
+        let directory = tempfile::tempdir().expect("temporary folder");
+        let path = directory.path().join("akrida.yml");
         write(&path).expect("new file");
         std::fs::write(&path, "mine").expect("edited");
         let error = write(&path).expect_err("exists");
@@ -134,8 +134,8 @@ mod tests {
 
     #[test]
     fn a_folder_that_is_not_there_is_named() {
-        let folder = tempfile::tempdir().expect("temporary folder");
-        let error = write(&folder.path().join("none/akrida.yml")).expect_err("no folder");
+        let directory = tempfile::tempdir().expect("temporary folder");
+        let error = write(&directory.path().join("none/akrida.yml")).expect_err("no folder");
         assert!(matches!(error, InitError::Write { .. }), "{error}");
         assert!(error.to_string().contains("none/akrida.yml"));
     }

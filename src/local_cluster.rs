@@ -51,7 +51,7 @@ pub(crate) struct Layout {
 pub(crate) struct LocalCluster {
     masters: Vec<Process>,
     workers: Vec<Process>,
-    folder: TempDir,
+    directory: TempDir,
 }
 
 /// A process that ends with this.
@@ -79,25 +79,25 @@ pub(crate) fn scenario_for(name: &str, text: &str, target: &str) -> Bundle {
 impl LocalCluster {
     /// Starts all of it, and waits until a leader knows the workers.
     pub(crate) async fn start(layout: Layout) -> anyhow::Result<Self> {
-        let folder =
+        let directory =
             tempfile::Builder::new().prefix("akrida-").tempdir().context("cannot create a temporary directory")?;
         let ports = free_ports(2 * MASTERS)?;
         let (links, webs) = ports.split_at(MASTERS);
-        fs::write(folder.path().join("masters.yml"), masters_file(links, webs) + layout.master)?;
-        fs::write(folder.path().join("worker.yml"), worker_file(links) + layout.worker)?;
+        fs::write(directory.path().join("masters.yml"), masters_file(links, webs) + layout.master)?;
+        fs::write(directory.path().join("worker.yml"), worker_file(links) + layout.worker)?;
         let names = (1..=MASTERS).map(|number| format!("master-{number}"));
         let masters = names
             .zip(webs)
-            .map(|(name, port)| Process::start(&folder, &name, *port, &["--config", "masters.yml", "--node", &name]))
+            .map(|(name, port)| Process::start(&directory, &name, *port, &["--config", "masters.yml", "--node", &name]))
             .collect::<anyhow::Result<_>>()?;
         let workers = (1..=layout.workers)
             .map(|number| format!("worker-{number}"))
             .map(|name| {
                 let arguments = ["--config", "worker.yml", "--node-id", &name, "--processes", "1"];
-                Process::start(&folder, &name, 0, &arguments)
+                Process::start(&directory, &name, 0, &arguments)
             })
             .collect::<anyhow::Result<_>>()?;
-        let cluster = Self { masters, workers, folder };
+        let cluster = Self { masters, workers, directory };
         cluster.await_workers().await?;
         Ok(cluster)
     }
@@ -135,7 +135,7 @@ impl LocalCluster {
             while let Some(cluster) = cluster.upgrade() {
                 for process in cluster.masters.iter().chain(&cluster.workers).filter(|process| process.has_ended()) {
                     sleep(RESTART_PAUSE).await;
-                    if let Err(error) = process.start_again(&cluster.folder) {
+                    if let Err(error) = process.start_again(&cluster.directory) {
                         tracing::error!("{error:#}");
                     }
                 }
@@ -169,7 +169,7 @@ impl LocalCluster {
     pub(crate) fn last_words(&self) -> String {
         let mut words = String::new();
         for master in self.masters.iter().chain(&self.workers) {
-            let log = fs::read_to_string(log_file(self.folder.path(), &master.name)).unwrap_or_default();
+            let log = fs::read_to_string(log_file(self.directory.path(), &master.name)).unwrap_or_default();
             let lines: Vec<&str> = log.lines().collect();
             let shown = &lines[lines.len().saturating_sub(LOG_LINES_SHOWN)..];
             // Writing to a text does not fail.
@@ -180,9 +180,9 @@ impl LocalCluster {
 }
 
 impl Process {
-    fn start(folder: &TempDir, name: &str, web_port: u16, arguments: &[&str]) -> anyhow::Result<Self> {
+    fn start(directory: &TempDir, name: &str, web_port: u16, arguments: &[&str]) -> anyhow::Result<Self> {
         let arguments: Vec<String> = arguments.iter().map(|argument| (*argument).to_owned()).collect();
-        let child = Mutex::new(spawn(folder, name, &arguments)?);
+        let child = Mutex::new(spawn(directory, name, &arguments)?);
         Ok(Self { name: name.to_owned(), web_port, arguments, child })
     }
 
@@ -190,8 +190,8 @@ impl Process {
         matches!(self.child().try_wait(), Ok(Some(_)))
     }
 
-    fn start_again(&self, folder: &TempDir) -> anyhow::Result<()> {
-        *self.child() = spawn(folder, &self.name, &self.arguments)?;
+    fn start_again(&self, directory: &TempDir) -> anyhow::Result<()> {
+        *self.child() = spawn(directory, &self.name, &self.arguments)?;
         Ok(())
     }
 
@@ -212,27 +212,27 @@ impl Drop for Process {
     }
 }
 
-fn spawn(folder: &TempDir, name: &str, arguments: &[String]) -> anyhow::Result<Child> {
+fn spawn(directory: &TempDir, name: &str, arguments: &[String]) -> anyhow::Result<Child> {
     let program = std::env::current_exe().context("cannot find the path of this executable")?;
-    let log = File::options().create(true).append(true).open(log_file(folder.path(), name))?;
-    let mut command = command(&program, folder.path(), arguments);
+    let log = File::options().create(true).append(true).open(log_file(directory.path(), name))?;
+    let mut command = command(&program, directory.path(), arguments);
     let child = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn();
     child.with_context(|| format!("{name} does not start"))
 }
 
 /// This program in a directory of its own, without the variables and files of the user who started the first one.
-fn command(program: &Path, folder: &Path, arguments: &[String]) -> Command {
+fn command(program: &Path, directory: &Path, arguments: &[String]) -> Command {
     let mut command = Command::new(program);
     // Without HOME, the home directory is that of the user whose process it is, with the user's `.locust.conf`.
-    command.current_dir(folder).args(arguments).env_clear().env("HOME", folder);
+    command.current_dir(directory).args(arguments).env_clear().env("HOME", directory);
     if let Some(path) = std::env::var_os("PATH") {
         command.env("PATH", path);
     }
     command
 }
 
-fn log_file(folder: &Path, name: &str) -> std::path::PathBuf {
-    folder.join(format!("{name}.log"))
+fn log_file(directory: &Path, name: &str) -> std::path::PathBuf {
+    directory.join(format!("{name}.log"))
 }
 
 /// Ports that nobody listens on. All are taken before the first is given back, so that they differ.
@@ -268,9 +268,9 @@ mod tests {
 
     #[test]
     fn a_process_is_at_home_in_the_folder_of_its_cluster() {
-        let folder = Path::new("/some/folder");
-        let command = command(Path::new("akrida"), folder, &[]);
+        let directory = Path::new("/some/folder");
+        let command = command(Path::new("akrida"), directory, &[]);
         let home = command.get_envs().find_map(|(name, value)| value.filter(|_| name == "HOME"));
-        assert_eq!(home, Some(folder.as_os_str()));
+        assert_eq!(home, Some(directory.as_os_str()));
     }
 }

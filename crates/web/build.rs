@@ -67,23 +67,23 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 fn build(out: &Path) -> Result<(), String> {
-    let folder = Path::new(UI);
-    if !are_packages_installed(folder) {
-        npm(folder, &["ci", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund"])?;
+    let directory = Path::new(UI);
+    if !are_packages_installed(directory) {
+        npm(directory, &["ci", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund"])?;
     }
     let out = out.to_str().ok_or("the path of the build directory is not in UTF-8")?;
-    npm(folder, &["run", "build", "--", "--outDir", out, "--emptyOutDir"])
+    npm(directory, &["run", "build", "--", "--outDir", out, "--emptyOutDir"])
 }
 
 /// Whether npm has installed what the lock file names: it notes that in a file of its own.
-fn are_packages_installed(folder: &Path) -> bool {
-    let changed = |path: &str| fs::metadata(folder.join(path)).and_then(|meta| meta.modified()).ok();
+fn are_packages_installed(directory: &Path) -> bool {
+    let changed = |path: &str| fs::metadata(directory.join(path)).and_then(|meta| meta.modified()).ok();
     let installed = changed("node_modules/.package-lock.json");
     installed.is_some() && installed >= changed("package-lock.json")
 }
 
-fn npm(folder: &Path, arguments: &[&str]) -> Result<(), String> {
-    let output = Command::new("npm").current_dir(folder).args(arguments).output();
+fn npm(directory: &Path, arguments: &[&str]) -> Result<(), String> {
+    let output = Command::new("npm").current_dir(directory).args(arguments).output();
     let output = output.map_err(|error| format!("npm does not start: {error}\n{WITHOUT_NODE}"))?;
     if output.status.success() {
         return Ok(());

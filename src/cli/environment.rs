@@ -83,6 +83,6 @@ impl Environment {
 /// The system's place for data if this process can write there, or else one in the current directory.
 fn data_root() -> PathBuf {
     let (parent, own) = (Path::new(SYSTEM_DATA.0), Path::new(SYSTEM_DATA.1));
-    let writable = |folder: &Path| access(folder, AccessFlags::W_OK | AccessFlags::X_OK).is_ok();
+    let writable = |directory: &Path| access(directory, AccessFlags::W_OK | AccessFlags::X_OK).is_ok();
     if writable(own) || (!own.exists() && writable(parent)) { own.to_owned() } else { PathBuf::from(LOCAL_DATA) }
 }

@@ -8,7 +8,7 @@ use akrida_config::logging::LoggingConfig;
 use akrida_config::master::defaults;
 use akrida_config::master::resolve::MasterError;
 use akrida_config::monitoring::ObservedPorts;
-use akrida_config::written::{MasterFile, WorkerFile, WrittenCluster};
+use akrida_config::written::{MasterFile, RawCluster, WorkerFile};
 use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
 use akrida_kind::option_problem::{Origin, Problem};
 use akrida_kind::options::{Log, ProjectOptions, RunOptions, StartMode};
@@ -244,7 +244,7 @@ pub(super) fn with_role(
 fn of_one_machine() -> MasterFile {
     let election_timeout = Some(defaults::ELECTION_TIMEOUT_ALONE);
     MasterFile {
-        cluster: WrittenCluster { election_timeout, ..WrittenCluster::default() },
+        cluster: RawCluster { election_timeout, ..RawCluster::default() },
         worker_timeout: Some(LOST_AFTER),
         max_retries: Some(u32::MAX),
         ..MasterFile::default()

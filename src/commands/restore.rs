@@ -54,8 +54,8 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
 
 /// Copies the chunks of a backup into a data directory, and returns them.
 fn restore_files(file: &Path, state: &ClusterState, data_dir: &Path) -> anyhow::Result<BTreeSet<ChunkHash>> {
-    let (folder, expected) = (data_dir.join(FILES), state.backup_chunks());
-    let chunks = ChunkStore::open(&folder).with_context(|| folder.display().to_string())?;
+    let (directory, expected) = (data_dir.join(FILES), state.backup_chunks());
+    let chunks = ChunkStore::open(&directory).with_context(|| directory.display().to_string())?;
     let missing =
         backup_chunks::read(file, expected.clone(), |chunk, content| anyhow::Ok(chunks.keep(chunk, content)?))?;
     Ok(&expected - &missing)

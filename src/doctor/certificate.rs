@@ -50,8 +50,8 @@ mod tests {
 
     #[test]
     fn a_file_without_a_certificate_is_none() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let file = folder.path().join("c.pem");
+        let directory = tempfile::tempdir().expect("a folder");
+        let file = directory.path().join("c.pem");
         assert_eq!(check(&file, 0).verdict, Verdict::Fail);
         std::fs::write(&file, "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n").expect("a file");
         assert_eq!(check(&file, 0).verdict, Verdict::Fail);

@@ -26,20 +26,20 @@ const SLOW: Duration = Duration::from_millis(20);
 /// Checks the data directory of a master and the disk under it. The directory may not be there yet, unless the master
 /// runs.
 #[must_use]
-pub fn check(folder: &Path, election_timeout: Duration, runs: bool) -> Vec<Finding> {
+pub fn check(directory: &Path, election_timeout: Duration, runs: bool) -> Vec<Finding> {
     // A user who may not look does not know.
-    if runs && matches!(folder.try_exists(), Ok(false)) {
-        return vec![lost(folder)];
+    if runs && matches!(directory.try_exists(), Ok(false)) {
+        return vec![lost(directory)];
     }
-    let there = folder.ancestors().find(|folder| folder.is_dir()).unwrap_or(Path::new("."));
-    let mut findings = vec![fsync(folder, there, election_timeout)];
+    let there = directory.ancestors().find(|directory| directory.is_dir()).unwrap_or(Path::new("."));
+    let mut findings = vec![fsync(directory, there, election_timeout)];
     findings.extend(room(there));
     findings
 }
 
-fn lost(folder: &Path) -> Finding {
+fn lost(directory: &Path) -> Finding {
     let found =
-        format!("{} was deleted while the master is running: its writes are lost when it exits", folder.display());
+        format!("{} was deleted while the master is running: its writes are lost when it exits", directory.display());
     let advice = "stop it, start it with an empty data directory, and run 'akrida cluster replace' with its name; unless it \
                   was started with another --data-dir";
     Finding::fail("disk", found, advice)
@@ -51,19 +51,19 @@ fn room(there: &Path) -> Option<Finding> {
     scarce(&there.display().to_string(), space.free_bytes, space.size_bytes)
 }
 
-fn scarce(folder: &str, free_bytes: u64, size_bytes: u64) -> Option<Finding> {
+fn scarce(directory: &str, free_bytes: u64, size_bytes: u64) -> Option<Finding> {
     (free_bytes < limits::disk_reserve_bytes(size_bytes)).then(|| {
-        let found = format!("only {} MB are free on the disk of {folder}", free_bytes / 1_000_000);
+        let found = format!("only {} MB are free on the disk of {directory}", free_bytes / 1_000_000);
         Finding::warn("disk", found, "free some space: a master exits when its log cannot grow")
     })
 }
 
 /// Writes to `there`, which is on the disk of the directory, and says how long that takes. Beyond the election timeout
 /// the masters could not keep a leader.
-fn fsync(folder: &Path, there: &Path, election_timeout: Duration) -> Finding {
-    let shown = folder.display();
-    let folder_there = there.to_owned();
-    match in_time(PATIENCE, move || longest_write(&folder_there)) {
+fn fsync(directory: &Path, there: &Path, election_timeout: Duration) -> Finding {
+    let shown = directory.display();
+    let existing_directory = there.to_owned();
+    match in_time(PATIENCE, move || longest_write(&existing_directory)) {
         Ok(took) => judged(&shown.to_string(), took, election_timeout),
         Err(error) => Finding::fail("disk", format!("{shown} cannot be written: {error}"), advice(error.kind(), there)),
     }
@@ -83,8 +83,8 @@ fn advice(error: io::ErrorKind, there: &Path) -> String {
     }
 }
 
-fn judged(folder: &str, took: Duration, election_timeout: Duration) -> Finding {
-    let found = format!("the slowest test write to {folder} was durable after {:.1} ms", took.as_secs_f64() * 1e3);
+fn judged(directory: &str, took: Duration, election_timeout: Duration) -> Finding {
+    let found = format!("the slowest test write to {directory} was durable after {:.1} ms", took.as_secs_f64() * 1e3);
     if took >= election_timeout {
         let advice = "a cluster cannot keep a leader on this disk; use a local SSD";
         Finding::fail("disk", found, advice)
@@ -112,9 +112,9 @@ fn in_time<T: Send + 'static>(
 }
 
 /// The longest time until a small write was safe. On a slow disk, fewer writes say enough.
-fn longest_write(folder: &Path) -> io::Result<Duration> {
+fn longest_write(directory: &Path) -> io::Result<Duration> {
     // It has no name, so that nothing of it is left whatever happens.
-    let mut file: File = tempfile::tempfile_in(folder)?;
+    let mut file: File = tempfile::tempfile_in(directory)?;
     let (started, mut longest) = (Instant::now(), Duration::ZERO);
     for _ in 0..WRITES {
         if started.elapsed() > PATIENCE / 2 {
@@ -151,18 +151,18 @@ mod tests {
 
     #[test]
     fn a_folder_that_is_not_there_yet_is_on_the_disk_of_the_one_above() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let found = check(&folder.path().join("not/yet"), Duration::from_secs(60), false).remove(0);
+        let directory = tempfile::tempdir().expect("a folder");
+        let found = check(&directory.path().join("not/yet"), Duration::from_secs(60), false).remove(0);
         assert!(found.verdict != Verdict::Fail && found.found.contains("not/yet"), "{found:?}");
-        assert!(!folder.path().join("not").exists());
+        assert!(!directory.path().join("not").exists());
     }
 
     #[test]
     fn a_master_that_runs_has_its_folder() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let verdict = |folder: &Path| check(folder, Duration::from_secs(60), true)[0].verdict;
-        assert_ne!(verdict(folder.path()), Verdict::Fail);
-        assert_eq!(verdict(&folder.path().join("gone")), Verdict::Fail);
+        let directory = tempfile::tempdir().expect("a folder");
+        let verdict = |directory: &Path| check(directory, Duration::from_secs(60), true)[0].verdict;
+        assert_ne!(verdict(directory.path()), Verdict::Fail);
+        assert_eq!(verdict(&directory.path().join("gone")), Verdict::Fail);
     }
 
     #[test]

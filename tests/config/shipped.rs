@@ -45,8 +45,8 @@ fn three_masters_share_one_machine() {
     let masters = names.map(|name| Machine::default().master(LOOPBACK, name));
     let ports: Vec<_> = masters.iter().map(|master| (master.bind.port, master.web.port)).collect();
     assert_eq!(ports, [(5_557, 8_089), (5_567, 8_099), (5_577, 8_109)]);
-    let folders: BTreeSet<_> = masters.iter().map(|master| master.data_dir.display().to_string()).collect();
-    assert_eq!(folders, names.map(|name| format!("./akrida-data/{name}")).into());
+    let directories: BTreeSet<_> = masters.iter().map(|master| master.data_dir.display().to_string()).collect();
+    assert_eq!(directories, names.map(|name| format!("./akrida-data/{name}")).into());
     assert!(masters.iter().all(|master| master.bind.host == "127.0.0.1" && master.warnings.is_empty()));
     let worker = Machine::default().worker(LOOPBACK_WORKER);
     let addresses: Vec<String> = worker.masters.iter().map(ToString::to_string).collect();

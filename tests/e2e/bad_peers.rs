@@ -137,7 +137,7 @@ fn a_master_with_the_disk_of_another_cluster_is_refused_and_disturbs_nothing() {
                          master: {{ bind: {{ host: 127.0.0.1 }}, web: {{ host: 127.0.0.1 }}, data_dir: data }}\n",
         new.port, new.web_port
     );
-    fs::write(cluster.folder().join("alone.yml"), alone).expect("a file");
+    fs::write(cluster.directory().join("alone.yml"), alone).expect("a file");
     let mut founder = cluster.start_stranger("founder", &["--config", "alone.yml", "--node", &name]);
     founder.await_log(&cluster, "this master is the leader");
     assert_eq!(founder.end(), Some(0), "{}", founder.log());
@@ -184,7 +184,7 @@ fn masters(nodes: &[&str]) -> String {
 
 #[test]
 fn a_master_with_a_bad_configuration_does_not_start_and_says_why() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let (a, b) =
         ("{ name: a, host: 127.0.0.1, port: 1, web_port: 2 }", "{ name: b, host: 127.0.0.1, port: 3, web_port: 4 }");
     let again = "{ name: a, host: 127.0.0.1, port: 3, web_port: 4 }";
@@ -196,20 +196,20 @@ fn a_master_with_a_bad_configuration_does_not_start_and_says_why() {
         (&[a, same_port], "a", "master_cluster.nodes[1]"),
         (&[a, one_port], "b", "master_cluster.nodes[1]"),
     ] {
-        fs::write(folder.path().join("masters.yml"), masters(nodes)).expect("a file");
+        fs::write(directory.path().join("masters.yml"), masters(nodes)).expect("a file");
         let mut command = program();
-        command.current_dir(folder.path()).args(["--config", "masters.yml", "--node", node]);
+        command.current_dir(directory.path()).args(["--config", "masters.yml", "--node", node]);
         let output = command.output().expect("the program starts");
         let said = String::from_utf8_lossy(&output.stderr).into_owned();
         assert_eq!(output.status.code(), Some(2), "{said}");
         assert!(said.contains(reason), "{nodes:?} {node}: {said}");
-        assert!(!folder.path().join("data").exists(), "{nodes:?}");
+        assert!(!directory.path().join("data").exists(), "{nodes:?}");
     }
 }
 
 #[test]
 fn a_port_that_is_taken_is_named_before_anybody_is_spoken_to() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let taken = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let (port, free) = (taken.local_addr().expect("an address").port(), free_ports(1)[0]);
     let (host, other) = ("name: a, host: 127.0.0.1", "{ name: b, host: 127.0.0.1, port: 1, web_port: 2 }");
@@ -218,9 +218,9 @@ fn a_port_that_is_taken_is_named_before_anybody_is_spoken_to() {
         (format!("port: {free}, web_port: {port}"), "(--web-port) cannot be opened: 127.0.0.1:"),
     ] {
         let text = masters(&[&format!("{{ {host}, {ports} }}"), other]);
-        fs::write(folder.path().join("masters.yml"), text).expect("a file");
+        fs::write(directory.path().join("masters.yml"), text).expect("a file");
         let mut command = program();
-        command.current_dir(folder.path()).args(["--config", "masters.yml", "--node", "a"]);
+        command.current_dir(directory.path()).args(["--config", "masters.yml", "--node", "a"]);
         let output = command.output().expect("the program starts");
         let said = String::from_utf8_lossy(&output.stderr).into_owned();
         assert_eq!(output.status.code(), Some(1), "a supervisor tries again: {said}");

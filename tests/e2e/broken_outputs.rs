@@ -32,9 +32,9 @@ fn code(command: &mut Command) -> Option<i32> {
 
 #[test]
 fn a_full_disk_behind_standard_output_is_an_error() {
-    let folder = TempDir::new().expect("a folder");
+    let directory = TempDir::new().expect("a folder");
     for arguments in [&["schema"][..], &["--help"], &["completions", "bash"]] {
-        let output = program().current_dir(folder.path()).args(arguments).stdout(full()).output().expect("starts");
+        let output = program().current_dir(directory.path()).args(arguments).stdout(full()).output().expect("starts");
         assert_eq!(output.status.code(), Some(2), "{arguments:?}");
         assert!(String::from_utf8_lossy(&output.stderr).contains("standard output"), "{arguments:?}");
     }
@@ -42,10 +42,10 @@ fn a_full_disk_behind_standard_output_is_an_error() {
 
 #[test]
 fn standard_error_that_takes_nothing_changes_no_exit_code() {
-    let folder = TempDir::new().expect("a folder");
+    let directory = TempDir::new().expect("a folder");
     for arguments in [&["--unknown"][..], &["check", "missing.yml"], &["-f", "missing.yml"], &["init", "a.json"]] {
         let mut command = program();
-        command.current_dir(folder.path()).args(arguments).stdout(Stdio::null()).stderr(full());
+        command.current_dir(directory.path()).args(arguments).stdout(Stdio::null()).stderr(full());
         assert_eq!(code(&mut command), Some(2), "{arguments:?}");
     }
 }
@@ -72,7 +72,7 @@ fn every_output_that_fails_at_the_end_is_named() {
     let akrida = Akrida::with_scenario(SCENARIO);
     let mut arguments = BRIEF.to_vec();
     arguments.extend(["--html", "/dev/full", "--json-file", "full"]);
-    std::os::unix::fs::symlink("/dev/full", akrida.folder().join("full.json")).expect("a link");
+    std::os::unix::fs::symlink("/dev/full", akrida.directory().join("full.json")).expect("a link");
     let ended = akrida.run(&arguments);
     assert_eq!(ended.code, Some(2), "{}", ended.stderr);
     for name in ["/dev/full", "full.json"] {
@@ -84,7 +84,7 @@ fn every_output_that_fails_at_the_end_is_named() {
 #[test]
 fn a_device_is_no_endless_scenario() {
     let akrida = Akrida::with_scenario(SCENARIO);
-    std::os::unix::fs::symlink("/dev/zero", akrida.folder().join("zero.yml")).expect("a link");
+    std::os::unix::fs::symlink("/dev/zero", akrida.directory().join("zero.yml")).expect("a link");
     let ended = akrida.run(&["-f", "zero.yml"]);
     assert_eq!(ended.code, Some(2), "{}", ended.stderr);
     assert!(ended.stderr.contains("zero.yml: too large"), "{}", ended.stderr);
@@ -116,11 +116,11 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
 
 #[test]
 fn a_master_whose_log_nobody_reads_serves_and_ends() {
-    let folder = TempDir::new().expect("a folder");
+    let directory = TempDir::new().expect("a folder");
     let [link_port, web_port] = [0, 1].map(|_| free_ports(1)[0].to_string());
     let (_reader, log) = full_pipe();
     let mut command = program();
-    command.current_dir(folder.path()).args(["--master", "--master-bind-host=127.0.0.1", "--web-host=127.0.0.1"]);
+    command.current_dir(directory.path()).args(["--master", "--master-bind-host=127.0.0.1", "--web-host=127.0.0.1"]);
     command.args(["--master-bind-port", &link_port, "--web-port", &web_port, "--data-dir=data"]);
     let mut master = command.stdout(Stdio::null()).stderr(log).spawn().expect("the program starts");
     let url = format!("http://127.0.0.1:{web_port}");
@@ -135,12 +135,12 @@ fn a_master_whose_log_nobody_reads_serves_and_ends() {
 
 #[test]
 fn a_run_whose_tables_nobody_reads_hears_that_it_is_to_end() {
-    let (target, folder) = (Target::start(&[]), TempDir::new().expect("a folder"));
+    let (target, directory) = (Target::start(&[]), TempDir::new().expect("a folder"));
     let scenario = "users: { Visitor: { wait_time: 100ms, tasks: { home: GET / } } }";
-    std::fs::write(folder.path().join("scenario.yml"), scenario).expect("a file");
+    std::fs::write(directory.path().join("scenario.yml"), scenario).expect("a file");
     let (mut reader, tables) = full_pipe();
     let mut command = program();
-    command.current_dir(folder.path()).args(["-f", "scenario.yml", "-H", target.url(), "--headless"]);
+    command.current_dir(directory.path()).args(["-f", "scenario.yml", "-H", target.url(), "--headless"]);
     command.args(["--logfile", "run.log"]).stdout(Stdio::null()).stderr(tables);
     let mut run = command.spawn().expect("the program starts");
     // It has the end of the pipe that only the run is to have.
@@ -148,7 +148,7 @@ fn a_run_whose_tables_nobody_reads_hears_that_it_is_to_end() {
     // One user needs longer for them than it takes until the next table.
     let has_begun = gets_to(&mut run, || target.received() >= 30);
     kill(Pid::from_raw(run.id().cast_signed()), Signal::SIGTERM).expect("it runs");
-    let log = || std::fs::read_to_string(folder.path().join("run.log")).unwrap_or_default();
+    let log = || std::fs::read_to_string(directory.path().join("run.log")).unwrap_or_default();
     let has_heard = gets_to(&mut run, || log().contains("stopping the run"));
     let mut printed = Vec::new();
     reader.read_to_end(&mut printed).expect("a pipe");

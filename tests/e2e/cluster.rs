@@ -38,7 +38,7 @@ fn a_run_waits_for_the_end_of_another_one_if_it_is_told_to() {
     let second = ["-t", "1s", "--wait-for-turn", "60s", "--logfile", "second.log"];
     let second = Run::start(&cluster, &target, &second);
     cluster.await_that("the second run to wait", || {
-        let log = std::fs::read_to_string(cluster.folder().join("second.log")).ok()?;
+        let log = std::fs::read_to_string(cluster.directory().join("second.log")).ok()?;
         (log.contains("waiting in the queue") || log.contains("waiting for its end")).then_some(())
     });
     assert!(first.stop(&cluster).passed());
@@ -232,7 +232,7 @@ fn a_master_with_an_old_copy_of_its_data_takes_no_part_and_says_what_to_do() {
     let old = (cluster.leader() + 1) % 3;
     let name = format!("master-{}", old + 1);
     let copy = |cluster: &Cluster, from: &str, to: &str| {
-        let copied = Command::new("cp").current_dir(cluster.folder()).args(["-r", from, to]).status();
+        let copied = Command::new("cp").current_dir(cluster.directory()).args(["-r", from, to]).status();
         assert!(copied.expect("it starts").success(), "{from} to {to}");
     };
     // The loss shows only if the leader knows that this master had an entry which the copy lacks.
@@ -279,8 +279,8 @@ fn a_master_that_ends_calls_no_other_one_again() {
 
 #[test]
 fn the_scenario_that_a_master_brings_is_there_as_soon_as_it_leads() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let scenario = folder.path().join("shop.yml");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let scenario = directory.path().join("shop.yml");
     std::fs::write(&scenario, "users: { Visitor: { tasks: { home: { steps: [ { get: / } ] } } } }").expect("a file");
     let arguments = ["-f", scenario.to_str().expect("a path in UTF-8"), "-H", "http://127.0.0.1:9"];
     let arguments = arguments.map(str::to_owned).to_vec();
@@ -293,8 +293,8 @@ fn the_scenario_that_a_master_brings_is_there_as_soon_as_it_leads() {
 #[test]
 fn a_run_is_started_as_soon_as_another_was_told_to_stop() {
     let target = Target::start(&[]);
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let scenario = folder.path().join("shop.yml");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let scenario = directory.path().join("shop.yml");
     std::fs::write(&scenario, SCENARIO).expect("a file");
     let arguments = ["-f", scenario.to_str().expect("a path in UTF-8"), "-H", target.url()];
     let arguments = arguments.map(str::to_owned).to_vec();

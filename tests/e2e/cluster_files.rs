@@ -34,13 +34,13 @@ fn write_rows(cluster: &Cluster) {
     (0..ROWS).for_each(|row| writeln!(text, "{row},{padding}{row}").expect("memory"));
     assert!(text.len() > BUNDLE_BYTES_MAX);
     assert_eq!(ChunkedFile::from_content(text.as_bytes()).chunks.len(), PARTS);
-    fs::write(cluster.folder().join("rows.csv"), text).expect("a file");
+    fs::write(cluster.directory().join("rows.csv"), text).expect("a file");
 }
 
 /// How many parts of the file are on the disk of a master.
 fn parts(cluster: &Cluster, master: usize) -> usize {
-    let folder = cluster.folder().join(format!("data/master-{}/files", master + 1));
-    let names = fs::read_dir(folder).expect("its folder").map(|entry| entry.expect("a file").file_name());
+    let directory = cluster.directory().join(format!("data/master-{}/files", master + 1));
+    let names = fs::read_dir(directory).expect("its folder").map(|entry| entry.expect("a file").file_name());
     names.filter(|name| name.len() == 64).count()
 }
 
@@ -76,7 +76,7 @@ fn a_damaged_part_of_a_file_in_use_is_fetched_anew() {
     assert_eq!(start(&cluster, content.len(), &chunk).status, 201, "{}", cluster.logs());
     let has_it = || cluster.worker_log(0).contains("; 1 of its 1 ").then_some(());
     cluster.await_that("the file on the worker", has_it);
-    let part = cluster.folder().join(format!("data/master-{}/files/{chunk}", cluster.leader() + 1));
+    let part = cluster.directory().join(format!("data/master-{}/files/{chunk}", cluster.leader() + 1));
     // The first time, the master may not have looked yet whether it has what the run needs.
     for _ in 0..2 {
         fs::write(&part, "id\n2\n").expect("its disk");
@@ -138,7 +138,7 @@ mod extended {
 
         // The second run finds the file where it was, except on a worker that has lost its disk.
         cluster.kill_worker(0);
-        fs::remove_dir_all(cluster.folder().join("data/worker-1")).expect("its data");
+        fs::remove_dir_all(cluster.directory().join("data/worker-1")).expect("its data");
         cluster.start_worker(0);
         cluster.await_workers(2);
         let before = target.received();

@@ -28,8 +28,8 @@ fn runs(cluster: &Cluster) -> Vec<(String, String, u64)> {
     runs.iter().map(|run| (text(run, "id"), text(run, "status"), run["requests"].as_u64().unwrap_or(0))).collect()
 }
 
-fn move_away(folder: &Path) {
-    fs::rename(folder, folder.with_extension("lost")).expect("its data");
+fn move_away(directory: &Path) {
+    fs::rename(directory, directory.with_extension("lost")).expect("its data");
 }
 
 #[test]
@@ -61,10 +61,10 @@ fn two_of_three_masters_lost_in_mid_run_leave_all_runs_and_a_cluster_that_works(
     let not_empty = restore(&cluster, "cluster.backup", &name);
     assert!(!not_empty.status.success() && said(&not_empty).contains("belongs to master-"), "{}", said(&not_empty));
     move_away(&cluster.data(left));
-    let mut damaged = fs::read(cluster.folder().join("cluster.backup")).expect("the backup");
+    let mut damaged = fs::read(cluster.directory().join("cluster.backup")).expect("the backup");
     let middle = damaged.len() / 2;
     damaged[middle] ^= 1;
-    fs::write(cluster.folder().join("damaged.backup"), damaged).expect("a file");
+    fs::write(cluster.directory().join("damaged.backup"), damaged).expect("a file");
     let refused = restore(&cluster, "damaged.backup", &name);
     assert!(!refused.status.success() && said(&refused).contains("its checksum is wrong"), "{}", said(&refused));
     let restored = restore(&cluster, "cluster.backup", &name);

@@ -30,8 +30,8 @@ mod extended {
 
     #[test]
     fn on_a_terminal_the_pages_stay_until_control_c() {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let temporary = folder.path().to_str().expect("a path in UTF-8");
+        let directory = tempfile::tempdir().expect("a temporary folder");
+        let temporary = directory.path().to_str().expect("a path in UTF-8");
         let mut terminal =
             Terminal::start(Path::new(env!("CARGO_BIN_EXE_akrida")), &["demo"], &[("TMPDIR", temporary)]);
         terminal.wait_for("watch it in a browser at ");
@@ -43,7 +43,7 @@ mod extended {
 
         terminal.press("\x03");
         assert_eq!(terminal.ended().code(), Some(0), "{:?}", terminal.seen());
-        let left: Vec<_> = fs::read_dir(folder.path()).expect("a folder").collect();
+        let left: Vec<_> = fs::read_dir(directory.path()).expect("a folder").collect();
         assert!(left.is_empty(), "{left:?}");
     }
 }

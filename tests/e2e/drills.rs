@@ -25,11 +25,11 @@ fn text(output: &Output) -> String {
 
 #[test]
 fn a_drill_that_is_told_to_end_takes_its_cluster_along() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let mut drill = program();
-    drill.env("TMPDIR", folder.path()).args(["drill", "--local", "transfer"]);
+    drill.env("TMPDIR", directory.path()).args(["drill", "--local", "transfer"]);
     let mut drill = drill.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the program starts");
-    let files = || fs::read_dir(folder.path()).expect("a folder").flatten();
+    let files = || fs::read_dir(directory.path()).expect("a folder").flatten();
     // The last process that is started.
     let is_up = || files().any(|cluster| cluster.path().join("worker-4.log").exists());
     let was_up = gets_to(&mut drill, is_up);
@@ -40,8 +40,8 @@ fn a_drill_that_is_told_to_end_takes_its_cluster_along() {
     assert!(text(&output).contains("cut off by SIGTERM"), "{}", text(&output));
     assert_eq!(files().count(), 0, "its files are left");
     let processes = fs::read_dir("/proc").expect("processes").flatten();
-    let folders = processes.filter_map(|process| fs::read_link(process.path().join("cwd")).ok());
-    assert_eq!(folders.filter(|of_it| of_it.starts_with(folder.path())).count(), 0, "masters and workers go on");
+    let directories = processes.filter_map(|process| fs::read_link(process.path().join("cwd")).ok());
+    assert_eq!(directories.filter(|of_it| of_it.starts_with(directory.path())).count(), 0, "masters and workers go on");
 }
 
 #[test]
@@ -117,11 +117,19 @@ mod extended {
 
     #[test]
     fn a_cluster_of_its_own_loses_no_sample() {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary folder");
         let mut drill = program();
-        drill.current_dir(folder.path()).args(["drill", "--local", "kill-leader", "kill-worker", "--json", "out.json"]);
+        drill.current_dir(directory.path()).args([
+            "drill",
+            "--local",
+            "kill-leader",
+            "kill-worker",
+            "--json",
+            "out.json",
+        ]);
         let output = drill.args(ANYTHING_GOES).output().expect("the program starts");
-        let report = fs::read_to_string(folder.path().join("out.json")).unwrap_or_else(|_| panic!("{}", text(&output)));
+        let report =
+            fs::read_to_string(directory.path().join("out.json")).unwrap_or_else(|_| panic!("{}", text(&output)));
         let report: Value = serde_json::from_str(&report).expect("JSON");
         let [leader, worker] = &report["drills"].as_array().expect("a list")[..] else { panic!("{report}") };
         assert_eq!((&leader["drill"], &worker["drill"]), (&"kill-leader".into(), &"kill-worker".into()));
@@ -170,7 +178,7 @@ mod extended {
         let has_finished_one = lines.any(|line| line.starts_with("transfer"));
         kill(Pid::from_raw(drill.id().cast_signed()), Signal::SIGTERM).expect("a process of ours");
         assert_eq!((has_finished_one, drill.wait().expect("it ends").code()), (true, Some(1)));
-        let report = fs::read_to_string(cluster.folder().join("out.json")).expect("a report");
+        let report = fs::read_to_string(cluster.directory().join("out.json")).expect("a report");
         let report: Value = serde_json::from_str(&report).expect("JSON");
         assert_eq!((&report["passed"], &report["error"]), (&false.into(), &"cut off by SIGTERM".into()));
         assert_eq!((&report["drills"][0]["drill"], &report["drills"][0]["round"]), (&"transfer".into(), &1.into()));

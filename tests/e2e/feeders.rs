@@ -34,9 +34,9 @@ fn run(scenario: &str, files: &[(&str, u64)], arguments: &[&str]) -> Run {
     let akrida = Akrida::with_scenario(scenario);
     for (file, rows) in files {
         let text: String = std::iter::once("id\n".to_owned()).chain((0..*rows).map(|row| format!("{row}\n"))).collect();
-        fs::write(akrida.folder().join(file), text).expect("a file");
+        fs::write(akrida.directory().join(file), text).expect("a file");
     }
-    let log = akrida.folder().join("access.log");
+    let log = akrida.directory().join("access.log");
     let target = TargetOptions { workers: 1, access_log: Some(log.clone()), ..TargetOptions::default() };
     let target = start(target).expect("the target starts");
     let host = target.url();
@@ -136,7 +136,7 @@ fn arrivals_that_find_no_row_are_no_reason_to_doubt_a_run() {
 data: { rows: { file: rows.csv, pick: unique } }
 users: { Visitor: { tasks: { only: 'GET /products/{{ rows.id }}' } } }",
     );
-    fs::write(akrida.folder().join("rows.csv"), "id\n1\n2\n").expect("a file");
+    fs::write(akrida.directory().join("rows.csv"), "id\n1\n2\n").expect("a file");
     let target = start(TargetOptions { workers: 1, ..TargetOptions::default() }).expect("the target starts");
     let ended = akrida.run(&["-H", &target.url(), "-t", "2s"]);
     let (summary, text) = (&ended.summary, &ended.stderr);

@@ -18,10 +18,10 @@ mod talk;
 
 /// Tries every input of a target; there must be some.
 fn replay(target: &str, check: impl Fn(&[u8])) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus").join(target);
-    let inputs = fs::read_dir(&folder).expect("a corpus").map(|entry| entry.expect("a file").path());
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus").join(target);
+    let inputs = fs::read_dir(&directory).expect("a corpus").map(|entry| entry.expect("a file").path());
     let inputs: Vec<_> = inputs.collect();
-    assert!(!inputs.is_empty(), "{} is empty", folder.display());
+    assert!(!inputs.is_empty(), "{} is empty", directory.display());
     for input in inputs {
         check(&fs::read(&input).expect("a file"));
     }

@@ -31,7 +31,7 @@ fn target() -> Target {
 /// Runs each task once.
 fn debug(scenario: &str, url: &str, arguments: &[&str]) -> Ended {
     let akrida = Akrida::with_scenario(scenario);
-    std::fs::write(akrida.folder().join("shop.proto"), SHOP_PROTO).expect("a file");
+    std::fs::write(akrida.directory().join("shop.proto"), SHOP_PROTO).expect("a file");
     akrida.run(&[&["-H", url, "--debug-user", "A"], arguments].concat())
 }
 
@@ -178,9 +178,9 @@ users: { A: { tasks: { t: [ { get: /redirect/2 }, { head: / }, { get: /bytes/200
 fn proto_files_travel_to_workers_and_counts_survive_the_leader() {
     let target = TargetProcess::start(&[]);
     let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
-    std::fs::create_dir(cluster.folder().join("api")).expect("a directory");
-    std::fs::write(cluster.folder().join("api/shop.proto"), SHOP_PROTO).expect("a file");
-    std::fs::write(cluster.folder().join("all.proto"), "syntax = 'proto3'; import 'shop.proto';").expect("a file");
+    std::fs::create_dir(cluster.directory().join("api")).expect("a directory");
+    std::fs::write(cluster.directory().join("api/shop.proto"), SHOP_PROTO).expect("a file");
+    std::fs::write(cluster.directory().join("all.proto"), "syntax = 'proto3'; import 'shop.proto';").expect("a file");
     let scenario = "thresholds: [ 'requests(GRPC shop.Cart/Add) > 50', 'failures == 0' ]
 setup: [ { grpc: shop.Cart/Add, message: { id: 1, quantity: 3 }, extract: { count: $.items } } ]
 users: { A: { wait_time: 20ms, tasks: { t: [

@@ -125,7 +125,7 @@ users: { A: { wait_time: 20ms, tasks: { t: / } } }",
     assert_eq!(ended.summary["hooks"]["teardown"]["failure"], failure);
     for report in ["out.html", "out.xml"] {
         assert!(
-            std::fs::read_to_string(akrida.folder().join(report)).expect("a report").contains("the teardown failed")
+            std::fs::read_to_string(akrida.directory().join(report)).expect("a report").contains("the teardown failed")
         );
     }
 }

@@ -14,7 +14,7 @@ fn the_login_of_a_host_is_sent_and_not_reported() {
     assert_eq!(ended.code, Some(0), "the account is for those who sign in: {}", ended.stderr);
     assert!(ended.total("requests") > 0, "{}", ended.stderr);
     assert_eq!(ended.summary["run"]["host"], target.url());
-    let report = fs::read_to_string(akrida.folder().join("report.html")).expect("a report");
+    let report = fs::read_to_string(akrida.directory().join("report.html")).expect("a report");
     for text in [report, ended.summary.to_string(), ended.stdout, ended.stderr] {
         assert!(!text.contains("secret"), "{text}");
     }

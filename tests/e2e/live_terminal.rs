@@ -145,8 +145,8 @@ fn the_view_comes_back_after_a_panic_that_was_caught() {
 }
 
 /// The program on a terminal, with a run of this scenario that it has started by itself, and with its live view.
-fn autostarted(folder: &Path, scenario: &str, target: &Target, more: &[&str]) -> Terminal {
-    let file = folder.join("akrida.yml");
+fn autostarted(directory: &Path, scenario: &str, target: &Target, more: &[&str]) -> Terminal {
+    let file = directory.join("akrida.yml");
     std::fs::write(&file, scenario).unwrap();
     let run = ["-f", file.to_str().unwrap(), "-H", target.url(), "-u", "2", "-r", "50", "--autostart"];
     let arguments = [&run[..], &["--web-host", "127.0.0.1", "--web-port", "0"], more].concat();
@@ -158,8 +158,8 @@ fn autostarted(folder: &Path, scenario: &str, target: &Target, more: &[&str]) ->
 
 #[test]
 fn control_c_ends_the_program_with_a_run_that_it_has_started() {
-    let (target, folder) = (Target::start(&[]), tempfile::tempdir().unwrap());
-    let mut terminal = autostarted(folder.path(), SCENARIO, &target, &[]);
+    let (target, directory) = (Target::start(&[]), tempfile::tempdir().unwrap());
+    let mut terminal = autostarted(directory.path(), SCENARIO, &target, &[]);
     await_requests(&target, 10);
     terminal.press("\x03");
     assert_eq!(terminal.ended().code(), Some(0));
@@ -178,12 +178,12 @@ fn control_c_at_the_question_for_a_password_gives_the_echo_back() {
 
 #[test]
 fn the_program_ends_with_its_terminal_in_a_run_and_after_it() {
-    let (target, folder) = (Target::start(&[]), tempfile::tempdir().unwrap());
-    let mut in_a_run = autostarted(folder.path(), SCENARIO, &target, &[]);
+    let (target, directory) = (Target::start(&[]), tempfile::tempdir().unwrap());
+    let mut in_a_run = autostarted(directory.path(), SCENARIO, &target, &[]);
     await_requests(&target, 10);
     in_a_run.close();
     assert_eq!(in_a_run.ended().code(), Some(0));
-    let mut after_it = autostarted(folder.path(), SCENARIO, &target, &["-t", "1s"]);
+    let mut after_it = autostarted(directory.path(), SCENARIO, &target, &["-t", "1s"]);
     after_it.wait_for("Response time percentiles");
     after_it.close();
     assert_eq!(after_it.ended().code(), Some(0));
@@ -191,9 +191,9 @@ fn the_program_ends_with_its_terminal_in_a_run_and_after_it() {
 
 #[test]
 fn the_second_control_c_waits_for_no_user() {
-    let (target, folder) = (Target::start(&[]), tempfile::tempdir().unwrap());
+    let (target, directory) = (Target::start(&[]), tempfile::tempdir().unwrap());
     let slow = "users: { Visitor: { tasks: { wait: /delay/600000 } } }";
-    let mut terminal = autostarted(folder.path(), slow, &target, &["-s", "10m"]);
+    let mut terminal = autostarted(directory.path(), slow, &target, &["-s", "10m"]);
     assert!(eventually(|| target.received() > 0));
     terminal.press("\x03");
     terminal.wait_for("stopping; q again exits immediately");
@@ -214,10 +214,10 @@ fn the_run_stops_when_its_terminal_is_closed() {
 
 #[test]
 fn a_signal_stops_the_run_while_its_terminal_takes_nothing() {
-    let (target, folder) = (Target::start(&[]), tempfile::tempdir().unwrap());
+    let (target, directory) = (Target::start(&[]), tempfile::tempdir().unwrap());
     let slow = "users: { Visitor: { wait_time: 100ms, tasks: { home: GET / } } }";
-    let log = folder.path().join("run.log");
-    let mut terminal = autostarted(folder.path(), slow, &target, &["--logfile", log.to_str().unwrap()]);
+    let log = directory.path().join("run.log");
+    let mut terminal = autostarted(directory.path(), slow, &target, &["--logfile", log.to_str().unwrap()]);
     terminal.fill();
     // Two users need longer for them than it takes until the view is drawn again.
     await_requests(&target, 40);

@@ -49,7 +49,7 @@ fn metrics_are_in_the_reports_and_decide_the_run() {
     );
     let orders = target.received();
     assert_figures(&ended.summary, orders);
-    let csv = std::fs::read_to_string(akrida.folder().join("out_metrics.csv")).unwrap();
+    let csv = std::fs::read_to_string(akrida.directory().join("out_metrics.csv")).unwrap();
     assert!(csv.contains(&format!("orders,counter,,{orders},{orders},")), "{csv}");
     for (threshold, reason) in [("count(order) > 1", "undeclared metric `order`"), ("p95(shop) < 7", "needs a unit")] {
         let refused = run(threshold);

@@ -137,9 +137,9 @@ fn ctrl_c_stops_the_run_and_ends_with_its_result() {
 #[test]
 fn a_data_folder_remembers_a_run_that_was_cut_off_and_does_not_resume_it() {
     let (target, data) = (Target::start(&[]), tempfile::tempdir().expect("a temporary folder"));
-    let folder = data.path().to_str().expect("text");
+    let directory = data.path().to_str().expect("text");
     let start = |more: &[&str]| {
-        let arguments = [&["-H", target.url(), "--data-dir", folder][..], more].concat();
+        let arguments = [&["-H", target.url(), "--data-dir", directory][..], more].concat();
         WithPages::start(program(), FILE, &arguments)
     };
     let mut first = start(&["-u", "5", "-r", "50", "--autostart"]);
@@ -170,12 +170,12 @@ fn a_program_with_users_of_its_own_has_the_web_ui_too() {
 
 #[test]
 fn a_busy_web_port_is_one_clear_error() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    fs::write(folder.path().join("akrida.yml"), SCENARIO).expect("a file");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    fs::write(directory.path().join("akrida.yml"), SCENARIO).expect("a file");
     let taken = TcpListener::bind("127.0.0.1:0").expect("a port");
     let port = taken.local_addr().expect("an address").port().to_string();
     let mut command = program();
-    let output = command.current_dir(folder.path()).args(["--web-host", "127.0.0.1", "--web-port", &port]).output();
+    let output = command.current_dir(directory.path()).args(["--web-host", "127.0.0.1", "--web-port", &port]).output();
     let output = output.expect("the program starts");
     let expected = format!(
         "akrida: the web port (--web-port) cannot be opened: 127.0.0.1:{port}: Address already in use (os error 98)\n"

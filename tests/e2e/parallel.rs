@@ -32,7 +32,7 @@ fn counts_are_the_targets_through_a_change_of_leader_and_a_restricted_worker_ref
     let (masters, scenario, load) =
         (cluster.addresses(), SCENARIO.replace("PORT", port), ["-u", "4", "-r", "100", "-s", "1m"]);
 
-    let socket = cluster.folder().join("app.sock");
+    let socket = cluster.directory().join("app.sock");
     let listener = UnixListener::bind(&socket).expect("a socket");
     let with_socket = format!("connection: {{ unix_socket: {} }}{scenario}", socket.display());
     let ended = Run::start_by(&masters, &cluster, &target, &with_socket, &load).end(&cluster);

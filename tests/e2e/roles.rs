@@ -22,7 +22,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A directory, and the ports of one master that is configured by flags alone.
 struct Flags {
-    folder: TempDir,
+    directory: TempDir,
     link_port: String,
     web_port: String,
 }
@@ -36,14 +36,14 @@ struct Process {
 
 impl Flags {
     fn new() -> Self {
-        let folder = tempfile::Builder::new().prefix("akrida-roles-").tempdir().expect("a temporary folder");
-        fs::write(folder.path().join("x.yml"), SCENARIO).expect("a file");
+        let directory = tempfile::Builder::new().prefix("akrida-roles-").tempdir().expect("a temporary folder");
+        fs::write(directory.path().join("x.yml"), SCENARIO).expect("a file");
         let ports = free_ports(2);
-        Self { folder, link_port: ports[0].to_string(), web_port: ports[1].to_string() }
+        Self { directory, link_port: ports[0].to_string(), web_port: ports[1].to_string() }
     }
 
     fn path(&self) -> &Path {
-        self.folder.path()
+        self.directory.path()
     }
 
     fn url(&self) -> String {
@@ -226,7 +226,7 @@ fn three_masters(target: &Target, more: &[&str]) -> (Cluster, TempDir) {
 }
 
 fn summary_of(cluster: &Cluster, master: usize) -> Option<Value> {
-    let text = fs::read_to_string(cluster.folder().join(format!("master-{}.json", master + 1))).ok()?;
+    let text = fs::read_to_string(cluster.directory().join(format!("master-{}.json", master + 1))).ok()?;
     // It may be created and not yet written.
     serde_json::from_str(&text).ok()
 }
@@ -314,7 +314,7 @@ fn await_summaries(cluster: &Cluster) {
 }
 
 fn forget_summary(cluster: &Cluster, master: usize) {
-    fs::remove_file(cluster.folder().join(format!("master-{}.json", master + 1))).expect("its summary");
+    fs::remove_file(cluster.directory().join(format!("master-{}.json", master + 1))).expect("its summary");
 }
 
 /// Has a master lead, as soon as it can.

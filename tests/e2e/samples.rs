@@ -73,7 +73,7 @@ fn failures_and_slow_requests_are_sampled_masked_logged_and_traced() {
     let tracing = ["--trace-context", "--trace-url", "http://traces.test/{trace_id}"];
     let ended = akrida.run(&[&["-H", target.url(), "--request-log", "log", "--html", "page"], &tracing[..]].concat());
     assert_eq!(ended.total("failures"), 24, "{}", ended.stderr);
-    let (samples, lines) = (&ended.summary["samples"], log_lines(&akrida.folder().join("log")));
+    let (samples, lines) = (&ended.summary["samples"], log_lines(&akrida.directory().join("log")));
     let trace_ids = |name| lines.iter().filter(move |line| line["name"] == name).map(|line| &line["trace_id"]);
     assert_eq!((lines.len() as u64, &samples["dropped_log_lines"]), (ended.total("requests"), &json!(0)));
     assert_eq!(lines.iter().map(|line| line["trace_id"].as_str()).collect::<BTreeSet<_>>().len(), lines.len() - 5);
@@ -103,7 +103,7 @@ fn failures_and_slow_requests_are_sampled_masked_logged_and_traced() {
         let slowest = samples_of(samples, "slowest", endpoint["name"].as_str().expect("a name"));
         assert_eq!(slowest[0]["latency_us"], endpoint["latency_us"]["max"]);
     }
-    let page = std::fs::read_to_string(akrida.folder().join("page")).expect("a report");
+    let page = std::fs::read_to_string(akrida.directory().join("page")).expect("a report");
     assert!(page.contains("status 503 Service Unavailable") && !page.contains("hush"));
 
     let ended =
@@ -112,7 +112,7 @@ fn failures_and_slow_requests_are_sampled_masked_logged_and_traced() {
         ended.summary["samples"],
         json!({"enabled": false, "dropped_log_lines": 0, "failures": [], "slowest": []})
     );
-    let lines = log_lines(&akrida.folder().join("failed"));
+    let lines = log_lines(&akrida.directory().join("failed"));
     assert_eq!((lines.len(), lines.iter().filter(|line| line["trace_id"].is_null()).count()), (24, 18));
 }
 
@@ -135,7 +135,7 @@ mod extended {
         let (target, shop) = (Target::start(&[]), Akrida::of_program(example("shop")));
         let load = ["-H", target.url(), "-u", "4", "-r", "100", "-t", "1s", "-s", "1m"];
         let ended = shop.run(&[&load[..], &["--request-log=log", "--trace-context", "--trace-sampled=0%"]].concat());
-        let lines = log_lines(&shop.folder().join("log"));
+        let lines = log_lines(&shop.directory().join("log"));
         assert_eq!(lines.iter().filter(|line| line["trace_sampled"] == false).count() as u64, ended.total("requests"));
         let login = &samples_of(&ended.summary["samples"], "slowest", "/login")[0];
         let bodies = ["request", "response"].map(|part| login[part]["body"].as_str().expect("a body"));

@@ -7,8 +7,8 @@ use akrida::target::{TargetOptions, start};
 use crate::support::akrida::{Akrida, program};
 
 fn examples() -> Vec<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
-    let files = std::fs::read_dir(folder).expect("the folder").map(|entry| entry.expect("an entry").path());
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
+    let files = std::fs::read_dir(directory).expect("the folder").map(|entry| entry.expect("an entry").path());
     let is_scenario =
         |file: &PathBuf| file.extension().is_some_and(|e| ["yml", "json", "toml"].iter().any(|k| e == *k));
     let mut files: Vec<_> = files.filter(is_scenario).collect();
@@ -86,10 +86,10 @@ class Visitor(HttpUser):
 fn what_other_tools_have_is_imported_and_runs() {
     let target = start(TargetOptions { workers: 1, ..TargetOptions::default() }).expect("the target starts");
     let akrida = Akrida::with_scenario("");
-    let in_folder = |name: &str| akrida.folder().join(name).to_str().expect("text").to_owned();
+    let in_directory = |name: &str| akrida.directory().join(name).to_str().expect("text").to_owned();
     let import = |from: &str, text: &str, to: &str| {
-        std::fs::write(in_folder(from), text).expect("written");
-        let arguments = ["import", &in_folder(from), "-o", &in_folder(to), "--python", "python3"];
+        std::fs::write(in_directory(from), text).expect("written");
+        let arguments = ["import", &in_directory(from), "-o", &in_directory(to), "--python", "python3"];
         let output = program().args(arguments).output().expect("it starts");
         (output.status.code(), String::from_utf8(output.stderr).expect("text"))
     };
@@ -101,7 +101,7 @@ fn what_other_tools_have_is_imported_and_runs() {
         let (code, stderr) = import(from, text, to);
         assert!(code == Some(0) && stderr.contains(said), "{stderr}");
         let ended =
-            akrida.run(&["-f", &in_folder(to), "-H", &target.url(), "-u", "5", "-r", "100", "-t", "2s", "-s", "2s"]);
+            akrida.run(&["-f", &in_directory(to), "-H", &target.url(), "-u", "5", "-r", "100", "-t", "2s", "-s", "2s"]);
         assert_eq!(ended.code, Some(0), "{to}: {}", ended.stderr);
         assert_eq!(ended.summary["endpoints"].as_array().map(Vec::len), Some(endpoints), "{}", ended.summary);
         assert!(import(from, text, to).1.contains("is not overwritten"));
@@ -113,7 +113,7 @@ fn what_other_tools_have_is_imported_and_runs() {
     ] {
         let (code, stderr) = import(from, text, "broken.yml");
         assert!(code == Some(2) && stderr.contains(said), "{stderr}");
-        assert!(!akrida.folder().join("broken.yml").exists());
+        assert!(!akrida.directory().join("broken.yml").exists());
     }
 }
 

@@ -44,7 +44,7 @@ fn a_search_whose_data_runs_out_stops_without_blaming_the_target() {
     let target = Target::start(&[]);
     let data = "data: { ids: { file: ids.csv, pick: unique, per: iteration, on_exhausted: stop_user } }";
     let akrida = Akrida::with_scenario(&format!("{data}{SCENARIO}").replace("get: /", "get: '/?{{ ids.id }}'"));
-    std::fs::write(akrida.folder().join("ids.csv"), "id\n1\n2\n3\n").expect("a file");
+    std::fs::write(akrida.directory().join("ids.csv"), "id\n1\n2\n3\n").expect("a file");
     let ended = akrida.run(&["-H", target.url()]);
     assert_eq!(
         (ended.code, ended.summary["search"]["outcome"].as_str()),
@@ -132,7 +132,7 @@ mod extended {
         assert_exact(&ended, &cluster, &target);
         assert!(ended.summary()["incidents"]["leader_changes_s"][0].is_number(), "{}", ended.text());
         assert!(ended.text().contains("/s; the target fails at "), "{}", ended.text());
-        let html = std::fs::read_to_string(cluster.folder().join("out.html")).expect("the report");
+        let html = std::fs::read_to_string(cluster.directory().join("out.html")).expect("the report");
         assert!(html.contains("Latency by achieved rate"));
     }
 }

@@ -69,9 +69,9 @@ fn series_add_up_through_the_loss_of_the_leader() {
 
     let export = ["runs", "export", "--masters", &cluster.addresses(), "--csv", "stored", "--csv-full-history"];
     assert!(cluster.command(&export).status().unwrap().success());
-    let read = |name: &str| std::fs::read_to_string(cluster.folder().join(name)).unwrap();
+    let read = |name: &str| std::fs::read_to_string(cluster.directory().join(name)).unwrap();
     for file in ["endpoint_series.csv", "worker_series.csv"] {
-        assert_eq!(requests_in(&cluster.folder().join(format!("live_{file}")), false), requests, "{file}");
+        assert_eq!(requests_in(&cluster.directory().join(format!("live_{file}")), false), requests, "{file}");
         let served = get(&cluster.url(old), &format!("{path}/files/{file}"));
         assert_eq!(
             [read(&format!("stored_{file}")), served.text().to_owned()],
@@ -100,11 +100,11 @@ fn assert_warm_up_is_apart(users: &str) -> u64 {
     let ended = akrida.run(&["-H", target.url(), "-t", "2s", "-s", "30s", "--csv", "out", "--html", "out.html"]);
     let (counted, left_out) = (ended.total("requests"), ended.total("sent_before_reset"));
     for file in ["out_endpoint_series.csv", "out_worker_series.csv"] {
-        let sums = [false, true].map(|is_warm_up| requests_in(&akrida.folder().join(file), is_warm_up));
+        let sums = [false, true].map(|is_warm_up| requests_in(&akrida.directory().join(file), is_warm_up));
         assert_eq!(sums, [counted, target.received() - counted - left_out], "{file}");
     }
     assert!(
-        std::fs::read_to_string(akrida.folder().join("out.html"))
+        std::fs::read_to_string(akrida.directory().join("out.html"))
             .expect("a report")
             .contains("<details class=\"series\"")
     );
@@ -127,7 +127,7 @@ mod extended {
         let before = cluster.await_that("statistics", || Some(requests()).filter(|requests| *requests > 0));
         let export = ["runs", "export", "--masters", &cluster.addresses(), "--csv", "active"];
         assert!(cluster.command(&export).status().unwrap().success());
-        assert!(requests_in(&cluster.folder().join("active_endpoint_series.csv"), false) >= before);
+        assert!(requests_in(&cluster.directory().join("active_endpoint_series.csv"), false) >= before);
         assert_eq!(send(&url, "POST", &format!("{path}/reset"), &[], b"").unwrap().status, 200);
         await_requests(&target, 500);
         let ended = run.stop(&cluster);

@@ -17,7 +17,7 @@ fn akrida(cluster: &Cluster, arguments: &[&str]) -> Command {
 }
 
 fn run(cluster: &Cluster, target: &Target, arguments: &[&str]) -> Command {
-    let file = cluster.folder().join("scenario.yml");
+    let file = cluster.directory().join("scenario.yml");
     if !file.exists() {
         std::fs::write(file, SCENARIO).unwrap();
     }

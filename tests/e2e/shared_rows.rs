@@ -139,17 +139,17 @@ fn check(cells: impl IntoIterator<Item = Cell>) {
     let cluster = unequal_cluster();
     for cell in cells {
         let alone = Akrida::with_scenario(&cell.scenario());
-        cell.check_on(1, alone.folder(), |arguments| {
+        cell.check_on(1, alone.directory(), |arguments| {
             let ended = alone.run(arguments);
             assert_eq!(ended.code, Some(0), "{cell:?}: {}", ended.stderr);
             ended.summary
         });
-        fs::write(cluster.folder().join("cell.yml"), cell.scenario()).expect("a file");
-        cell.check_on(3, cluster.folder(), |arguments| {
+        fs::write(cluster.directory().join("cell.yml"), cell.scenario()).expect("a file");
+        cell.check_on(3, cluster.directory(), |arguments| {
             let mut run = cluster.command(&["run", "--masters", &cluster.addresses(), "-f", "cell.yml"]);
             let output = run.args(["--summary-json", "out.json"]).args(arguments).output().expect("the program starts");
             assert!(output.status.success(), "{cell:?}: {}", String::from_utf8_lossy(&output.stderr));
-            serde_json::from_slice(&fs::read(cluster.folder().join("out.json")).expect("a summary")).expect("JSON")
+            serde_json::from_slice(&fs::read(cluster.directory().join("out.json")).expect("a summary")).expect("JSON")
         });
     }
 }

@@ -67,7 +67,7 @@ users: { A: { tasks: { t: [
     let mut debug = program();
     let output = debug
         .args(["-f", "scenario.yml", "-H", target.url(), "--debug-user"])
-        .current_dir(akrida.folder())
+        .current_dir(akrida.directory())
         .output()
         .unwrap();
     let printed = String::from_utf8_lossy(&output.stdout);

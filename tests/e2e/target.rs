@@ -155,8 +155,8 @@ fn a_frozen_target_answers_when_the_freeze_ends() {
 
 #[test]
 fn every_answered_request_has_a_line_in_the_access_log() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("access.log");
+    let directory = tempfile::tempdir().expect("a folder");
+    let path = directory.path().join("access.log");
     let target = start(TargetOptions { access_log: Some(path.clone()), ..TargetOptions::default() }).expect("a target");
     get(&target.url(), "/json?page=1");
     get(&target.url(), "/_count");

@@ -65,7 +65,7 @@ fn write_shop(cluster: &Cluster, path: &str) {
         "variables: {{ key: '${{SHOP_KEY}}' }}\nload: {{ iterations: 3 }}\n\
          users: {{ A: {{ tasks: {{ t: 'GET {path}/{{{{ key[4:] }}}}' }} }} }}\n"
     );
-    fs::write(cluster.folder().join("shop.yml"), text).unwrap();
+    fs::write(cluster.directory().join("shop.yml"), text).unwrap();
 }
 
 #[test]

@@ -13,8 +13,8 @@ fn identity(name: &str) -> Identity {
     Identity { cluster_id: Some(ClusterId(1 << 63)), raft_id: RaftId(u64::MAX), name: name.into() }
 }
 
-fn names(folder: &std::path::Path) -> Vec<String> {
-    let files = std::fs::read_dir(folder).unwrap();
+fn names(directory: &std::path::Path) -> Vec<String> {
+    let files = std::fs::read_dir(directory).unwrap();
     let mut names: Vec<_> = files.map(|file| file.unwrap().file_name().into_string().unwrap()).collect();
     names.sort();
     names
@@ -22,27 +22,27 @@ fn names(folder: &std::path::Path) -> Vec<String> {
 
 #[test]
 fn a_new_store_is_empty() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut store = open(&folder.path().join("some/data"));
+    let directory = tempfile::tempdir().unwrap();
+    let mut store = open(&directory.path().join("some/data"));
     assert_eq!(store.load().unwrap(), Stored::default());
     assert_eq!(store.identity(), None);
 }
 
 #[test]
 fn entries_hard_state_and_identity_are_there_after_a_restart() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let mut written = entries(1..=3, 1);
     written[1].set_entry_type(EntryType::EntryConfChangeV2);
     written[1].context = b"context".as_slice().into();
     written[2].data = vec![0xa5; 3 << 20].into();
-    let mut store = open(folder.path());
+    let mut store = open(directory.path());
     store.set_identity(identity("one")).unwrap();
     store.append(&written, Some(hard_state(1, 7, 2))).unwrap();
     store.append(&[entry(4, 2)], None).unwrap();
     store.append(&[], Some(hard_state(u64::MAX, u64::MAX, 4))).unwrap();
     store.append(&[], None).unwrap();
     drop(store);
-    let mut store = open(folder.path());
+    let mut store = open(directory.path());
     assert_eq!(store.identity(), Some(identity("one")));
     let stored = store.load().unwrap();
     assert_eq!(stored.entries[..3], written);
@@ -50,29 +50,29 @@ fn entries_hard_state_and_identity_are_there_after_a_restart() {
     assert_eq!(stored.hard_state, hard_state(u64::MAX, u64::MAX, 4));
     store.set_identity(identity("two")).unwrap();
     drop(store);
-    assert_eq!(open(folder.path()).identity(), Some(identity("two")));
+    assert_eq!(open(directory.path()).identity(), Some(identity("two")));
 }
 
 #[test]
 fn entries_of_a_newer_leader_replace_the_ones_from_there_on() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut store = open(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let mut store = open(directory.path());
     store.append(&entries(1..=9, 1), Some(hard_state(1, 1, 3))).unwrap();
     store.append(&entries(5..=6, 2), Some(hard_state(2, 0, 4))).unwrap();
     drop(store);
-    assert_eq!(reload(folder.path()).entries, [entries(1..=4, 1), entries(5..=6, 2)].concat());
+    assert_eq!(reload(directory.path()).entries, [entries(1..=4, 1), entries(5..=6, 2)].concat());
 }
 
 #[test]
 fn a_prepared_snapshot_counts_once_it_is_saved_and_a_newer_one_may_overtake_it() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut store = open(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let mut store = open(directory.path());
     store.append(&entries(1..=9, 1), Some(hard_state(1, 1, 8))).unwrap();
     store.snapshot_preparation()(&snapshot(4, 1)).unwrap();
     store.append(&[entry(10, 1)], None).unwrap();
     assert_eq!(store.load().unwrap().snapshot, None);
     drop(store);
-    let mut store = open(folder.path());
+    let mut store = open(directory.path());
     assert_eq!(store.load().unwrap().snapshot, None, "the process ended before it was saved");
     store.snapshot_preparation()(&snapshot(6, 1)).unwrap();
     store.save_prepared_snapshot(&snapshot(6, 1)).unwrap();
@@ -82,16 +82,16 @@ fn a_prepared_snapshot_counts_once_it_is_saved_and_a_newer_one_may_overtake_it()
     store.save_snapshot(&snapshot(20, 2)).unwrap();
     store.save_prepared_snapshot(&snapshot(8, 1)).unwrap();
     store.compact(7).unwrap();
-    assert!(names(folder.path()).iter().all(|name| !name.ends_with(".tmp")), "{:?}", names(folder.path()));
+    assert!(names(directory.path()).iter().all(|name| !name.ends_with(".tmp")), "{:?}", names(directory.path()));
     drop(store);
-    let stored = reload(folder.path());
+    let stored = reload(directory.path());
     assert_eq!((stored.snapshot, stored.entries), (Some(snapshot(20, 2)), vec![]));
 }
 
 #[test]
 fn compaction_drops_only_what_the_newest_snapshot_covers() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut store = open(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let mut store = open(directory.path());
     store.append(&entries(1..=9, 1), Some(hard_state(1, 1, 8))).unwrap();
     assert!(matches!(store.compact(1).unwrap_err(), StoreError::OutOfPlace { .. }));
     store.save_snapshot(&snapshot(6, 1)).unwrap();
@@ -101,10 +101,10 @@ fn compaction_drops_only_what_the_newest_snapshot_covers() {
     store.compact(3).unwrap();
     store.append(&[entry(10, 2)], None).unwrap();
     drop(store);
-    let stored = reload(folder.path());
+    let stored = reload(directory.path());
     assert_eq!(stored.entries, [entries(5..=9, 1), entries(10..=10, 2)].concat());
     assert_eq!(stored.snapshot, Some(snapshot(6, 1)));
-    let mut store = open(folder.path());
+    let mut store = open(directory.path());
     store.compact(6).unwrap();
     store.append(&[], Some(hard_state(1, 1, 10))).unwrap();
     store.save_snapshot(&snapshot(10, 2)).unwrap();
@@ -112,14 +112,14 @@ fn compaction_drops_only_what_the_newest_snapshot_covers() {
     assert_eq!(store.load().unwrap().entries, []);
     store.append(&[entry(11, 2)], None).unwrap();
     drop(store);
-    assert_eq!(reload(folder.path()).entries, [entry(11, 2)]);
+    assert_eq!(reload(directory.path()).entries, [entry(11, 2)]);
 }
 
 #[test]
 fn a_snapshot_of_another_master_replaces_the_log() {
     for (own, at) in [(0, 20), (9, 20), (9, 8)] {
-        let folder = tempfile::tempdir().unwrap();
-        let mut store = open(folder.path());
+        let directory = tempfile::tempdir().unwrap();
+        let mut store = open(directory.path());
         if own > 0 {
             store.append(&entries(1..=own, 1), Some(hard_state(1, 3, 4))).unwrap();
         }
@@ -129,15 +129,15 @@ fn a_snapshot_of_another_master_replaces_the_log() {
         assert_eq!(after.hard_state, hard_state(2, 0, at));
         store.append(&[entry(at + 1, 2)], Some(hard_state(3, 2, at))).unwrap();
         drop(store);
-        let stored = reload(folder.path());
+        let stored = reload(directory.path());
         assert_eq!((stored.entries, stored.hard_state), (vec![entry(at + 1, 2)], hard_state(3, 2, at)));
     }
 }
 
 #[test]
 fn a_snapshot_that_is_not_newer_changes_nothing_and_one_that_contradicts_is_refused() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut store = open(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let mut store = open(directory.path());
     store.append(&entries(1..=9, 1), Some(hard_state(1, 1, 9))).unwrap();
     store.save_snapshot(&snapshot(6, 1)).unwrap();
     store.compact(6).unwrap();
@@ -149,53 +149,53 @@ fn a_snapshot_that_is_not_newer_changes_nothing_and_one_that_contradicts_is_refu
     }
     assert_eq!(store.load().unwrap(), before);
     drop(store);
-    assert_eq!(reload(folder.path()), before);
+    assert_eq!(reload(directory.path()), before);
 }
 
 #[test]
 fn the_newest_two_snapshots_are_kept() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut store = open(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let mut store = open(directory.path());
     store.append(&entries(1..=12, 1), Some(hard_state(1, 1, 12))).unwrap();
     for index in [2, 9, 10, 11] {
         store.save_snapshot(&snapshot(index, 1)).unwrap();
     }
     let expected = ["ACKNOWLEDGED", "FORMAT", "LOCK", "log.redb", "snapshot-10-1.akrida", "snapshot-11-1.akrida"];
-    assert_eq!(names(folder.path()), expected);
+    assert_eq!(names(directory.path()), expected);
 }
 
 #[test]
 fn a_purged_store_is_as_new_but_for_whose_it_is() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut store = open(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let mut store = open(directory.path());
     store.set_identity(identity("one")).unwrap();
     store.append(&entries(1..=9, 1), Some(hard_state(1, 1, 9))).unwrap();
     store.save_snapshot(&snapshot(6, 1)).unwrap();
     store.compact(6).unwrap();
     store.purge().unwrap();
     assert_eq!((store.load().unwrap(), store.identity()), (Stored::default(), Some(identity("one"))));
-    assert_eq!(names(folder.path()), ["ACKNOWLEDGED", "FORMAT", "LOCK", "log.redb"]);
+    assert_eq!(names(directory.path()), ["ACKNOWLEDGED", "FORMAT", "LOCK", "log.redb"]);
     store.append(&[entry(1, 5)], None).unwrap();
     drop(store);
-    assert_eq!(reload(folder.path()).entries, [entry(1, 5)]);
+    assert_eq!(reload(directory.path()).entries, [entry(1, 5)]);
 }
 
 #[test]
 fn a_backup_is_read_as_it_was_written() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("cluster.backup");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("cluster.backup");
     for members in [b"".as_slice(), b"members"] {
         write_backup(&path, &snapshot(8, 3), members).unwrap();
         let (state, found) = read_backup(&path).unwrap();
         assert_eq!((state, &found[..]), (snapshot(8, 3), members));
     }
-    assert_eq!(names(folder.path()), ["cluster.backup"]);
+    assert_eq!(names(directory.path()), ["cluster.backup"]);
 }
 
 #[test]
 fn a_backup_goes_where_a_link_leads_and_leaves_what_others_put_beside_it_alone() {
-    let folder = tempfile::tempdir().unwrap();
-    let [link, target, theirs] = ["link", "target", "theirs"].map(|name| folder.path().join(name));
+    let directory = tempfile::tempdir().unwrap();
+    let [link, target, theirs] = ["link", "target", "theirs"].map(|name| directory.path().join(name));
     std::os::unix::fs::symlink(&target, &link).unwrap();
     write_backup(&link, &snapshot(8, 3), b"members").unwrap();
     assert!(std::fs::symlink_metadata(&link).unwrap().is_symlink(), "as /dev/stdout is");
@@ -203,9 +203,9 @@ fn a_backup_goes_where_a_link_leads_and_leaves_what_others_put_beside_it_alone()
     assert_eq!(std::fs::metadata(&target).unwrap().permissions().mode() & 0o777, 0o600);
 
     std::fs::write(&theirs, "theirs").unwrap();
-    std::os::unix::fs::symlink(&theirs, folder.path().join("target.tmp")).unwrap();
+    std::os::unix::fs::symlink(&theirs, directory.path().join("target.tmp")).unwrap();
     write_backup(&target, &snapshot(9, 3), b"members").unwrap();
     assert_eq!(std::fs::read(&theirs).unwrap(), b"theirs");
     assert_eq!(read_backup(&target).unwrap().0, snapshot(9, 3));
-    assert_eq!(names(folder.path()), ["link", "target", "theirs"]);
+    assert_eq!(names(directory.path()), ["link", "target", "theirs"]);
 }

@@ -8,18 +8,18 @@ use raft::eraftpb::{ConfState, Entry, HardState};
 
 mod contents;
 mod damage;
+mod directory;
 mod earlier;
-mod folder;
 mod model;
 mod processes;
 
-fn open(folder: &Path) -> RedbStore {
-    RedbStore::open(folder).unwrap()
+fn open(directory: &Path) -> RedbStore {
+    RedbStore::open(directory).unwrap()
 }
 
 /// What is there after the store was closed.
-fn reload(folder: &Path) -> Stored {
-    open(folder).load().unwrap()
+fn reload(directory: &Path) -> Stored {
+    open(directory).load().unwrap()
 }
 
 fn entry(index: u64, term: u64) -> Entry {
@@ -40,7 +40,7 @@ fn snapshot(index: u64, term: u64) -> StoredSnapshot {
     StoredSnapshot { index, term, conf_state, data: format!("the state as of {index}").into_bytes().into() }
 }
 
-fn copy_folder(from: &Path, to: &Path) {
+fn copy_directory(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for file in std::fs::read_dir(from).unwrap() {
         let file = file.unwrap();

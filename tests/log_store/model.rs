@@ -130,19 +130,19 @@ proptest! {
 
     #[test]
     fn a_store_holds_what_a_store_in_memory_would(steps in prop::collection::vec(step(), 1..40)) {
-        let folder = tempfile::tempdir().unwrap();
-        let mut store = open(folder.path());
+        let directory = tempfile::tempdir().unwrap();
+        let mut store = open(directory.path());
         let mut model = Model::default();
         for step in &steps {
             if matches!(step, Step::Reopen) {
                 drop(store);
-                store = open(folder.path());
+                store = open(directory.path());
                 prop_assert_eq!(&store.load().unwrap(), &model.stored, "after a restart");
             }
             model.take(&mut store, step).unwrap();
             prop_assert_eq!(&store.load().unwrap(), &model.stored, "after {:?}", step);
         }
         drop(store);
-        prop_assert_eq!(&open(folder.path()).load().unwrap(), &model.stored);
+        prop_assert_eq!(&open(directory.path()).load().unwrap(), &model.stored);
     }
 }

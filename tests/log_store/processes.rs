@@ -9,22 +9,22 @@ use std::process::{Child, Command, Stdio};
 
 use akrida::raft::store::{LogStore, RedbStore, StoreError};
 
-use super::{copy_folder, entries, entry, hard_state, open, reload, snapshot};
+use super::{copy_directory, entries, entry, hard_state, open, reload, snapshot};
 use crate::support::relaunch::exact;
 
 /// Tells the other process what to do, in which directory.
 const TASK: &str = "AKRIDA_TEST_STORE_TASK";
-const FOLDER: &str = "AKRIDA_TEST_STORE_FOLDER";
+const DIRECTORY: &str = "AKRIDA_TEST_STORE_FOLDER";
 
 /// The body of the other process. Without a task, as among the other tests, there is nothing to do.
 #[test]
 fn in_another_process() {
     let Ok(task) = std::env::var(TASK) else { return };
-    let folder = PathBuf::from(std::env::var_os(FOLDER).unwrap());
+    let directory = PathBuf::from(std::env::var_os(DIRECTORY).unwrap());
     let outcome = match task.as_str() {
-        "open" => RedbStore::open(&folder).map(drop),
-        "write" => write(&folder, true),
-        "fill" => write(&folder, false),
+        "open" => RedbStore::open(&directory).map(drop),
+        "write" => write(&directory, true),
+        "fill" => write(&directory, false),
         other => panic!("no task {other}"),
     };
     println!("\nended: {}", outcome.map_or_else(|error| error.to_string(), |()| "well".to_owned()));
@@ -32,8 +32,8 @@ fn in_another_process() {
 
 /// Appends for ever, and says after each append what is acknowledged. Saves snapshots and compacts, unless the log is to
 /// grow.
-fn write(folder: &Path, compacts: bool) -> Result<(), StoreError> {
-    let mut store = RedbStore::open(folder)?;
+fn write(directory: &Path, compacts: bool) -> Result<(), StoreError> {
+    let mut store = RedbStore::open(directory)?;
     let mut last = store.load()?.entries.last().map_or(0, |entry| entry.index);
     let turn = |store: &mut RedbStore, last: u64| {
         store.append(&entries(last + 1..=last + 3, 1), Some(hard_state(1, 1, last)))?;
@@ -54,11 +54,11 @@ fn write(folder: &Path, compacts: bool) -> Result<(), StoreError> {
     }
 }
 
-fn command(program: &str, arguments: &[&str], task: &str, folder: &Path) -> Command {
+fn command(program: &str, arguments: &[&str], task: &str, directory: &Path) -> Command {
     let mut command = Command::new(program);
     let test = exact(module_path!(), "in_another_process");
     command.args(arguments).args(["--exact", &test, "--nocapture"]);
-    command.env(TASK, task).env(FOLDER, folder).stdout(Stdio::piped()).stderr(Stdio::null());
+    command.env(TASK, task).env(DIRECTORY, directory).stdout(Stdio::piped()).stderr(Stdio::null());
     command
 }
 
@@ -87,17 +87,17 @@ fn listen(child: &mut Child, until: usize) -> (u64, String) {
 
 #[test]
 fn what_a_killed_process_had_acknowledged_is_there() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let mut random = fastrand::Rng::with_seed(3);
     let mut acknowledged = 0;
     for _ in 0..12 {
-        let mut child = command(&this_program(), &[], "write", folder.path()).spawn().unwrap();
+        let mut child = command(&this_program(), &[], "write", directory.path()).spawn().unwrap();
         let (last, _) = listen(&mut child, random.usize(1..40));
         child.kill().unwrap();
         child.wait().unwrap();
         assert!(last > acknowledged, "{last}");
         acknowledged = last;
-        let stored = reload(folder.path());
+        let stored = reload(directory.path());
         let first = stored.entries[0].index;
         let end = stored.entries.last().unwrap().index;
         assert!(end >= acknowledged, "{end} after {acknowledged}");
@@ -109,31 +109,31 @@ fn what_a_killed_process_had_acknowledged_is_there() {
 
 #[test]
 fn a_full_disk_is_an_error_and_nothing_acknowledged_is_lost() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     // The limit on the size of a file stands for the end of the disk; without the trap it would be a signal.
     let script = r#"trap "" XFSZ; ulimit -f 250; exec "$0" "$@""#;
     let program = this_program();
-    let mut child = command("sh", &["-c", script, &program], "fill", folder.path()).spawn().unwrap();
+    let mut child = command("sh", &["-c", script, &program], "fill", directory.path()).spawn().unwrap();
     let (last, ended) = listen(&mut child, usize::MAX);
-    assert!(ended.contains("cannot") && ended.contains(folder.path().to_str().unwrap()), "{ended}");
+    assert!(ended.contains("cannot") && ended.contains(directory.path().to_str().unwrap()), "{ended}");
     assert!(child.wait().unwrap().success());
-    let stored = reload(folder.path());
+    let stored = reload(directory.path());
     assert!(stored.entries.last().unwrap().index >= last && last > 0, "{last}");
-    open(folder.path()).append(&[entry(stored.entries.last().unwrap().index + 1, 1)], None).unwrap();
+    open(directory.path()).append(&[entry(stored.entries.last().unwrap().index + 1, 1)], None).unwrap();
 }
 
 #[test]
 fn a_folder_that_another_process_has_is_refused() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut child = command(&this_program(), &[], "write", folder.path()).spawn().unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let mut child = command(&this_program(), &[], "write", directory.path()).spawn().unwrap();
     let id = child.id();
     listen(&mut child, 1);
-    let error = RedbStore::open(folder.path()).err();
+    let error = RedbStore::open(directory.path()).err();
     child.kill().unwrap();
     child.wait().unwrap();
     let error = error.expect("a refusal").to_string();
     assert!(error.contains(&format!("in use by process {id}")), "{error}");
-    open(folder.path());
+    open(directory.path());
 }
 
 #[test]
@@ -152,28 +152,28 @@ fn a_read_only_folder_is_an_error_that_names_it() {
     fs::copy(std::env::current_exe().unwrap(), &program).unwrap();
     fs::set_permissions(&program, Permissions::from_mode(0o755)).unwrap();
     let is_root = fs::metadata(outer.path()).unwrap().uid() == 0;
-    for folder in [&empty, &used] {
-        fs::set_permissions(folder, Permissions::from_mode(0o555)).unwrap();
-        let mut command = command(program.to_str().unwrap(), &[], "open", folder);
+    for directory in [&empty, &used] {
+        fs::set_permissions(directory, Permissions::from_mode(0o555)).unwrap();
+        let mut command = command(program.to_str().unwrap(), &[], "open", directory);
         if is_root {
             command.uid(65_534).gid(65_534).current_dir("/");
         }
         let mut child = command.spawn().unwrap();
         let (_, ended) = listen(&mut child, usize::MAX);
         child.wait().unwrap();
-        fs::set_permissions(folder, Permissions::from_mode(0o755)).unwrap();
-        assert!(ended.contains("Permission denied") && ended.contains(folder.to_str().unwrap()), "{ended}");
+        fs::set_permissions(directory, Permissions::from_mode(0o755)).unwrap();
+        assert!(ended.contains("Permission denied") && ended.contains(directory.to_str().unwrap()), "{ended}");
     }
 }
 
 #[test]
 fn a_copy_of_a_running_folder_is_whole_or_refused() {
-    let [folder, copy] = [(); 2].map(|()| tempfile::tempdir().unwrap());
-    let mut child = command(&this_program(), &[], "write", folder.path()).spawn().unwrap();
+    let [directory, copy] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let mut child = command(&this_program(), &[], "write", directory.path()).spawn().unwrap();
     let (last, _) = listen(&mut child, 20);
     assert!(last > 0, "the other process wrote nothing");
     child.kill().unwrap();
     child.wait().unwrap();
-    copy_folder(folder.path(), copy.path());
-    assert_eq!(reload(copy.path()), reload(folder.path()));
+    copy_directory(directory.path(), copy.path());
+    assert_eq!(reload(copy.path()), reload(directory.path()));
 }

@@ -13,16 +13,16 @@ use crate::system::documentation::{PROGRAM, blocks, sources};
 fn follow(page: &str, files: &[(&str, &str)]) {
     let text = fs::read_to_string(sources().join("docs").join(page)).unwrap();
     let lines: Vec<String> = blocks(&text, "console").iter().flat_map(|block| block.lines()).map(typed).collect();
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     assert!(!lines.is_empty(), "{page} has nothing to type");
     for (name, source) in [("config", "config"), ("scenarios", "scenarios")].iter().chain(files) {
-        symlink(sources().join(source), folder.path().join(name)).unwrap();
+        symlink(sources().join(source), directory.path().join(name)).unwrap();
     }
     let programs = Path::new(PROGRAM).parent().unwrap().display().to_string();
     let script = format!("set -ex\nip link set lo up\nPATH={programs}:$PATH\n{}\n", lines.join("\n"));
     let mut host = Command::new("unshare");
-    host.args(["--net", "--pid", "--fork", "--kill-child", "bash", "-c", &script]).current_dir(folder.path());
-    let output = host.env("HOME", folder.path()).output().unwrap();
+    host.args(["--net", "--pid", "--fork", "--kill-child", "bash", "-c", &script]).current_dir(directory.path());
+    let output = host.env("HOME", directory.path()).output().unwrap();
     let said = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
     assert!(output.status.success(), "{page}\n{script}\n{said}");
 }

@@ -36,8 +36,8 @@ fn a_leader_that_is_cut_off_costs_no_request_through_haproxy() {
 
 #[test]
 fn keepalived_accepts_the_documented_pair() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("keepalived.conf");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("keepalived.conf");
     std::fs::write(&file, documented_pair()).unwrap();
     // It wants to see the interface that the text names.
     let host = Network::enter(1);

@@ -15,11 +15,11 @@ fn profile() -> &'static str {
 /// See `check.sh` for what is held there.
 #[test]
 fn a_package_is_installed_used_upgraded_and_removed() {
-    let folder = tempfile::tempdir().unwrap();
-    let package = folder.path().join("akrida.deb");
+    let directory = tempfile::tempdir().unwrap();
+    let package = directory.path().join("akrida.deb");
     let mut make = Command::new(sources().join("scripts/package-deb.sh"));
     succeed(make.args(["--profile", profile()]).arg(&package).args(["--fast", "--compress-type=gz"]));
-    fs::copy(sources().join("tests/privileged/package/check.sh"), folder.path().join("check.sh")).unwrap();
-    let said = succeed(Command::new(sources().join("tests/privileged/package/boot.sh")).arg(folder.path()));
+    fs::copy(sources().join("tests/privileged/package/check.sh"), directory.path().join("check.sh")).unwrap();
+    let said = succeed(Command::new(sources().join("tests/privileged/package/boot.sh")).arg(directory.path()));
     assert!(said.ends_with("all is well\n"), "{said}");
 }

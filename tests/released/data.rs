@@ -62,10 +62,10 @@ fn restore_backup((release, runs): (&str, usize)) {
         .args(["--no-same-owner", "-xzf"])
         .arg(file_of(release, "backup.tar.gz"))
         .arg("-C")
-        .arg(cluster.folder()));
+        .arg(cluster.directory()));
     let mut restore = cluster.command(&["cluster", "restore", "cluster.backup", "--config", "masters.yml"]);
     run(restore.env("AKRIDA_NODE", cluster.name(0)).env("AKRIDA_DATA_DIR", "restored"));
-    fs::rename(cluster.folder().join("restored").join(cluster.name(0)), cluster.data(0)).expect("the restored data");
+    fs::rename(cluster.directory().join("restored").join(cluster.name(0)), cluster.data(0)).expect("the restored data");
     cluster.start_master(0);
     assert_released_responses(&cluster, release, runs);
     assert_secret_is_decrypted(&mut cluster, release);

@@ -17,7 +17,7 @@ fn columns_and_keys_of_reports_stay() {
         "-u 2 -r 50 -t 2s --stop-timeout 60 --csv out --json-file entries --junit junit.xml --html report.html -H";
     let ended = akrida.run(&options.split(' ').chain([target.url()]).collect::<Vec<_>>());
     let read = |file: &str| {
-        fs::read_to_string(akrida.folder().join(file))
+        fs::read_to_string(akrida.directory().join(file))
             .unwrap_or_else(|error| panic!("{file}: {error}\n{}", ended.stderr))
     };
 

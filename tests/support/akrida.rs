@@ -10,7 +10,7 @@ use tempfile::TempDir;
 /// A directory with a scenario, and the program to run in it.
 #[derive(Debug)]
 pub struct Akrida {
-    folder: TempDir,
+    directory: TempDir,
     /// A program that brings its own users; that of the scenario file if none.
     program: Option<PathBuf>,
 }
@@ -31,20 +31,20 @@ pub struct Ended {
 impl Akrida {
     /// A directory that holds `scenario.yml`.
     pub fn with_scenario(text: &str) -> Self {
-        let folder = tempfile::Builder::new().prefix("akrida-").tempdir().expect("a temporary folder");
-        fs::write(folder.path().join("scenario.yml"), text).expect("a file");
-        Self { folder, program: None }
+        let directory = tempfile::Builder::new().prefix("akrida-").tempdir().expect("a temporary folder");
+        fs::write(directory.path().join("scenario.yml"), text).expect("a file");
+        Self { directory, program: None }
     }
 
     /// An empty directory, and a program that brings its own users.
     pub fn of_program(program: PathBuf) -> Self {
-        let folder = tempfile::Builder::new().prefix("akrida-").tempdir().expect("a temporary folder");
-        Self { folder, program: Some(program) }
+        let directory = tempfile::Builder::new().prefix("akrida-").tempdir().expect("a temporary folder");
+        Self { directory, program: Some(program) }
     }
 
     /// The directory.
-    pub fn folder(&self) -> &Path {
-        self.folder.path()
+    pub fn directory(&self) -> &Path {
+        self.directory.path()
     }
 
     /// Runs the scenario headless with these arguments.
@@ -58,7 +58,7 @@ impl Akrida {
         let mut limited = Command::new("prlimit");
         limited.args([limit, "--"]);
         let command = self.command(arguments);
-        limited.arg(command.get_program()).args(command.get_args()).current_dir(self.folder());
+        limited.arg(command.get_program()).args(command.get_args()).current_dir(self.directory());
         let output = limited.stdin(Stdio::null()).output().expect("prlimit (util-linux) is part of every Debian");
         self.ended(output)
     }
@@ -80,13 +80,13 @@ impl Akrida {
         if self.program.is_none() && !arguments.contains(&"-f") {
             command.args(["-f", "scenario.yml"]);
         }
-        command.current_dir(self.folder()).args(["--headless", "--only-summary", "--summary-json", "out.json"]);
+        command.current_dir(self.directory()).args(["--headless", "--only-summary", "--summary-json", "out.json"]);
         command.args(arguments);
         command
     }
 
     fn summary_file(&self) -> PathBuf {
-        self.folder().join("out.json")
+        self.directory().join("out.json")
     }
 
     /// What a command left behind.

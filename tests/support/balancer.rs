@@ -29,7 +29,7 @@ pub enum Kind {
 /// A running balancer; it is stopped when it is dropped.
 #[derive(Debug)]
 pub struct Balancer {
-    folder: TempDir,
+    directory: TempDir,
     plain_port: u16,
     tls_port: u16,
     stats_port: u16,
@@ -47,25 +47,25 @@ impl Balancer {
 
     /// The same on these ports: without TLS, with it, and for its statistics.
     pub fn start_on(kind: Kind, masters: &[String; 3], ports: impl Fn() -> [u16; 3]) -> Self {
-        let folder = tempfile::Builder::new().prefix("balancer-").tempdir().expect("a temporary folder");
-        make_certificates(folder.path());
+        let directory = tempfile::Builder::new().prefix("balancer-").tempdir().expect("a temporary folder");
+        make_certificates(directory.path());
         for _ in 0..ATTEMPTS {
             let ports = ports();
-            kind.configure(folder.path(), masters, ports);
-            let checked = kind.check(folder.path());
+            kind.configure(directory.path(), masters, ports);
+            let checked = kind.check(directory.path());
             assert!(checked.status.success(), "{}", text_of(&checked));
-            let log = File::create(folder.path().join("output.log")).expect("a file");
-            let mut command = kind.command(folder.path());
+            let log = File::create(directory.path().join("output.log")).expect("a file");
+            let mut command = kind.command(directory.path());
             let mut process = command.stdout(Stdio::null()).stderr(log).spawn().expect("it was there a moment ago");
             let [plain_port, tls_port, stats_port] = ports;
             // It opens its ports one after the other.
             if ports.iter().all(|port| listens(&mut process, *port)) {
-                return Self { folder, plain_port, tls_port, stats_port, process };
+                return Self { directory, plain_port, tls_port, stats_port, process };
             }
             let _ = process.kill();
             let _ = process.wait();
         }
-        let said = fs::read_to_string(folder.path().join("output.log"));
+        let said = fs::read_to_string(directory.path().join("output.log"));
         panic!("{kind:?} does not start: {}", said.unwrap_or_default());
     }
 
@@ -86,7 +86,7 @@ impl Balancer {
 
     /// The certificate (PEM) of the authority that signed its own.
     pub fn authority(&self) -> PathBuf {
-        self.folder.path().join("ca.pem")
+        self.directory.path().join("ca.pem")
     }
 
     /// The address of its port without TLS.
@@ -121,8 +121,8 @@ impl Kind {
     }
 
     /// Writes the shipped file for these masters and ports into a directory with certificates.
-    pub fn configure(self, folder: &Path, masters: &[String; 3], [plain, tls, stats]: [u16; 3]) {
-        let root = folder.display();
+    pub fn configure(self, directory: &Path, masters: &[String; 3], [plain, tls, stats]: [u16; 3]) {
+        let root = directory.display();
         let mut elsewhere: Vec<_> =
             SHIPPED_MASTERS.iter().zip(masters).map(|(shipped, own)| ((*shipped).to_owned(), own.clone())).collect();
         let mut replace = |shipped: &str, own: String| elsewhere.push((shipped.to_owned(), own));
@@ -140,7 +140,7 @@ impl Kind {
                 replace("/etc/ssl/private/locust.pem", format!("{root}/both.pem"));
                 replace("bind 127.0.0.1:8404", format!("bind 127.0.0.1:{stats}"));
                 replace("/run/haproxy/admin.sock", format!("{root}/admin.sock"));
-                if !is_root(folder) {
+                if !is_root(directory) {
                     replace("    user haproxy\n    group haproxy\n", String::new());
                 }
             }
@@ -149,39 +149,39 @@ impl Kind {
             assert_eq!(text.matches(shipped).count(), 1, "{shipped} does not stand in the file once");
             text.replace(shipped, own)
         });
-        let both = ["server.pem", "server.key"].map(|file| fs::read(folder.join(file)).expect("a certificate"));
-        fs::write(folder.join("both.pem"), both.concat()).expect("a file");
+        let both = ["server.pem", "server.key"].map(|file| fs::read(directory.join(file)).expect("a certificate"));
+        fs::write(directory.join("both.pem"), both.concat()).expect("a file");
         match self {
             Self::Nginx => {
-                fs::write(folder.join("locust-lb.conf"), text).expect("a file");
-                fs::write(folder.join("main.conf"), nginx_main(folder)).expect("a file");
+                fs::write(directory.join("locust-lb.conf"), text).expect("a file");
+                fs::write(directory.join("main.conf"), nginx_main(directory)).expect("a file");
             }
-            Self::Haproxy => fs::write(folder.join("haproxy.cfg"), text).expect("a file"),
+            Self::Haproxy => fs::write(directory.join("haproxy.cfg"), text).expect("a file"),
         }
     }
 
     /// What the balancer itself says of its configuration.
-    pub fn check(self, folder: &Path) -> Output {
+    pub fn check(self, directory: &Path) -> Output {
         let flag = match self {
             Self::Nginx => "-t",
             Self::Haproxy => "-c",
         };
-        self.command(folder).arg(flag).output().expect("it answered a moment ago")
+        self.command(directory).arg(flag).output().expect("it answered a moment ago")
     }
 
-    fn command(self, folder: &Path) -> Command {
+    fn command(self, directory: &Path) -> Command {
         let mut command = match self {
             Self::Nginx => Command::new(program("nginx")),
             Self::Haproxy => Command::new(program("haproxy")),
         };
         match self {
             Self::Nginx => {
-                command.arg("-p").arg(folder).arg("-c").arg(folder.join("main.conf"));
-                command.arg("-e").arg(folder.join("error.log"));
+                command.arg("-p").arg(directory).arg("-c").arg(directory.join("main.conf"));
+                command.arg("-e").arg(directory.join("error.log"));
             }
             // In the foreground, without a master process.
             Self::Haproxy => {
-                command.arg("-db").arg("-f").arg(folder.join("haproxy.cfg"));
+                command.arg("-db").arg("-f").arg(directory.join("haproxy.cfg"));
             }
         }
         command.stdin(Stdio::null());
@@ -207,9 +207,9 @@ pub fn text_of(output: &Output) -> String {
 }
 
 /// What Debian's nginx.conf has around the shipped file, with everything in one directory.
-fn nginx_main(folder: &Path) -> String {
-    let root = folder.display();
-    let user = user_line(folder);
+fn nginx_main(directory: &Path) -> String {
+    let root = directory.display();
+    let user = user_line(directory);
     format!(
         "{user}
 daemon off;

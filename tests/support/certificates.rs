@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 /// Writes an authority, `ca.pem`, and a certificate signed by it for `127.0.0.1`, `localhost` and `shop.invalid`,
 /// `server.pem` with `server.key`: clients refuse an authority's certificate as that of a server.
-pub fn make_certificates(folder: &Path) {
+pub fn make_certificates(directory: &Path) {
     let configuration = "\
 [req]
 distinguished_name = name
@@ -22,10 +22,10 @@ basicConstraints = critical, CA:FALSE
 extendedKeyUsage = serverAuth
 subjectAltName = DNS:localhost, DNS:shop.invalid, IP:127.0.0.1
 ";
-    fs::write(folder.join("openssl.cnf"), configuration).expect("the configuration of openssl");
+    fs::write(directory.join("openssl.cnf"), configuration).expect("the configuration of openssl");
     let make = |arguments: &str| {
         let mut openssl = Command::new("openssl");
-        openssl.current_dir(folder).stdin(Stdio::null());
+        openssl.current_dir(directory).stdin(Stdio::null());
         let output = openssl.args(arguments.split_whitespace()).output();
         let output = output.expect("openssl is missing: run scripts/test.sh, which installs it");
         assert!(output.status.success(), "openssl {arguments}: {}", String::from_utf8_lossy(&output.stderr));

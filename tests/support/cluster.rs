@@ -40,7 +40,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// Masters that share a configuration file, and workers.
 #[derive(Debug)]
 pub struct Cluster {
-    folder: TempDir,
+    directory: TempDir,
     masters: Vec<Node>,
     workers: Vec<Node>,
     arguments: Vec<String>,
@@ -58,15 +58,15 @@ impl Cluster {
 
     /// The same with other options.
     pub fn start(options: &Options, workers: &[&str]) -> Self {
-        let folder = tempfile::Builder::new().prefix("akrida-cluster-").tempdir().expect("a temporary folder");
+        let directory = tempfile::Builder::new().prefix("akrida-cluster-").tempdir().expect("a temporary folder");
         let ports = free_ports(options.masters * 4 + workers.len() * 2);
         let (link_ports, others) = ports.split_at(options.masters);
         let (web_ports, watch_ports) = others.split_at(options.masters);
         let mut watch_ports = watch_ports.chunks(2);
-        fs::write(folder.path().join("masters.yml"), masters_file(options, link_ports, web_ports)).expect("a file");
+        fs::write(directory.path().join("masters.yml"), masters_file(options, link_ports, web_ports)).expect("a file");
         for worker in workers {
             let text = worker_file(worker, options, link_ports);
-            fs::write(folder.path().join(format!("{worker}.yml")), text).expect("a file");
+            fs::write(directory.path().join(format!("{worker}.yml")), text).expect("a file");
         }
         let mut node = |name: &str, host: String, web_port| {
             let of_it = options.variables.iter().filter(|[node, ..]| node == name);
@@ -82,12 +82,13 @@ impl Cluster {
         if options.people.is_empty() {
             arguments.extend(options.login.iter().map(|login| format!("--web-auth={login}")));
         }
-        if let Some(folder) = &options.https {
-            let folder = folder.display();
-            arguments.extend([format!("--tls-cert={folder}/server.pem"), format!("--tls-key={folder}/server.key")]);
+        if let Some(directory) = &options.https {
+            let directory = directory.display();
+            arguments
+                .extend([format!("--tls-cert={directory}/server.pem"), format!("--tls-key={directory}/server.key")]);
         }
         let (login, https) = (options.login.clone(), options.https.clone());
-        let mut cluster = Self { folder, masters, workers: workers_to_be, arguments, network, login, https };
+        let mut cluster = Self { directory, masters, workers: workers_to_be, arguments, network, login, https };
         (0..cluster.masters.len()).for_each(|master| cluster.start_master(master));
         cluster.leader();
         (0..workers.len()).for_each(|worker| cluster.start_worker(worker));
@@ -96,8 +97,8 @@ impl Cluster {
     }
 
     /// The directory of all files.
-    pub fn folder(&self) -> &Path {
-        self.folder.path()
+    pub fn directory(&self) -> &Path {
+        self.directory.path()
     }
 
     /// Starts a master that does not run.
@@ -108,17 +109,17 @@ impl Cluster {
         let mut arguments = ["--config", &config, "--node", &name].map(str::to_owned).to_vec();
         arguments.extend(self.arguments.iter().map(|argument| argument.replace("{}", &name)));
         let arguments: Vec<_> = arguments.iter().map(String::as_str).collect();
-        let folder = self.folder.path();
+        let directory = self.directory.path();
         match &self.network {
-            Some(network) => network.within(master, || node.start(folder, &arguments)),
-            None => node.start(folder, &arguments),
+            Some(network) => network.within(master, || node.start(directory, &arguments)),
+            None => node.start(directory, &arguments),
         }
     }
 
     /// Starts a worker that does not run.
     pub fn start_worker(&mut self, worker: usize) {
         let node = &mut self.workers[worker];
-        node.start(self.folder.path(), &["--config", &format!("{}.yml", node.name)]);
+        node.start(self.directory.path(), &["--config", &format!("{}.yml", node.name)]);
     }
 
     /// Kills a master at once.
@@ -214,7 +215,7 @@ impl Cluster {
 
     /// Deletes the data of a master that does not run.
     pub fn wipe_master(&mut self, master: usize) {
-        fs::remove_dir_all(self.folder.path().join("data").join(&self.masters[master].name)).expect("its data");
+        fs::remove_dir_all(self.directory.path().join("data").join(&self.masters[master].name)).expect("its data");
     }
 
     /// Waits until a master says that it leads, and says which.
@@ -271,7 +272,9 @@ impl Cluster {
         let login = self.login.as_ref().map(|login| format!("Basic {}", BASE64_STANDARD.encode(login)));
         let headers: Vec<_> = login.iter().map(|login| ("authorization", login.as_str())).collect();
         match &self.https {
-            Some(folder) => TlsClient::new(node.web_port, &folder.join("ca.pem")).send("GET", path, &headers, b"").ok(),
+            Some(directory) => {
+                TlsClient::new(node.web_port, &directory.join("ca.pem")).send("GET", path, &headers, b"").ok()
+            }
             None => raw_http::send(&self.url(master), "GET", path, &headers, b"").ok(),
         }
     }
@@ -301,9 +304,9 @@ impl Cluster {
     /// The program with these arguments, in the directory of the cluster.
     pub fn command(&self, arguments: &[&str]) -> Command {
         let mut command = program();
-        command.current_dir(self.folder.path()).args(arguments);
+        command.current_dir(self.directory.path()).args(arguments);
         command.envs(self.login.iter().map(|login| ("AKRIDA_WEB_AUTH", login)));
-        command.envs(self.https.iter().map(|folder| ("AKRIDA_MASTERS_CA", folder.join("ca.pem"))));
+        command.envs(self.https.iter().map(|directory| ("AKRIDA_MASTERS_CA", directory.join("ca.pem"))));
         command
     }
 
@@ -331,7 +334,7 @@ impl Cluster {
     pub fn logs(&self) -> String {
         let mut all = String::new();
         for node in self.masters.iter().chain(&self.workers) {
-            let text = fs::read_to_string(node.log_file(self.folder.path())).unwrap_or_default();
+            let text = fs::read_to_string(node.log_file(self.directory.path())).unwrap_or_default();
             let lines: Vec<_> = text.lines().collect();
             let last = &lines[lines.len().saturating_sub(40)..];
             let _ = writeln!(all, "== {}\n{}", node.name, last.join("\n"));
@@ -341,12 +344,12 @@ impl Cluster {
 
     /// The whole log of a worker.
     pub fn worker_log(&self, worker: usize) -> String {
-        fs::read_to_string(self.workers[worker].log_file(self.folder.path())).unwrap_or_default()
+        fs::read_to_string(self.workers[worker].log_file(self.directory.path())).unwrap_or_default()
     }
 
     /// The whole log of a master.
     pub fn master_log(&self, master: usize) -> String {
-        fs::read_to_string(self.masters[master].log_file(self.folder.path())).unwrap_or_default()
+        fs::read_to_string(self.masters[master].log_file(self.directory.path())).unwrap_or_default()
     }
 }
 

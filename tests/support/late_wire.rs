@@ -12,7 +12,7 @@ use super::waiting::gets_to;
 #[derive(Debug)]
 pub(super) struct LateWire {
     programs: Vec<Child>,
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl LateWire {
@@ -21,12 +21,12 @@ impl LateWire {
     /// # Panics
     /// Without the rights of root, or when a program is missing.
     pub(super) fn between([one, other]: [&str; 2], delay_ms: u32, jitter_ms: u32) -> Self {
-        let folder = tempfile::Builder::new().prefix("akrida-wire-").tempdir().expect("a temporary folder");
-        let place = folder.path().display().to_string();
+        let directory = tempfile::Builder::new().prefix("akrida-wire-").tempdir().expect("a temporary folder");
+        let place = directory.path().display().to_string();
         let switch = started("vde_switch", &["--hub", "--tap", one, "--sock", &place], one);
         let (ends, delay) = (format!("{place}:tap://{other}"), format!("{delay_ms}+{jitter_ms}"));
         let wire = started("wirefilter", &["--nofifo", "-v", &ends, "-d", &delay], other);
-        Self { programs: vec![wire, switch], _folder: folder }
+        Self { programs: vec![wire, switch], _directory: directory }
     }
 }
 

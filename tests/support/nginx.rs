@@ -35,7 +35,7 @@ pub const HTTP2_REQUESTS: usize = 10;
 /// | `/slow` | 200, 5 KiB in about 5 seconds |
 #[derive(Debug)]
 pub struct Nginx {
-    folder: TempDir,
+    directory: TempDir,
     program: PathBuf,
     port: u16,
     tls_port: u16,
@@ -50,20 +50,20 @@ impl Nginx {
     /// With a clear message if nginx or openssl is missing or does not start.
     pub fn start() -> Self {
         let program = super::balancer::program("nginx");
-        let folder = tempfile::Builder::new().prefix("nginx-").tempdir().expect("a temporary folder");
-        fs::write(folder.path().join("big"), vec![b'x'; BIG_BYTES]).expect("the file /big");
-        fs::write(folder.path().join("slow"), vec![b'x'; SLOW_BYTES]).expect("the file /slow");
-        make_certificates(folder.path());
+        let directory = tempfile::Builder::new().prefix("nginx-").tempdir().expect("a temporary folder");
+        fs::write(directory.path().join("big"), vec![b'x'; BIG_BYTES]).expect("the file /big");
+        fs::write(directory.path().join("slow"), vec![b'x'; SLOW_BYTES]).expect("the file /slow");
+        make_certificates(directory.path());
         for _ in 0..ATTEMPTS {
             let ports @ [port, tls_port, http2_port] = [0; 3].map(|_| free_ports(1)[0]);
             // An attempt that failed leaves its sockets behind.
-            let _ = ["http.sock", "https.sock"].map(|name| fs::remove_file(folder.path().join(name)));
-            fs::write(folder.path().join("nginx.conf"), configuration(folder.path(), ports)).expect("a file");
-            if let Some(master) = launch(&program, folder.path()) {
-                return Self { folder, program, port, tls_port, http2_port, master };
+            let _ = ["http.sock", "https.sock"].map(|name| fs::remove_file(directory.path().join(name)));
+            fs::write(directory.path().join("nginx.conf"), configuration(directory.path(), ports)).expect("a file");
+            if let Some(master) = launch(&program, directory.path()) {
+                return Self { directory, program, port, tls_port, http2_port, master };
             }
         }
-        panic!("nginx does not start: {}", read(&folder.path().join("error.log")));
+        panic!("nginx does not start: {}", read(&directory.path().join("error.log")));
     }
 
     /// Its base address without a slash at the end.
@@ -84,23 +84,23 @@ impl Nginx {
 
     /// The Unix socket with the same pages, for `http` or `https`.
     pub fn socket_path(&self, scheme: &str) -> String {
-        format!("{}/{scheme}.sock", self.folder.path().display())
+        format!("{}/{scheme}.sock", self.directory.path().display())
     }
 
     /// The certificate (PEM) of the authority that signed the server's.
     pub fn ca_path(&self) -> PathBuf {
-        self.folder.path().join("ca.pem")
+        self.directory.path().join("ca.pem")
     }
 
     /// Quits gracefully, so that every request is logged, and returns the log: `STATUS METHOD URI`, one line a request.
     pub fn log_lines(&mut self) -> Vec<String> {
         self.quit();
-        read(&self.folder.path().join("access.log")).lines().map(str::to_owned).collect()
+        read(&self.directory.path().join("access.log")).lines().map(str::to_owned).collect()
     }
 
     /// How many requests are in the log now.
     pub fn requests_logged(&self) -> usize {
-        read(&self.folder.path().join("access.log")).lines().count()
+        read(&self.directory.path().join("access.log")).lines().count()
     }
 
     /// Quits gracefully: requests in flight are answered first.
@@ -119,7 +119,7 @@ impl Nginx {
         if !matches!(self.master.try_wait(), Ok(None)) {
             return false;
         }
-        let _ = run(command(&self.program, self.folder.path()).args(["-s", name]));
+        let _ = run(command(&self.program, self.directory.path()).args(["-s", name]));
         true
     }
 
@@ -138,18 +138,24 @@ impl Drop for Nginx {
     }
 }
 
-fn command(program: &Path, folder: &Path) -> Command {
+fn command(program: &Path, directory: &Path) -> Command {
     let mut command = Command::new(program);
-    command.arg("-p").arg(folder).arg("-c").arg(folder.join("nginx.conf")).arg("-e").arg(folder.join("error.log"));
+    command
+        .arg("-p")
+        .arg(directory)
+        .arg("-c")
+        .arg(directory.join("nginx.conf"))
+        .arg("-e")
+        .arg(directory.join("error.log"));
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     command
 }
 
 /// Starts nginx and waits until it listens. None if it ended instead.
-fn launch(program: &Path, folder: &Path) -> Option<Child> {
-    let mut master = command(program, folder).spawn().expect("a process of nginx");
+fn launch(program: &Path, directory: &Path) -> Option<Child> {
+    let mut master = command(program, directory).spawn().expect("a process of nginx");
     // The file with the process id is written once all addresses are bound.
-    let pid = folder.join("nginx.pid");
+    let pid = directory.join("nginx.pid");
     if gets_to(&mut master, || fs::metadata(&pid).is_ok_and(|file| file.len() > 0)) {
         return Some(master);
     }
@@ -158,9 +164,9 @@ fn launch(program: &Path, folder: &Path) -> Option<Child> {
     None
 }
 
-fn configuration(folder: &Path, [port, tls_port, http2_port]: [u16; 3]) -> String {
-    let root = folder.display();
-    let user = user_line(folder);
+fn configuration(directory: &Path, [port, tls_port, http2_port]: [u16; 3]) -> String {
+    let root = directory.display();
+    let user = user_line(directory);
     format!(
         r#"{user}
 daemon off;
@@ -209,13 +215,13 @@ http {{
 }
 
 /// The directory of a test is its owner's alone, so the workers of root's nginx must stay root.
-pub fn user_line(folder: &Path) -> &'static str {
-    if is_root(folder) { "user root;" } else { "" }
+pub fn user_line(directory: &Path) -> &'static str {
+    if is_root(directory) { "user root;" } else { "" }
 }
 
 /// Whether a directory is root's.
-pub fn is_root(folder: &Path) -> bool {
-    fs::metadata(folder).is_ok_and(|folder| folder.uid() == 0)
+pub fn is_root(directory: &Path) -> bool {
+    fs::metadata(directory).is_ok_and(|directory| directory.uid() == 0)
 }
 
 fn run(command: &mut Command) -> Output {

@@ -14,7 +14,7 @@ use super::waiting::{ATTEMPTS, eventually, gets_to};
 /// A running Prometheus.
 #[derive(Debug)]
 pub struct Prometheus {
-    _folder: TempDir,
+    _directory: TempDir,
     port: u16,
     process: Child,
 }
@@ -38,26 +38,26 @@ impl Prometheus {
     /// # Panics
     /// With what it said if it does not start.
     pub fn start(scraped: &Scraped) -> Self {
-        let folder = tempfile::Builder::new().prefix("prometheus-").tempdir().expect("a temporary folder");
-        configure(folder.path(), scraped);
+        let directory = tempfile::Builder::new().prefix("prometheus-").tempdir().expect("a temporary folder");
+        configure(directory.path(), scraped);
         for _ in 0..ATTEMPTS {
             let port = free_ports(1)[0];
-            let log = File::create(folder.path().join("output.log")).expect("a file");
+            let log = File::create(directory.path().join("output.log")).expect("a file");
             let mut command = Command::new("prometheus");
             command.args(["--config.file=prometheus.yml", "--storage.tsdb.path=data"]);
-            command.arg(format!("--web.listen-address=127.0.0.1:{port}")).current_dir(folder.path());
+            command.arg(format!("--web.listen-address=127.0.0.1:{port}")).current_dir(directory.path());
             let process = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn();
             let mut process = process.expect("prometheus is there; scripts/install-test-tools.sh installs it");
             let url = format!("http://127.0.0.1:{port}");
             // It listens before it answers queries.
             let is_ready = || send(&url, "GET", "/-/ready", &[], b"").is_ok_and(|answer| answer.status == 200);
             if gets_to(&mut process, is_ready) {
-                return Self { _folder: folder, port, process };
+                return Self { _directory: directory, port, process };
             }
             let _ = process.kill();
             let _ = process.wait();
         }
-        panic!("Prometheus does not start: {:?}", fs::read_to_string(folder.path().join("output.log")));
+        panic!("Prometheus does not start: {:?}", fs::read_to_string(directory.path().join("output.log")));
     }
 
     /// What an expression comes to now: each series with its labels and value.
@@ -105,9 +105,9 @@ impl Drop for Prometheus {
     }
 }
 
-fn configure(folder: &Path, scraped: &Scraped) {
+fn configure(directory: &Path, scraped: &Scraped) {
     let read = |name: &str| fs::read_to_string(shipped().join(name)).expect("a shipped file");
-    let write = |name: &str, text: &str| fs::write(folder.join(name), text).expect("a file");
+    let write = |name: &str, text: &str| fs::write(directory.join(name), text).expect("a file");
     let mut config = read("prometheus.yml");
     for (number, master) in scraped.masters.iter().enumerate() {
         let named = format!("\"master-{}:9090\"", number + 1);
@@ -123,7 +123,7 @@ fn configure(folder: &Path, scraped: &Scraped) {
     let quick = |line: &str| if line.trim_start().starts_with("for: ") { "        for: 1s" } else { line }.to_owned();
     write("locust_rules.yml", &rules.lines().map(|line| quick(line) + "\n").collect::<String>());
     write("locust_recording_rules.yml", &read("locust_recording_rules.yml"));
-    fs::create_dir(folder.join("targets")).expect("a folder");
+    fs::create_dir(directory.join("targets")).expect("a folder");
     let targets = |addresses: &[String]| format!("- targets: {addresses:?}\n");
     write("targets/workers.yml", &targets(&scraped.workers));
     write("targets/balancers.yml", &targets(&scraped.balancers));

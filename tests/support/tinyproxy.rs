@@ -14,7 +14,7 @@ pub const CREDENTIALS: &str = "proxy-user:proxy-password";
 /// A running tinyproxy that asks for [`CREDENTIALS`]; it is killed when it is dropped.
 #[derive(Debug)]
 pub struct Tinyproxy {
-    folder: TempDir,
+    directory: TempDir,
     address: String,
     process: Child,
 }
@@ -25,23 +25,23 @@ impl Tinyproxy {
     /// # Panics
     /// With a clear message if it is missing or does not start.
     pub fn start() -> Self {
-        let folder = tempfile::Builder::new().prefix("tinyproxy-").tempdir().expect("a temporary folder");
+        let directory = tempfile::Builder::new().prefix("tinyproxy-").tempdir().expect("a temporary folder");
         for _ in 0..ATTEMPTS {
             let port = free_ports(1)[0];
             let (user, password) = CREDENTIALS.split_once(':').expect("a pair");
-            let log = folder.path().join("log");
+            let log = directory.path().join("log");
             let text = format!(
                 "Port {port}\nListen 127.0.0.1\nTimeout 60\nMaxClients 100\nLogFile \"{}\"\nLogLevel Info\n\
                  BasicAuth {user} {password}\n",
                 log.display()
             );
-            let file = folder.path().join("tinyproxy.conf");
+            let file = directory.path().join("tinyproxy.conf");
             fs::write(&file, text).expect("a file");
             let mut command = Command::new("tinyproxy");
             command.arg("-d").arg("-c").arg(&file).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
             let mut process = command.spawn().expect("tinyproxy is missing: run scripts/test.sh, which installs it");
             if listens(&mut process, port) {
-                return Self { folder, address: format!("127.0.0.1:{port}"), process };
+                return Self { directory, address: format!("127.0.0.1:{port}"), process };
             }
             let _ = process.kill();
             let _ = process.wait();
@@ -56,7 +56,7 @@ impl Tinyproxy {
 
     /// Its log, which names every request.
     pub fn log(&self) -> String {
-        fs::read_to_string(self.folder.path().join("log")).unwrap_or_default()
+        fs::read_to_string(self.directory.path().join("log")).unwrap_or_default()
     }
 }
 

@@ -18,7 +18,7 @@ const IS_THERE: &str = "Ctrl-C exits.";
 /// The program in a directory of its own. It is killed when this is dropped.
 #[derive(Debug)]
 pub struct WithPages {
-    folder: TempDir,
+    directory: TempDir,
     child: Child,
     url: String,
 }
@@ -26,16 +26,16 @@ pub struct WithPages {
 impl WithPages {
     /// Starts it in a directory with this file, and waits until runs can be started.
     pub fn start(mut program: Command, (file, text): (&str, &str), arguments: &[&str]) -> Self {
-        let folder = tempfile::Builder::new().prefix("akrida-pages-").tempdir().expect("a temporary folder");
-        fs::write(folder.path().join(file), text).expect("a file");
-        let temporary = folder.path().join("tmp");
+        let directory = tempfile::Builder::new().prefix("akrida-pages-").tempdir().expect("a temporary folder");
+        fs::write(directory.path().join(file), text).expect("a file");
+        let temporary = directory.path().join("tmp");
         fs::create_dir(&temporary).expect("a folder");
-        let log = File::create(log_in(folder.path())).expect("a log file");
+        let log = File::create(log_in(directory.path())).expect("a log file");
         program.args(["--web-host", "127.0.0.1", "--web-port", "0", "--summary-json", "out.json"]).args(arguments);
-        program.current_dir(folder.path()).env("TMPDIR", temporary).stdout(Stdio::null()).stderr(log);
+        program.current_dir(directory.path()).env("TMPDIR", temporary).stdout(Stdio::null()).stderr(log);
         let child = program.spawn().expect("the program starts");
-        let mut started = Self { folder, child, url: String::new() };
-        let log = log_in(started.folder.path());
+        let mut started = Self { directory, child, url: String::new() };
+        let log = log_in(started.directory.path());
         let is_there = gets_to(&mut started.child, || fs::read_to_string(&log).is_ok_and(|log| log.contains(IS_THERE)));
         let url = started.log().split_whitespace().find(|word| word.starts_with("http://")).map(str::to_owned);
         assert!(is_there, "no web UI: {}", started.log());
@@ -90,23 +90,23 @@ impl WithPages {
 
     /// The text of a file in its directory.
     pub fn file(&self, name: &str) -> String {
-        fs::read_to_string(self.folder.path().join(name)).unwrap_or_else(|_| panic!("no {name}: {}", self.log()))
+        fs::read_to_string(self.directory.path().join(name)).unwrap_or_else(|_| panic!("no {name}: {}", self.log()))
     }
 
     /// What it has left in the directory for temporary files.
     pub fn left_behind(&self) -> Vec<PathBuf> {
-        let entries = fs::read_dir(self.folder.path().join("tmp")).expect("a folder");
+        let entries = fs::read_dir(self.directory.path().join("tmp")).expect("a folder");
         entries.map(|entry| entry.expect("an entry").path()).collect()
     }
 
     /// What it printed for people.
     pub fn log(&self) -> String {
-        fs::read_to_string(log_in(self.folder.path())).unwrap_or_default()
+        fs::read_to_string(log_in(self.directory.path())).unwrap_or_default()
     }
 }
 
-fn log_in(folder: &Path) -> PathBuf {
-    folder.join("log")
+fn log_in(directory: &Path) -> PathBuf {
+    directory.join("log")
 }
 
 impl Drop for WithPages {

@@ -14,8 +14,8 @@ pub(crate) fn sources() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-fn pages_in(folder: &str) -> Vec<PathBuf> {
-    let entries = fs::read_dir(sources().join(folder)).unwrap().map(|entry| entry.unwrap().path());
+fn pages_in(directory: &str) -> Vec<PathBuf> {
+    let entries = fs::read_dir(sources().join(directory)).unwrap().map(|entry| entry.unwrap().path());
     entries.filter(|path| path.extension().is_some_and(|extension| extension == "md")).collect()
 }
 
@@ -111,13 +111,13 @@ fn the_table_of_contents_has_every_page_once() {
 
 #[test]
 fn examples_of_moving_from_other_tools_are_scenarios() {
-    let folder = tempfile::tempdir().unwrap();
-    fs::write(folder.path().join("users.csv"), "name\nann\n").unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    fs::write(directory.path().join("users.csv"), "name\nann\n").unwrap();
     let page = fs::read_to_string(sources().join("docs/tutorial/moving.md")).unwrap();
     let examples = blocks(&page, "yaml");
     assert!(examples.len() >= 3);
     for example in examples {
-        let file = folder.path().join("example.yml");
+        let file = directory.path().join("example.yml");
         fs::write(&file, &example).unwrap();
         let output = Command::new(PROGRAM).arg("check").arg(&file).output().unwrap();
         assert!(output.status.success(), "{example}\n{}", String::from_utf8_lossy(&output.stderr));
@@ -126,10 +126,10 @@ fn examples_of_moving_from_other_tools_are_scenarios() {
 
 #[test]
 fn the_book_is_made() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let mut mdbook = Command::new(sources().join("target/tools/deployment/bin/mdbook"));
-    let output = mdbook.arg("build").arg("--dest-dir").arg(folder.path()).current_dir(sources()).output().unwrap();
+    let output = mdbook.arg("build").arg("--dest-dir").arg(directory.path()).current_dir(sources()).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && !said.contains("WARN"), "{said}");
-    assert!(folder.path().join("tutorial/first-run.html").exists());
+    assert!(directory.path().join("tutorial/first-run.html").exists());
 }

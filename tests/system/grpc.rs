@@ -75,7 +75,7 @@ mod extended {
 
     fn run(scenario: &str, arguments: &[&str]) -> Ended {
         let akrida = Akrida::with_scenario(scenario);
-        copy_protos(akrida.folder());
+        copy_protos(akrida.directory());
         akrida.run(arguments)
     }
 
@@ -150,7 +150,7 @@ users:
     fn counts_equal_the_servers_through_its_goaways_and_the_loss_of_the_leader() {
         let (server, target) = (Grpcio::start(300), Target::start(&[]));
         let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
-        copy_protos(cluster.folder());
+        copy_protos(cluster.directory());
         let scenario = "users: { A: { wait_time: 20ms, tasks: { t: [ GET /,
             { grpc: 'URL/probe.Probe/Answer', proto: probe/service.proto },
             { grpc: 'URL/probe.Probe/Echo', messages: [ { number: 1 }, { number: 2 } ], check: { json: { '$[1].number': 2 } } } ] } } }";

@@ -36,7 +36,7 @@ pub(crate) fn watched(masters: usize) -> Options {
 }
 
 pub(crate) fn run(cluster: &Cluster, target: &Target, arguments: &[&str]) -> Command {
-    fs::write(cluster.folder().join("scenario.yml"), SCENARIO).expect("a file");
+    fs::write(cluster.directory().join("scenario.yml"), SCENARIO).expect("a file");
     let masters = cluster.addresses();
     let mut command = cluster.command(&["run", "--masters", &masters, "-f", "scenario.yml", "-H", target.url()]);
     command.args(["--only-summary"]).args(arguments).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -222,9 +222,9 @@ fn a_worker_that_uses_too_much_memory_joins_no_run() {
 fn a_worker_that_reaches_no_master_gives_up_and_says_so() {
     let options = Options { masters: 1, ..Options::default() };
     let mut cluster = Cluster::start(&options, &["worker-1"]);
-    let file = fs::read_to_string(cluster.folder().join("worker-1.yml")).expect("its configuration");
+    let file = fs::read_to_string(cluster.directory().join("worker-1.yml")).expect("its configuration");
     let file = file.replace("reconnect_interval: 200ms", "reconnect_interval: 20ms, max_reconnect_attempts: 3");
-    fs::write(cluster.folder().join("worker-1.yml"), file).expect("a file");
+    fs::write(cluster.directory().join("worker-1.yml"), file).expect("a file");
     cluster.end_worker(0);
     cluster.start_worker(0);
     cluster.await_that("the worker's link", || (cluster.worker_log(0).matches("connected").count() >= 2).then_some(()));
@@ -247,9 +247,9 @@ fn a_worker_with_samples_that_are_not_safe_waits_for_its_masters() {
         ..Options::default()
     };
     let mut cluster = Cluster::start(&options, &["worker-1"]);
-    let file = fs::read_to_string(cluster.folder().join("worker-1.yml")).expect("its configuration");
+    let file = fs::read_to_string(cluster.directory().join("worker-1.yml")).expect("its configuration");
     let file = file.replace("reconnect_interval: 200ms", "reconnect_interval: 20ms, max_reconnect_attempts: 1");
-    fs::write(cluster.folder().join("worker-1.yml"), file).expect("a file");
+    fs::write(cluster.directory().join("worker-1.yml"), file).expect("a file");
     cluster.end_worker(0);
     cluster.start_worker(0);
     cluster.await_workers(1);

@@ -182,7 +182,7 @@ class Visitor(HttpUser):
     #[test]
     fn the_exports_of_a_locustfile_and_of_rust_users_equal_their_reports() {
         let akrida = Akrida::with_scenario("");
-        std::fs::write(akrida.folder().join("locustfile.py"), LOCUSTFILE).unwrap();
+        std::fs::write(akrida.directory().join("locustfile.py"), LOCUSTFILE).unwrap();
         run_locally(&akrida, &["-f", "locustfile.py", "--python", in_sources("target/tools/locust").to_str().unwrap()]);
         run_locally(&Akrida::of_program(example("shop")), &[]);
     }
@@ -191,7 +191,7 @@ class Visitor(HttpUser):
     fn counts_only_grow_through_a_failover_and_restart_with_a_reset() {
         let (target, collector) = (Target::start(&[]), Receiver::start(|_, _| Some(200)));
         let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
-        std::fs::write(cluster.folder().join("scenario.yml"), SCENARIO).unwrap();
+        std::fs::write(cluster.directory().join("scenario.yml"), SCENARIO).unwrap();
         let mut run =
             cluster.command(&["run", "--masters", &cluster.addresses(), "-f", "scenario.yml", "-u", "4", "-r", "4"]);
         run.args(["-H", target.url(), "--otlp", "--only-summary", "--summary-json", "out.json"]);
@@ -210,7 +210,7 @@ class Visitor(HttpUser):
         await_export(&cluster);
         stop_run(&cluster);
         run.wait().unwrap();
-        let summary = std::fs::read(cluster.folder().join("out.json")).unwrap();
+        let summary = std::fs::read(cluster.directory().join("out.json")).unwrap();
         Export::last(&collector).assert_equals_report(&serde_json::from_slice(&summary).unwrap());
 
         let mut by_start: BTreeMap<u64, Vec<(u64, f64)>> = BTreeMap::new();
@@ -257,7 +257,7 @@ class Visitor(HttpUser):
     fn masters_that_exit_after_their_run_export_it_once_and_send_its_webhook() {
         let (target, receiver) = (Target::start(&[]), Receiver::start(|_, _| Some(200)));
         let akrida = Akrida::with_scenario(SCENARIO);
-        let scenario = akrida.folder().join("scenario.yml").display().to_string();
+        let scenario = akrida.directory().join("scenario.yml").display().to_string();
         let arguments =
             ["-f", &scenario, "-H", target.url(), "-t", "3s", "--headless", "--otlp", "--summary-json={}.json"];
         let of_master =
@@ -272,7 +272,7 @@ class Visitor(HttpUser):
         assert_eq!([0, 1, 2].map(|master| cluster.await_master(master)), [Some(1); 3]);
         let logs = [0, 1, 2].map(|master| cluster.master_log(master)).concat();
         assert_eq!(logs.matches("exported the final metrics").count(), 1, "{logs}");
-        let summary = std::fs::read(cluster.folder().join("master-1.json")).unwrap();
+        let summary = std::fs::read(cluster.directory().join("master-1.json")).unwrap();
         Export::last(&receiver).assert_equals_report(&serde_json::from_slice(&summary).unwrap());
         let events: Vec<_> = receiver.posts("/ci").iter().map(|post| post.json()["type"].take()).collect();
         assert_eq!(events, ["threshold.missed", "run.ended"], "{logs}");

@@ -38,7 +38,7 @@ struct Site {
     target: Target,
     /// The text of the scenario, whose last line names the target.
     text: String,
-    _folder: TempDir,
+    _directory: TempDir,
 }
 
 impl Site {
@@ -57,14 +57,14 @@ impl Site {
 
     fn start_on(workers: &[&str], more: &[&str], options: Options) -> Self {
         let target = Target::start(&[]);
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let scenario = folder.path().join(SCENARIO_NAME);
+        let directory = tempfile::tempdir().expect("a temporary folder");
+        let scenario = directory.path().join(SCENARIO_NAME);
         let text = format!("{SCENARIO}host: {}\n", target.url());
         std::fs::write(&scenario, &text).expect("a file");
         let scenario = scenario.to_str().expect("a path in UTF-8");
         let arguments = ["-f", scenario].iter().chain(more).map(|text| (*text).to_owned()).collect();
         let cluster = Cluster::start(&Options { arguments, ..options }, workers);
-        Self { cluster, target, text, _folder: folder }
+        Self { cluster, target, text, _directory: directory }
     }
 
     /// The Statistics page of a master in a browser.

@@ -120,7 +120,7 @@ impl UserHost {
         self.replaced.iter().for_each(|(_, user)| Self::stop(user, mode));
     }
 
-    pub(super) fn tell_if_none_is_left(&mut self) {
+    pub(super) fn notify_if_none_is_left(&mut self) {
         if self.users.is_empty() && self.replaced.is_empty() {
             if self.waiting.is_for_none() {
                 self.drop_waiting_arrivals();
@@ -153,6 +153,6 @@ impl Handler<UserEnded> for UserHost {
         self.start_for_waiting(left_its_place || self.context.permit.may_start(), context);
         self.waiting.user_ended(ended.index);
         self.make_users_fit();
-        self.tell_if_none_is_left();
+        self.notify_if_none_is_left();
     }
 }

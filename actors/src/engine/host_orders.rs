@@ -162,7 +162,7 @@ impl Handler<SuspendUsers> for UserHost {
         let none_left = self.waiting.for_none();
         self.stop_all(mode);
         self.make_users_fit();
-        self.tell_if_none_is_left();
+        self.notify_if_none_is_left();
         none_left
     }
 }
@@ -191,7 +191,7 @@ impl Handler<StopAllUsers> for UserHost {
             (mode, _) => mode,
         };
         self.stop_all(mode);
-        self.tell_if_none_is_left();
+        self.notify_if_none_is_left();
         none_left
     }
 }

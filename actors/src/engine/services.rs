@@ -26,7 +26,6 @@ impl EngineServices {
         self.preparation.hooks.as_ref().map(|hooks| Arc::clone(&hooks.first_values)).unwrap_or_default()
     }
 
-    /// The feeders of the run.
     #[must_use]
     pub fn feeders(&self) -> Arc<RunFeeders> {
         Arc::clone(&self.preparation.feeders)

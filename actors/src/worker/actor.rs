@@ -191,7 +191,7 @@ impl WorkerActor {
     }
 
     /// Tells a leader that knows this worker what is new in the log.
-    fn tell_log(&mut self) {
+    fn send_log(&mut self) {
         let Some(term) = self.masters.leader_term().filter(|_| self.core.is_welcomed()) else { return };
         if let Some(news) = self.log.news_for(term) {
             self.masters.say(&self.id, self.incarnation, news);
@@ -426,7 +426,7 @@ impl WorkerActor {
             actor.timer = None;
             // A tick may start users.
             if actor.memory_limit_bytes.is_some() {
-                actor.look_at_memory(context);
+                actor.check_memory(context);
             }
             actor.step(Input::Tick, context);
         }));
@@ -445,7 +445,7 @@ impl Actor for WorkerActor {
 
     fn started(&mut self, context: &mut Self::Context) {
         context.set_mailbox_capacity(limits::WORKER_MAILBOX);
-        context.run_interval(limits::WORKER_LOG_EVERY, |actor, _| actor.tell_log());
+        context.run_interval(limits::WORKER_LOG_EVERY, |actor, _| actor.send_log());
         context.run_interval(limits::WORKER_WARNINGS_EVERY, |actor, _| actor.repeat_warnings());
         self.watch_vitals(context);
     }

@@ -16,7 +16,6 @@ pub(super) struct LogTail {
 }
 
 impl LogTail {
-    /// A tail of this log.
     pub(super) fn new(read: ReadLog) -> Self {
         Self { read: Some(read), told: None }
     }

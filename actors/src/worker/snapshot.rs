@@ -19,7 +19,6 @@ pub struct Inspect;
 pub struct WorkerSnapshot {
     /// Whether a leader knows it and listens to it.
     pub is_welcomed: bool,
-    /// Masters that it has a link to.
     pub masters_linked: usize,
     /// How often a link to a master came up again after it had been up.
     pub reconnects: u64,

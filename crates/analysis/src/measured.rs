@@ -17,7 +17,6 @@ use crate::variation::{Batch, Variation, join_transitions};
 /// The measurements of a run.
 #[derive(Debug)]
 pub struct MeasuredRun<'a> {
-    /// Which run it is.
     pub facts: RunFacts,
     /// Its plan, if that is known.
     pub plan: Option<&'a Plan>,

@@ -2,7 +2,7 @@
 
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{ClusterId, Incarnation, RaftId, WorkerId};
-use akrida_replica::formation::FormationMessage;
+use akrida_replica::bootstrap::BootstrapMessage;
 use akrida_replica::stored::{NamedMember, Stored};
 use akrida_wire::chunks::{ChunkContent, ChunkMessage};
 use akrida_wire::frame::{Frame, FrameKind};
@@ -40,7 +40,7 @@ fn frames_keep_their_header_and_their_kinds() {
         ("ping", FrameKind::Ping),
         ("pong", FrameKind::Pong),
         ("raft", FrameKind::Raft),
-        ("formation", FrameKind::Formation),
+        ("formation", FrameKind::Bootstrap),
         ("masters", FrameKind::Masters),
         ("part", FrameKind::Part),
         ("chunks", FrameKind::Chunks),
@@ -123,18 +123,18 @@ fn handshakes_keep_their_frames_and_proofs() {
     compare("handshake", &samples.concat());
 }
 
-fn formation(member: &NamedMember) -> Vec<Sample> {
+fn bootstrap(member: &NamedMember) -> Vec<Sample> {
     let (cluster, id) = (ClusterId(11), RaftId(7));
     let messages = [
-        FormationMessage::Empty { id, masters: vec!["a".into(), "b".into()] },
-        FormationMessage::Member { cluster, id },
-        FormationMessage::Found { cluster, voters: vec![member.clone()] },
-        FormationMessage::Join { cluster, id },
+        BootstrapMessage::Empty { id, masters: vec!["a".into(), "b".into()] },
+        BootstrapMessage::Member { cluster, id },
+        BootstrapMessage::Found { cluster, voters: vec![member.clone()] },
+        BootstrapMessage::Join { cluster, id },
     ];
     assert_complete(&messages);
-    let sample = |message: &FormationMessage| {
+    let sample = |message: &BootstrapMessage| {
         let (name, bytes) = (format!("formation.{}", name_of(message)), message.to_bytes());
-        assert_same(&name, &FormationMessage::from_bytes(&bytes).unwrap(), message);
+        assert_same(&name, &BootstrapMessage::from_bytes(&bytes).unwrap(), message);
         (name, bytes)
     };
     messages.iter().map(sample).collect()
@@ -162,7 +162,7 @@ fn messages_of_masters_keep_their_bytes() {
     let samples = [
         samples_of("leadership", &[Leadership::Leads { term: 2 }, Leadership::Follows { term: 3 }]),
         vec![sample_of("masters", &masters), ("raft-snapshot".to_owned(), snapshot.data.to_vec())],
-        formation(&member),
+        bootstrap(&member),
         chunks(),
     ];
     compare("from-master", &samples.concat());

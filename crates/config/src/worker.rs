@@ -23,7 +23,7 @@ const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The directory of workers where masters have theirs. Those of one machine may share it.
-const DATA_FOLDER: &str = "worker-files";
+const DATA_DIRECTORY: &str = "worker-files";
 
 /// The configuration of a worker, with every value filled in.
 #[derive(Clone, Debug, PartialEq)]
@@ -134,7 +134,7 @@ impl WorkerFile {
                 connection_pool_size: self.connection_pool_size,
                 dns_cache_size: self.dns_cache_size,
             },
-            data_dir: self.data_dir.unwrap_or_else(|| surroundings.data_root.join(DATA_FOLDER)),
+            data_dir: self.data_dir.unwrap_or_else(|| surroundings.data_root.join(DATA_DIRECTORY)),
             monitoring,
             logging: self.logging.with_defaults(overrides.logging),
             secret: self.trust.secret,

@@ -209,7 +209,7 @@ impl Handler<KillWorker> for CoordinatorActor {
 
     fn handle(&mut self, KillWorker { worker, is_question }: KillWorker, _: &mut Context<Self>) -> Self::Result {
         let master = self.master();
-        let life = master.coordinator().and_then(|core| core.life_of(&worker)).ok_or(KillRefusal::Unknown)?;
+        let life = master.coordinator().and_then(|core| core.incarnation_of(&worker)).ok_or(KillRefusal::Unknown)?;
         let known = master.state().worker(&worker).ok_or(KillRefusal::Unknown)?;
         if !known.profile.is_supervised {
             return Err(KillRefusal::Unsupervised);

@@ -84,7 +84,6 @@ impl fmt::Display for Code {
 /// How a call ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// The code.
     pub code: Code,
     /// The server's explanation, decoded; often empty.
     pub message: String,

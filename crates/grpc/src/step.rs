@@ -56,7 +56,6 @@ const CHECK_KEYS: &[&str] = &["status", "header", "body", "regex", "json", "time
 pub struct GrpcStep {
     /// The server, the name of the sample, the metadata, the timeout, checks and extractions.
     pub request: Request,
-    /// The method.
     pub name: MethodName,
     /// Its descriptor; without one the server is asked.
     pub method: Option<MethodDescriptor>,

@@ -13,7 +13,6 @@ static KEPT_MOST: AtomicU64 = AtomicU64::new(0);
 pub struct HttpCounts {
     /// Connections for which the addresses of the name were known.
     pub names_known: u64,
-    /// Look-ups of names.
     pub names_looked_up: u64,
     /// Idle connections that were closed because their user may keep no more.
     pub connections_displaced: u64,
@@ -24,7 +23,6 @@ pub struct HttpCounts {
 }
 
 impl HttpCounts {
-    /// As they are now.
     #[must_use]
     pub fn now() -> Self {
         Self {

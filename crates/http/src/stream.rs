@@ -12,7 +12,6 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// An established connection.
 pub(super) enum Stream {
-    /// Plain TCP.
     Plain(TcpStream),
     /// Boxed: a session is large, and a plain connection should not carry its size.
     Tls(Box<AsyncTlsStream<TcpStream>>),

@@ -53,7 +53,6 @@ impl Map {
         }
     }
 
-    /// The map.
     pub(crate) fn done(self) -> Yaml {
         Yaml::Map(self.0)
     }

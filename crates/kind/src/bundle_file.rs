@@ -159,7 +159,7 @@ impl Files {
             self.inline.borrow_mut().insert(name.into(), FileContent(value.clone().into()));
             return Ok(value);
         }
-        let path = in_folder_of(scenario, name);
+        let path = in_directory_of(scenario, name);
         let content = read_data(&path)?;
         let inline_bytes = self.inline_bytes.get() + content.len();
         if inline_bytes <= INLINE_FILES_BYTES_MAX {
@@ -241,11 +241,10 @@ pub fn environment(name: &str) -> Option<io::Result<Vec<u8>>> {
 }
 
 /// Where a file is that the scenario in `file` names.
-pub fn in_folder_of(file: &Path, data: &str) -> PathBuf {
+pub fn in_directory_of(file: &Path, data: &str) -> PathBuf {
     file.parent().unwrap_or(Path::new("")).join(data)
 }
 
-/// Reads a data file.
 pub fn read_data(file: &Path) -> io::Result<Vec<u8>> {
     read_up_to(file, limits::DATA_BYTES_MAX)
 }

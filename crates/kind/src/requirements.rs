@@ -31,7 +31,6 @@ pub fn describe_test(kind: BundleKind, scenario: &Scenario, observe_url: Option<
     Requirements { kind: kind.into(), servers: servers.into_iter().take(SERVERS_MAX).collect() }
 }
 
-/// What a worker of these kinds supports.
 #[must_use]
 pub fn describe_worker(kinds: &[&str], options: &RunOptions) -> Support {
     let allowed = &options.network.allowed_hosts;

@@ -28,7 +28,7 @@ pub(super) fn names(named: &Path) -> Vec<PathBuf> {
 pub(super) fn paths(names: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for name in names {
-        let found = if name.is_dir() { in_folder(name) } else { Ok(vec![name.clone()]) };
+        let found = if name.is_dir() { in_directory(name) } else { Ok(vec![name.clone()]) };
         paths.extend(found.with_context(|| name.display().to_string())?);
     }
     Ok(paths)
@@ -39,14 +39,14 @@ pub(super) fn are_distinct(files: &[File]) -> bool {
     files.iter().map(|file| &file.filename).collect::<BTreeSet<_>>().len() == files.len()
 }
 
-fn in_folder(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let (mut files, mut folders) = (Vec::new(), vec![folder.to_owned()]);
-    while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(folder)? {
+fn in_directory(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let (mut files, mut directories) = (Vec::new(), vec![directory.to_owned()]);
+    while let Some(directory) = directories.pop() {
+        for entry in std::fs::read_dir(directory)? {
             let entry = entry?;
             let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
             if entry.file_type()?.is_dir() {
-                folders.push(path);
+                directories.push(path);
             } else if name.ends_with(".py") && !name.starts_with('_') && path.is_file() {
                 files.push(path);
             }
@@ -64,8 +64,8 @@ mod tests {
 
     #[test]
     fn a_folder_stands_for_the_files_that_locust_finds_in_it() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let file = |name: &str| folder.path().join(name);
+        let directory = tempfile::tempdir().expect("a folder");
+        let file = |name: &str| directory.path().join(name);
         fs::create_dir_all(file("shop/deep")).expect("a folder");
         for name in ["shop/a.py", "shop/_common.py", "shop/notes.txt", "shop/deep/b.py", "c.py"] {
             fs::write(file(name), name).expect("a file");

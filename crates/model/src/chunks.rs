@@ -18,7 +18,6 @@ use crate::limits::{CHUNK_BYTES, DATA_BYTES_MAX};
 pub struct ChunkHash([u8; 32]);
 
 impl ChunkHash {
-    /// That of a chunk with this content.
     #[must_use]
     pub fn compute(content: &[u8]) -> Self {
         Self(Sha256::digest(content).into())

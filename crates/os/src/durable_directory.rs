@@ -11,20 +11,20 @@ use std::path::Path;
 /// # Errors
 /// When a directory cannot be made, or the disk does not take its name.
 pub fn make(path: &Path) -> io::Result<()> {
-    let changed = folders_changed_by(path);
+    let changed = directories_changed_by(path);
     DirBuilder::new().recursive(true).mode(0o700).create(path)?;
     changed.into_iter().try_for_each(sync)
 }
 
 /// The directories that get a new name when this one is made: none if it is there.
-fn folders_changed_by(path: &Path) -> Vec<&Path> {
-    let missing = path.ancestors().take_while(|folder| !folder.exists());
+fn directories_changed_by(path: &Path) -> Vec<&Path> {
+    let missing = path.ancestors().take_while(|directory| !directory.exists());
     let above = missing.filter_map(Path::parent);
-    above.map(|folder| if folder.as_os_str().is_empty() { Path::new(".") } else { folder }).collect()
+    above.map(|directory| if directory.as_os_str().is_empty() { Path::new(".") } else { directory }).collect()
 }
 
-fn sync(folder: &Path) -> io::Result<()> {
-    match File::open(folder).and_then(|folder| folder.sync_all()) {
+fn sync(directory: &Path) -> io::Result<()> {
+    match File::open(directory).and_then(|directory| directory.sync_all()) {
         // One may make directories in a directory that one may not read. It cannot be synced then.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => Ok(()),
         synced => synced,
@@ -38,13 +38,13 @@ mod tests {
 
     #[test]
     fn each_folder_that_gets_a_new_name_is_synced() {
-        let folder = tempfile::tempdir().unwrap();
-        let [there, new, inside] = ["", "new", "new/inside"].map(|name| folder.path().join(name));
-        assert_eq!(folders_changed_by(&inside), [&new, &there]);
+        let directory = tempfile::tempdir().unwrap();
+        let [there, new, inside] = ["", "new", "new/inside"].map(|name| directory.path().join(name));
+        assert_eq!(directories_changed_by(&inside), [&new, &there]);
         make(&inside).unwrap();
         assert!(inside.is_dir());
-        assert!(folders_changed_by(&inside).is_empty());
+        assert!(directories_changed_by(&inside).is_empty());
         make(&inside).unwrap();
-        assert_eq!(folders_changed_by(Path::new("neither/there")), [Path::new("neither"), Path::new(".")]);
+        assert_eq!(directories_changed_by(Path::new("neither/there")), [Path::new("neither"), Path::new(".")]);
     }
 }

@@ -13,16 +13,16 @@
 //! - [`change`]: members are added and removed in steps
 //! - [`fail_back`]: when a better master gets leadership
 //! - `fast_election`: a group without a leader elects one at once
-//! - [`formation`]: how a group comes to be, and how a lost disk joins it again
+//! - [`bootstrap`]: how a group comes to be, and how a lost disk joins it again
 //! - [`status`]: what a master shows of the group
 //! - [`ticks`]: how many ticks are due
 
+pub mod bootstrap;
 pub mod change;
 pub mod config;
 pub mod event;
 pub mod fail_back;
 mod fast_election;
-pub mod formation;
 mod inputs;
 mod leadership;
 pub mod limits;

@@ -2,5 +2,5 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+mod replica_bootstrap;
 mod replica_cluster;
-mod replica_formation;

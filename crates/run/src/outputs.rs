@@ -35,7 +35,7 @@ impl Outputs {
         let wanted = &options.outputs;
         let otlp = Exporter::start(&wanted.otlp)?;
         // A directory that bears figures of the run has no name yet.
-        let html = wanted.html.as_ref().filter(|file| file.parent().is_none_or(|folder| !has_gaps(folder)));
+        let html = wanted.html.as_ref().filter(|file| file.parent().is_none_or(|directory| !has_gaps(directory)));
         let at_the_end = [
             html,
             wanted.json_file.as_ref(),

@@ -29,7 +29,6 @@ use crate::response::{Field, ResponseView};
 /// One check of a response.
 #[derive(Clone, Debug)]
 pub enum Check {
-    /// The status is in one of these ranges.
     Status(Vec<StatusRange>),
     /// A header of this name is as expected.
     Header {

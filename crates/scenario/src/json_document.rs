@@ -28,7 +28,6 @@ pub(crate) struct JsonDocument {
 }
 
 impl JsonDocument {
-    /// Parses a text.
     pub(crate) fn parse(text: &str) -> Result<Self, serde_json::Error> {
         let tree = match serde_json::from_str(text) {
             Ok(tree) => tree,

@@ -52,7 +52,7 @@ impl World {
     }
 
     /// Looks whether the next stage has come.
-    pub(crate) fn look_at_healing(&mut self) {
+    pub(crate) fn check_healing(&mut self) {
         self.schedule.after(LOOK_EVERY_US, Event::LookAtHealing);
         let now_us = self.schedule.now_us();
         if self.stage.since_us().is_some_and(|since_us| now_us - since_us > STAGE_US_MAX) {

@@ -49,7 +49,6 @@ impl Hasher {
     }
 }
 
-/// The hash of some bytes.
 pub(crate) fn hash_of(bytes: &[u8]) -> u64 {
     let mut hasher = Hasher::NEW;
     hasher.add(bytes);

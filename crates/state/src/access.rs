@@ -253,7 +253,6 @@ impl Session {
 }
 
 impl ApiToken {
-    /// Whether its time is over.
     #[must_use]
     pub fn is_over(&self, time_ms: u64) -> bool {
         self.expires_ms.is_some_and(|end_ms| time_ms >= end_ms)

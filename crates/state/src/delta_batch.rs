@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 pub struct DeltaBatch {
     /// The run they belong to.
     pub run: RunId,
-    /// Which deltas.
     pub parts: Vec<DeltaPart>,
     /// What they hold, merged.
     pub intervals: MergedIntervals,

@@ -22,7 +22,6 @@ pub type Present = BTreeMap<Arc<str>, Incarnation>;
 /// A run that masters start by themselves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IntendedRun {
-    /// Its id.
     pub run: RunId,
     /// A hash of what is to be run: masters that were told something else do not take part in it.
     pub command: u64,

@@ -84,7 +84,6 @@ impl Library {
         self.scenarios.iter()
     }
 
-    /// A named scenario.
     #[must_use]
     pub fn scenario(&self, name: &str) -> Option<&NamedScenario> {
         self.scenarios.get(name)

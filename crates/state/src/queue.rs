@@ -100,7 +100,6 @@ impl ClusterState {
         self.sharing.queue.entries.iter()
     }
 
-    /// The queued run of an id.
     #[must_use]
     pub fn queued(&self, id: RunId) -> Option<&QueuedRun> {
         self.queue().find(|entry| entry.id == id)

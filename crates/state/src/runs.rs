@@ -52,7 +52,6 @@ impl ClusterState {
         self.run.iter().chain(earlier.take(self.sharing.open_in_history))
     }
 
-    /// The open run of an id.
     #[must_use]
     pub fn open_run(&self, id: RunId) -> Option<&Run> {
         self.open_runs().find(|run| run.id == id).map(Arc::as_ref)

@@ -81,7 +81,6 @@ layout!(WorkerProfile {
 });
 
 impl WorkerProfile {
-    /// Whether it has all of these tags.
     #[must_use]
     pub fn has_tags(&self, tags: &[Arc<str>]) -> bool {
         tags.iter().all(|tag| self.tags.contains(tag))

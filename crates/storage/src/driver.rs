@@ -11,7 +11,7 @@ use akrida_cluster::membership::plan_replacement;
 use akrida_coordinator::log::{LogEvent, LogMessage};
 use akrida_model::ids::{ClusterId, LogIndex, RaftId};
 use akrida_model::limits::MASTERS_MAX;
-use akrida_replica::formation::{FormationMessage, answer};
+use akrida_replica::bootstrap::{BootstrapMessage, answer};
 use akrida_replica::limits::RAFT_DISK_PATIENCE;
 use akrida_replica::output::{Send, Write};
 use akrida_replica::screen::Refused;
@@ -161,7 +161,7 @@ impl Driver {
         match what {
             Inbox::Wake => {}
             Inbox::Peer { from, kind: PeerFrame::Raft, body } => self.hear(from, &body),
-            Inbox::Peer { from, kind: PeerFrame::Formation, body } => self.answer(from, &body),
+            Inbox::Peer { from, kind: PeerFrame::Bootstrap, body } => self.answer(from, &body),
             Inbox::Ended(name) => self.ended(&name),
             Inbox::Propose(proposal, record) => {
                 counters::proposed();
@@ -204,7 +204,7 @@ impl Driver {
         if self.replica.leads() && !self.replica.has_member(id) {
             // A member that was removed while it was away does not know it.
             let message = answer(self.cluster, self.replica.id(), id, false);
-            self.life.peers.send(&from, PeerFrame::Formation, message.to_bytes().into());
+            self.life.peers.send(&from, PeerFrame::Bootstrap, message.to_bytes().into());
         }
         if self.replica.name_of(id).is_none() {
             if self.learned.len() >= MASTERS_MAX {
@@ -225,18 +225,18 @@ impl Driver {
     /// A master without data asks. A leader that tells a member of the same cluster what it tells those without data says
     /// that it is none. Others only answer each other's questions of long ago.
     fn answer(&mut self, from: Arc<str>, body: &[u8]) {
-        match FormationMessage::from_bytes(body) {
-            Ok(FormationMessage::Empty { id, .. }) => {
+        match BootstrapMessage::from_bytes(body) {
+            Ok(BootstrapMessage::Empty { id, .. }) => {
                 let is_member = self.replica.has_member(id);
                 let message = answer(self.cluster, self.replica.id(), id, is_member);
-                self.life.peers.send(&from, PeerFrame::Formation, message.to_bytes().into());
+                self.life.peers.send(&from, PeerFrame::Bootstrap, message.to_bytes().into());
                 if is_member {
                     self.joiners.joined(&from);
                 } else {
                     self.joiners.asks(from, id, Instant::now());
                 }
             }
-            Ok(FormationMessage::Member { cluster, .. }) if cluster == self.cluster => {
+            Ok(BootstrapMessage::Member { cluster, .. }) if cluster == self.cluster => {
                 if self.excluded_by.is_none() && self.replica.status().leader.is_none() {
                     tracing::warn!("{}", excluded_text(&from, cluster));
                     self.excluded_by = Some(from);

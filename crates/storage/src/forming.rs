@@ -7,8 +7,8 @@ use std::time::Instant;
 use actix::Recipient;
 use akrida_coordinator::log::{LogEvent, LogMessage};
 use akrida_model::ids::{ClusterId, RaftId};
+use akrida_replica::bootstrap::{Bootstrap, BootstrapConfig, BootstrapMessage, BootstrapOutput};
 use akrida_replica::change::ChangeRefused;
-use akrida_replica::formation::{Formation, FormationConfig, FormationMessage, FormationOutput};
 use akrida_replica::stored::Stored;
 
 use crate::inbox::{Inbox, Shared};
@@ -49,7 +49,7 @@ impl Forming<'_> {
         // Whatever is in the log was written by a founding that nobody was told of.
         self.store.purge()?;
         self.events.do_send(LogMessage(LogEvent::Follows { term: 0, leader: None }));
-        let mut formation = Formation::new(FormationConfig {
+        let mut bootstrap = Bootstrap::new(BootstrapConfig {
             name: self.options.name.clone(),
             id: self.identity.raft_id,
             masters: self.options.masters.clone(),
@@ -63,12 +63,12 @@ impl Forming<'_> {
             let mut due = Vec::new();
             if now >= next_step {
                 next_step = now + limits::FORMATION_STEP;
-                due = formation.step();
-                self.show.phase(Phase::Waiting(formation.waiting().to_string()));
+                due = bootstrap.step();
+                self.show.phase(Phase::Waiting(bootstrap.waiting().to_string()));
             }
             if now >= next_word {
                 next_word = now + limits::FORMATION_SAYS_EVERY;
-                tracing::warn!("{}", formation.waiting());
+                tracing::warn!("{}", bootstrap.waiting());
             }
             if let Some(cluster) = self.carry_out(due)? {
                 return Ok(Some(cluster));
@@ -77,7 +77,7 @@ impl Forming<'_> {
                 Ok(Inbox::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(None),
                 Err(RecvTimeoutError::Timeout) => {}
                 Ok(what) => {
-                    let due = self.take(what, &mut formation);
+                    let due = self.take(what, &mut bootstrap);
                     if let Some(cluster) = self.carry_out(due)? {
                         return Ok(Some(cluster));
                     }
@@ -86,10 +86,10 @@ impl Forming<'_> {
         }
     }
 
-    fn take(&self, what: Inbox, formation: &mut Formation) -> Vec<FormationOutput> {
+    fn take(&self, what: Inbox, bootstrap: &mut Bootstrap) -> Vec<BootstrapOutput> {
         match what {
-            Inbox::Peer { from, kind: PeerFrame::Formation, body } => match FormationMessage::from_bytes(&body) {
-                Ok(message) => return formation.receive(&from, message),
+            Inbox::Peer { from, kind: PeerFrame::Bootstrap, body } => match BootstrapMessage::from_bytes(&body) {
+                Ok(message) => return bootstrap.receive(&from, message),
                 Err(error) => tracing::warn!(%from, %error, "a message was ignored"),
             },
             Inbox::Propose(proposal, _) => self.events.do_send(LogMessage(LogEvent::Dropped(proposal))),
@@ -101,18 +101,18 @@ impl Forming<'_> {
     }
 
     /// Tells the cluster that this master now belongs to. It is written before anybody is told.
-    fn carry_out(&mut self, due: Vec<FormationOutput>) -> Result<Option<ClusterId>, StoreError> {
+    fn carry_out(&mut self, due: Vec<BootstrapOutput>) -> Result<Option<ClusterId>, StoreError> {
         let mut belongs = None;
         for output in due {
             match output {
-                FormationOutput::Send { to, message } => {
-                    self.peers.send(&to, PeerFrame::Formation, message.to_bytes().into());
+                BootstrapOutput::Send { to, message } => {
+                    self.peers.send(&to, PeerFrame::Bootstrap, message.to_bytes().into());
                 }
-                FormationOutput::Founded { cluster, voters } => {
+                BootstrapOutput::Founded { cluster, voters } => {
                     tracing::info!(%cluster, masters = voters.len(), "the cluster is bootstrapped");
                     belongs = Some(self.write(cluster, &Stored::founded(&voters))?);
                 }
-                FormationOutput::Joined { cluster } => {
+                BootstrapOutput::Joined { cluster } => {
                     tracing::info!(%cluster, "this master joins the cluster with an empty log");
                     belongs = Some(self.write(cluster, &Stored::joining())?);
                 }

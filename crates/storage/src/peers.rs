@@ -8,7 +8,7 @@ pub enum PeerFrame {
     /// Of the Raft group.
     Raft,
     /// About founding or joining it.
-    Formation,
+    Bootstrap,
 }
 
 /// Sends messages to other masters. Called from the raft thread, so it must not wait.

@@ -10,7 +10,6 @@ use crate::store::{Identity, LogStore, StoreError};
 /// Why nothing was restored.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
-    /// The directory is that of a master.
     #[error(
         "the data directory belongs to {master} of cluster {cluster}: nothing is restored over it; stop that master \
          and move its directory away first"

@@ -255,8 +255,8 @@ mod tests {
 
     #[test]
     fn the_spare_snapshot_serves_although_one_after_it_had_no_room() {
-        let folder = tempfile::tempdir().unwrap();
-        let mut writer = Writer::new(Box::new(RedbStore::open(folder.path()).unwrap()));
+        let directory = tempfile::tempdir().unwrap();
+        let mut writer = Writer::new(Box::new(RedbStore::open(directory.path()).unwrap()));
         writer.write(vec![persist(1, &[(1, 1), (2, 1), (3, 1)], 3), Write::Snapshot(snapshot(1))]).unwrap();
         writer.save_own(true).unwrap();
         writer.own = without_room(2);
@@ -265,8 +265,8 @@ mod tests {
         writer.write(vec![Write::Snapshot(snapshot(3)), Write::Compact(2)]).unwrap();
         writer.save_own(true).unwrap();
         drop(writer);
-        std::fs::write(folder.path().join("snapshot-3-1.akrida"), "damaged").unwrap();
-        let stored = RedbStore::open(folder.path()).unwrap().load().unwrap();
+        std::fs::write(directory.path().join("snapshot-3-1.akrida"), "damaged").unwrap();
+        let stored = RedbStore::open(directory.path()).unwrap().load().unwrap();
         assert_eq!((stored.snapshot, stored.entries.len()), (Some(snapshot(1)), 3));
     }
 }

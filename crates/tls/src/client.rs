@@ -283,9 +283,9 @@ Mr+0K0b7mIaNkWCpJ75hLck6VqDZM1AU80j2fHtoesVcLPMHTMGzU0pB
 
     /// Settings with a certificate and a key of these texts.
     fn with_identity(certificate: &str, key: &str) -> Result<Arc<ClientConfig>, TlsError> {
-        let folder = tempfile::tempdir().expect("a folder");
+        let directory = tempfile::tempdir().expect("a folder");
         let [certificate, key] = [("client.pem", certificate), ("client.key", key)].map(|(name, text)| {
-            let file = folder.path().join(name);
+            let file = directory.path().join(name);
             std::fs::write(&file, text).expect("a file");
             Some(file)
         });

@@ -81,7 +81,6 @@ fn roots(options: &LinkTlsOptions) -> Result<RootCertStore, TlsError> {
     Ok(roots)
 }
 
-/// Whether a certificate is for a host.
 pub(super) fn is_for(certificate: &CertificateDer<'_>, host: &str) -> bool {
     let Ok(name) = ServerName::try_from(host) else { return false };
     ParsedCertificate::try_from(certificate).is_ok_and(|parsed| verify_server_name(&parsed, &name).is_ok())

@@ -17,8 +17,8 @@ use crate::link_support::{Master, Raw, Worker, local, within, worker_options};
 
 #[actix::test]
 async fn a_worker_believes_no_master_that_gives_another_chunk() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = ChunkStore::open(folder.path()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let store = ChunkStore::open(directory.path()).unwrap();
     let content = vec![7; CHUNK_BYTES];
     let chunk = ChunkHash::compute(&content);
     store.keep(chunk, &content).unwrap();

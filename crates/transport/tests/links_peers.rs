@@ -84,8 +84,8 @@ async fn masters_hear_each_other() {
     let small = Bytes::from_static(b"vote for me");
     a.send("b", PeerFrameKind::Raft, &small).await;
     assert_eq!(b.message().await, ("a".into(), PeerFrameKind::Raft, small.clone()));
-    b.send("a", PeerFrameKind::Formation, &small).await;
-    assert_eq!(a.message().await, ("b".into(), PeerFrameKind::Formation, small.clone()));
+    b.send("a", PeerFrameKind::Bootstrap, &small).await;
+    assert_eq!(a.message().await, ("b".into(), PeerFrameKind::Bootstrap, small.clone()));
     let large: Bytes = (0..=255).cycle().take(LARGE).collect::<Vec<u8>>().into();
     a.send("b", PeerFrameKind::Raft, &large).await;
     assert_eq!(b.message().await.2, large);

@@ -20,11 +20,11 @@ struct Certificates(PathBuf);
 
 impl Certificates {
     fn make(test: &str, nodes: &[&str]) -> Self {
-        let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("{test}-{}", std::process::id()));
+        let directory = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("{test}-{}", std::process::id()));
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scripts/make-certs.sh");
-        let made = Command::new("bash").arg(script).arg(&folder).args(nodes).output().unwrap();
+        let made = Command::new("bash").arg(script).arg(&directory).args(nodes).output().unwrap();
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-        Self(folder)
+        Self(directory)
     }
 
     fn of(&self, node: &str) -> LinkTls {

@@ -250,7 +250,7 @@ async fn a_worker_calls_again_when_its_master_is_silent() {
 #[actix::test]
 async fn a_worker_cannot_speak_as_a_master() {
     let mut master = Master::start(local("a"));
-    for kind in [FrameKind::Raft, FrameKind::Formation, FrameKind::ToWorker, FrameKind::Hello] {
+    for kind in [FrameKind::Raft, FrameKind::Bootstrap, FrameKind::ToWorker, FrameKind::Hello] {
         let mut raw = Raw::connect(master.address()).await;
         raw.call(worker_hello("w1"), None).await.unwrap();
         master.attached().await;

@@ -27,8 +27,8 @@ use crate::statistics::until_its_end;
 type Answer = Result<HttpResponse, Failure>;
 
 /// Registers the paths of a front end in a directory.
-pub(super) fn configure(config: &mut ServiceConfig, folder: &Path) {
-    let assets = Files::new("/assets", folder.join("assets")).default_handler(web::to(custom_routes::or_not_found));
+pub(super) fn configure(config: &mut ServiceConfig, directory: &Path) {
+    let assets = Files::new("/assets", directory.join("assets")).default_handler(web::to(custom_routes::or_not_found));
     config.service(looked_at("/", |route| route.to(page))).service(assets);
 }
 

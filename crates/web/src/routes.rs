@@ -32,9 +32,9 @@ pub(super) fn configure(config: &mut ServiceConfig, front_end: Option<&Path>) {
         .service(at(paths::FEED).route(web::get().to(feed::open)))
         .service(at(paths::SCENARIO).route(web::get().to(scenario::of_masters)).route(web::post().to(scenario::keep)))
         .service(at(paths::SCENARIO_CHECK).route(web::post().to(scenario::check)));
-    if let Some(folder) = front_end {
+    if let Some(directory) = front_end {
         // What is registered first is found first.
-        front_end::configure(config, folder);
+        front_end::configure(config, directory);
     }
     #[cfg(feature = "ui")]
     config

@@ -64,7 +64,6 @@ impl AppState {
         self.answer_start(self.started(relayed, start).await?).await
     }
 
-    /// The answer to the start of this run.
     pub(super) async fn answer_start(&self, started: RunId) -> Local {
         let queue_position = self.cluster().queue_status(started).await?.and_then(|status| status.position);
         Ok(HttpResponse::Created().json(Started { run: started.to_string(), queue_position }))

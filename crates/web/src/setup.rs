@@ -75,7 +75,6 @@ pub struct DocumentSource {
 /// A document and the name under which it is saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RenderedDocument {
-    /// The document.
     pub text: String,
     /// A name that needs no quotes in a header.
     pub file_name: String,
@@ -95,7 +94,6 @@ pub type OutlineScenario = Arc<dyn Fn(&Bundle) -> Value + Send + Sync>;
 pub struct LocustPage<'a> {
     /// The active or last run; `None` before the first.
     pub view: Option<&'a RunView>,
-    /// The cluster.
     pub status: &'a ClusterStatus,
     /// The outline of the masters' scenario, with the load that is offered; null without one.
     pub scenario: &'a Value,
@@ -106,7 +104,6 @@ pub struct LocustPage<'a> {
 /// What makes documents of views; they belong to another part of the program.
 #[derive(Clone, Copy, Debug)]
 pub struct Renderers {
-    /// The summary of a run.
     pub summary: fn(&RunView) -> Value,
     /// The answer of `/stats/requests`, also before the first run.
     pub stats_requests: fn(Option<&RunView>, &ClusterStatus) -> Value,

@@ -4,7 +4,7 @@
 //! length of the body, u32 big endian | kind u8 | version u8 | CRC-32 of kind, version and body, u32 big endian | body
 //! ```
 //!
-//! The body is msgpack ([`super::body`]), except that of [`FrameKind::Raft`] and [`FrameKind::Formation`], which is
+//! The body is msgpack ([`super::body`]), except that of [`FrameKind::Raft`] and [`FrameKind::Bootstrap`], which is
 //! whatever the sender says, and that of a ping and a pong, which is empty.
 
 use akrida_state::limits;
@@ -42,7 +42,7 @@ pub enum FrameKind {
     /// A message of the Raft group.
     Raft = 11,
     /// A message of masters that form a group, or change it.
-    Formation = 12,
+    Bootstrap = 12,
     /// Where the masters are: a list of [`super::MasterEndpoint`].
     Masters = 13,
     /// A part of a message that is too long for one frame. The frame of another kind that follows has the rest of it.
@@ -66,7 +66,7 @@ impl FrameKind {
         Self::Ping,
         Self::Pong,
         Self::Raft,
-        Self::Formation,
+        Self::Bootstrap,
         Self::Masters,
         Self::Part,
         Self::Chunks,

@@ -10,15 +10,15 @@ use akrida::cli::{
 
 /// The surroundings of one parse, in a directory of their own.
 pub(crate) struct Surroundings {
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
     environment: Environment,
 }
 
 impl Surroundings {
     /// Two cores, and nothing else: not even a scenario.
     pub(crate) fn empty() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let (home, current_dir) = (folder.path().join("home"), folder.path().join("here"));
+        let directory = tempfile::tempdir().unwrap();
+        let (home, current_dir) = (directory.path().join("home"), directory.path().join("here"));
         std::fs::create_dir(&home).unwrap();
         std::fs::create_dir(&current_dir).unwrap();
         let environment = Environment {
@@ -31,7 +31,7 @@ impl Surroundings {
             data_root: "data".into(),
             is_named_locust: false,
         };
-        Self { folder, environment }
+        Self { directory, environment }
     }
 
     /// With an `akrida.yml`, so that a run needs no options.
@@ -41,13 +41,13 @@ impl Surroundings {
 
     /// With a file more; `path` starts with `home/` or `here/`.
     pub(crate) fn file(self, path: &str, content: impl AsRef<[u8]>) -> Self {
-        std::fs::write(self.folder.path().join(path), content).unwrap();
+        std::fs::write(self.directory.path().join(path), content).unwrap();
         self
     }
 
     /// With a home directory that nobody can enter, not even root: a link to itself.
     pub(crate) fn closed_home(self) -> Self {
-        let home = self.folder.path().join("home");
+        let home = self.directory.path().join("home");
         std::fs::remove_dir(&home).unwrap();
         std::os::unix::fs::symlink(&home, &home).unwrap();
         self

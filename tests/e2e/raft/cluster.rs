@@ -28,7 +28,7 @@ struct MemoryDisk(Arc<Mutex<MemoryStore>>);
 /// Where a master keeps its log.
 enum Disk {
     Memory(MemoryDisk),
-    Folder(TempDir),
+    Directory(TempDir),
 }
 
 struct Running {
@@ -54,7 +54,7 @@ impl Cluster {
 
     /// With logs in real files.
     pub(crate) fn on_disk(names: &[&str]) -> Self {
-        Self::with_disks(names, || Disk::Folder(TempDir::new().expect("a folder")))
+        Self::with_disks(names, || Disk::Directory(TempDir::new().expect("a folder")))
     }
 
     fn with_disks(names: &[&str], disk: impl Fn() -> Disk) -> Self {
@@ -74,7 +74,7 @@ impl Cluster {
         let links = Link { from: name.to_owned(), links: self.links.clone() };
         let disk: Box<dyn LogStore> = match &self.disks[name] {
             Disk::Memory(disk) => Box::new(disk.clone()),
-            Disk::Folder(folder) => Box::new(RedbStore::open(folder.path()).expect("a data directory")),
+            Disk::Directory(directory) => Box::new(RedbStore::open(directory.path()).expect("a data directory")),
         };
         let mut thread = None;
         Machine::create(|context| {
@@ -108,7 +108,7 @@ impl Cluster {
     pub(crate) fn lose_disk(&mut self, name: &str) {
         let empty = match self.disks[name] {
             Disk::Memory(_) => Disk::Memory(MemoryDisk::default()),
-            Disk::Folder(_) => Disk::Folder(TempDir::new().expect("a folder")),
+            Disk::Directory(_) => Disk::Directory(TempDir::new().expect("a folder")),
         };
         self.disks.insert(name.to_owned(), empty);
     }

@@ -14,22 +14,22 @@ use akrida_replica::{Output, Replica, ReplicaConfig};
 
 #[test]
 fn a_master_goes_on_from_the_snapshot_before_if_the_newest_is_damaged() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut master = Master::start(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let mut master = Master::start(directory.path());
     (0..170).for_each(|number| master.commit(number));
     let state = master.state.clone();
     assert_eq!(state.len(), 170 * 8);
     drop(master);
-    let snapshots = snapshots(folder.path());
+    let snapshots = snapshots(directory.path());
     assert_eq!(snapshots.len(), 2);
     let (_, newest) = snapshots.last().unwrap();
     fs::write(newest, b"damaged").unwrap();
-    assert_eq!(Master::start(folder.path()).state, state);
+    assert_eq!(Master::start(directory.path()).state, state);
 }
 
 /// The snapshots in a directory by the index of their last entry.
-fn snapshots(folder: &Path) -> Vec<(u64, PathBuf)> {
-    let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+fn snapshots(directory: &Path) -> Vec<(u64, PathBuf)> {
+    let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
     let mut found: Vec<(u64, PathBuf)> = paths.filter_map(|path| Some((index_of(&path)?, path))).collect();
     found.sort_unstable();
     found
@@ -50,8 +50,8 @@ struct Master {
 
 impl Master {
     /// One that leads.
-    fn start(folder: &Path) -> Self {
-        let mut store = RedbStore::open(folder).unwrap();
+    fn start(directory: &Path) -> Self {
+        let mut store = RedbStore::open(directory).unwrap();
         let mut stored = store.load().unwrap();
         if stored.is_empty() {
             stored = Stored::founded(&[NamedMember { id: RaftId(1), name: "a".into() }]);

@@ -11,7 +11,7 @@ use crate::support::target::Target;
 fn a_restored_cluster_runs_a_named_scenario_with_its_large_file() {
     let target = Target::start(&[]);
     let mut cluster = Cluster::start(&Options { masters: 1, ..Options::default() }, &["worker-1"]);
-    let file = |name: &str| cluster.folder().join(name);
+    let file = |name: &str| cluster.directory().join(name);
     let mut rows = String::from("id,padding\n");
     (1..=5).for_each(|row| writeln!(rows, "{row},{}", row.to_string().repeat(300_000)).unwrap());
     fs::write(file("rows.csv"), rows).unwrap();
@@ -27,7 +27,7 @@ fn a_restored_cluster_runs_a_named_scenario_with_its_large_file() {
 
     cluster.kill_master(0);
     cluster.kill_worker(0);
-    fs::remove_dir_all(cluster.folder().join("data")).unwrap();
+    fs::remove_dir_all(cluster.directory().join("data")).unwrap();
     let restore = |file: &str| format!("cluster restore {file} --config masters.yml --node master-1");
     assert!(expect(&cluster, "ann", &restore("cut"), 2).contains("its data files are cut off"));
     assert!(!expect(&cluster, "ann", &restore("whole"), 0).contains("lacks large files"));

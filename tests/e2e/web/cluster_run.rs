@@ -15,28 +15,28 @@ use crate::support::raw_http::get;
 
 /// A directory with a scenario, and a cluster of a leader and a follower.
 struct Place {
-    folder: TempDir,
+    directory: TempDir,
     leader: Master,
     follower: Master,
 }
 
 impl Place {
     fn with(scenario: &str) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        fs::write(folder.path().join("shop.yml"), scenario).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        fs::write(directory.path().join("shop.yml"), scenario).unwrap();
         let (leader, follower) = (Master::leader(), Master::start("follower", Duration::from_secs(20)));
         follower.fake.follows(Some(leader.port));
-        Self { folder, leader, follower }
+        Self { directory, leader, follower }
     }
 
     fn path(&self, name: &str) -> std::path::PathBuf {
-        self.folder.path().join(name)
+        self.directory.path().join(name)
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = program();
         let masters = format!("127.0.0.1:{},127.0.0.1:{}", self.follower.port, self.leader.port);
-        command.current_dir(self.folder.path()).env("AKRIDA_MASTERS", masters).args(arguments);
+        command.current_dir(self.directory.path()).env("AKRIDA_MASTERS", masters).args(arguments);
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
         command
     }

@@ -130,7 +130,7 @@ fn processes_and_disks_that_fail_cost_nothing() {
     for _ in 0..rounds() {
         let disk = tools::SmallDisk::enter();
         let mut scene =
-            Scene::begin(Cluster::start(&Options { data_dir: disk.folder(), ..Options::default() }, &WORKERS));
+            Scene::begin(Cluster::start(&Options { data_dir: disk.directory(), ..Options::default() }, &WORKERS));
 
         let leader = scene.cluster.leader();
         eprintln!("the leader stands still: master-{}", leader + 1);
@@ -186,7 +186,7 @@ fn processes_and_disks_that_fail_cost_nothing() {
 #[test]
 fn data_files_leave_the_log_room_on_the_disk() {
     let disk = tools::SmallDisk::enter();
-    let mut cluster = Cluster::start(&Options { data_dir: disk.folder(), ..Options::default() }, &[]);
+    let mut cluster = Cluster::start(&Options { data_dir: disk.directory(), ..Options::default() }, &[]);
     let refused = (0..tools::DISK_BYTES / CHUNK_BYTES as u64).find_map(|part| {
         let content = part.to_be_bytes().repeat(CHUNK_BYTES / 8);
         let path = format!("/api/v1/chunks/{}", ChunkHash::compute(&content));

@@ -69,14 +69,14 @@ pub(crate) struct SmallDisk(TempDir);
 impl SmallDisk {
     pub(crate) fn enter() -> Self {
         unshare(CloneFlags::CLONE_NEWNS).expect("a disk of its own needs the rights of root (CAP_SYS_ADMIN)");
-        let folder = tempfile::Builder::new().prefix("akrida-disk-").tempdir().expect("a temporary folder");
+        let directory = tempfile::Builder::new().prefix("akrida-disk-").tempdir().expect("a temporary folder");
         mount(&["--make-rprivate", "/"]);
-        let place = folder.path().display().to_string();
+        let place = directory.path().display().to_string();
         mount(&["-t", "tmpfs", "-o", &format!("size={DISK_BYTES}"), "akrida", &place]);
-        Self(folder)
+        Self(directory)
     }
 
-    pub(crate) fn folder(&self) -> PathBuf {
+    pub(crate) fn directory(&self) -> PathBuf {
         self.0.path().to_owned()
     }
 

@@ -36,18 +36,19 @@ impl Cluster {
         let last = lines.iter().rposition(|line| line.contains("- { name: master-")).expect("masters");
         lines.insert(last + 1, own);
         self.masters.push(node);
-        fs::write(self.folder().join(format!("masters-{}.yml", number + 1)), lines.join("\n") + "\n").expect("a file");
+        fs::write(self.directory().join(format!("masters-{}.yml", number + 1)), lines.join("\n") + "\n")
+            .expect("a file");
         NewMaster { number, port, web_port }
     }
 
     fn masters_text(&self) -> String {
-        fs::read_to_string(self.folder().join("masters.yml")).expect("the file of the masters")
+        fs::read_to_string(self.directory().join("masters.yml")).expect("the file of the masters")
     }
 
     /// The file that a master runs by: its own, or the one that all share.
     pub(super) fn config_of(&self, master: usize) -> String {
         let own = format!("masters-{}.yml", master + 1);
-        if self.folder().join(&own).exists() { own } else { "masters.yml".to_owned() }
+        if self.directory().join(&own).exists() { own } else { "masters.yml".to_owned() }
     }
 
     /// The name of a master.
@@ -57,7 +58,7 @@ impl Cluster {
 
     /// The directory of data of a master.
     pub fn data(&self, master: usize) -> PathBuf {
-        self.folder().join("data").join(self.name(master))
+        self.directory().join("data").join(self.name(master))
     }
 
     /// The address of one master as the command line takes it.

@@ -38,17 +38,17 @@ impl Node {
         [self.metrics_port, self.health_port].map(|port| format!("http://127.0.0.1:{port}"))
     }
 
-    pub(super) fn log_file(&self, folder: &Path) -> PathBuf {
-        folder.join(format!("{}.log", self.name))
+    pub(super) fn log_file(&self, directory: &Path) -> PathBuf {
+        directory.join(format!("{}.log", self.name))
     }
 
-    pub(super) fn start(&mut self, folder: &Path, arguments: &[&str]) {
+    pub(super) fn start(&mut self, directory: &Path, arguments: &[&str]) {
         assert!(self.child.is_none(), "{} runs already", self.name);
         // Whoever is started again is upgraded.
-        let mut command = if self.log_file(folder).exists() { program() } else { earlier_program() };
-        let log = File::options().create(true).append(true).open(self.log_file(folder)).expect("a log file");
+        let mut command = if self.log_file(directory).exists() { program() } else { earlier_program() };
+        let log = File::options().create(true).append(true).open(self.log_file(directory)).expect("a log file");
         // As a service: whoever runs the tests may have a terminal.
-        command.current_dir(folder).args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
+        command.current_dir(directory).args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         let ports = [("METRICS_PORT", self.metrics_port), ("HEALTH_PORT", self.health_port)];
         command.envs(ports.map(|(name, port)| (name, port.to_string())));
         command.envs(self.variables.iter().cloned());

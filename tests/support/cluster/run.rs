@@ -39,7 +39,7 @@ impl Run {
 
     /// Starts a run of another scenario, through these web ports.
     pub fn start_by(masters: &str, cluster: &Cluster, target: &Target, scenario: &str, arguments: &[&str]) -> Self {
-        std::fs::write(cluster.folder().join("scenario.yml"), scenario).expect("a file");
+        std::fs::write(cluster.directory().join("scenario.yml"), scenario).expect("a file");
         let mut command = cluster.command(&["run", "--masters", masters, "-f", "scenario.yml", "-H", target.url()]);
         command.args(["--only-summary", "--summary-json", "out.json"]).args(arguments);
         let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the program starts");
@@ -56,7 +56,7 @@ impl Run {
     pub fn end(mut self, cluster: &Cluster) -> Ended {
         let child = self.child.take().expect("nobody has waited for it");
         let output = child.wait_with_output().expect("the program ends");
-        let summary = std::fs::read_to_string(cluster.folder().join("out.json"))
+        let summary = std::fs::read_to_string(cluster.directory().join("out.json"))
             .unwrap_or_else(|_| panic!("no summary\n{}\n{}", String::from_utf8_lossy(&output.stderr), cluster.logs()));
         Ended { output, summary: serde_json::from_str(&summary).expect("JSON") }
     }

@@ -18,18 +18,18 @@ impl Cluster {
     /// Starts a process with these arguments.
     pub fn start_stranger(&self, name: &str, arguments: &[&str]) -> Stranger {
         let mut node = Node::new(name, "127.0.0.1".to_owned(), 0, &[0, 0]);
-        node.start(self.folder(), arguments);
-        Stranger { log: node.log_file(self.folder()), node }
+        node.start(self.directory(), arguments);
+        Stranger { log: node.log_file(self.directory()), node }
     }
 
     /// Writes a file like another one of the cluster, with one text in place of another.
     pub fn write_like(&self, like: &str, name: &str, changes: &[(&str, &str)]) {
-        let mut text = fs::read_to_string(self.folder().join(like)).expect("a file");
+        let mut text = fs::read_to_string(self.directory().join(like)).expect("a file");
         for (old, new) in changes {
             assert!(text.contains(old), "{like} has no {old:?}\n{text}");
             text = text.replace(old, new);
         }
-        fs::write(self.folder().join(name), text).expect("a file");
+        fs::write(self.directory().join(name), text).expect("a file");
     }
 
     /// Where a master listens to masters and workers.

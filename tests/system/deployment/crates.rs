@@ -29,11 +29,11 @@ fn a_crate_has_every_file_that_its_code_includes() {
             listed.iter().filter(|file| file.starts_with("src") && file.extension().is_some_and(|kind| kind == "rs"));
         assert!(listed.contains(Path::new("src/lib.rs")), "{name} has no sources: {list}");
         for file in code {
-            let folder = directory.canonicalize().unwrap();
-            let source = fs::read_to_string(folder.join(file)).unwrap();
+            let directory = directory.canonicalize().unwrap();
+            let source = fs::read_to_string(directory.join(file)).unwrap();
             for wanted in included(&source) {
-                let path = folder.join(file).with_file_name(wanted).canonicalize().unwrap();
-                let path = path.strip_prefix(&folder).expect("a file of the crate");
+                let path = directory.join(file).with_file_name(wanted).canonicalize().unwrap();
+                let path = path.strip_prefix(&directory).expect("a file of the crate");
                 assert!(listed.contains(path), "{name} lacks {}, which {} includes", path.display(), file.display());
             }
             count += 1;

@@ -24,13 +24,13 @@ esac
 ";
 
 /// Runs the script that deploys, with that kubectl, which has its log in this directory.
-fn deploy(folder: &Path, variables: &[(&str, &str)]) -> Output {
-    let kubectl = folder.join("kubectl");
+fn deploy(directory: &Path, variables: &[(&str, &str)]) -> Output {
+    let kubectl = directory.join("kubectl");
     fs::write(&kubectl, KUBECTL).unwrap();
     fs::set_permissions(&kubectl, fs::Permissions::from_mode(0o755)).unwrap();
     let mut command = Command::new(sources().join("scripts/deploy-distributed.sh"));
-    let path = format!("{}:{}", folder.display(), std::env::var("PATH").unwrap());
-    command.env("PATH", path).env("LOG", folder.join("log"));
+    let path = format!("{}:{}", directory.display(), std::env::var("PATH").unwrap());
+    command.env("PATH", path).env("LOG", directory.join("log"));
     command.env("REAL", sources().join("target/tools/deployment/bin/kubectl"));
     command.envs(variables.iter().copied()).output().unwrap()
 }
@@ -38,11 +38,11 @@ fn deploy(folder: &Path, variables: &[(&str, &str)]) -> Output {
 #[test]
 fn the_autoscaler_asks_for_users_only_where_somebody_answers() {
     for (apis, answers) in [("apps/v1", false), ("apps/v1\ncustom.metrics.k8s.io/v1beta1", true)] {
-        let folder = tempfile::tempdir().unwrap();
-        let output = deploy(folder.path(), &[("APIS", apis)]);
+        let directory = tempfile::tempdir().unwrap();
+        let output = deploy(directory.path(), &[("APIS", apis)]);
         assert!(output.status.success(), "{}", text_of(&output));
         assert_eq!(text_of(&output).contains("goes by CPU and memory, not by users"), !answers, "{apis}");
-        let done = fs::read_to_string(folder.path().join("log")).unwrap();
+        let done = fs::read_to_string(directory.path().join("log")).unwrap();
         assert!(done.contains("averageUtilization: 80\n"), "{done}");
         assert_eq!(done.contains("name: locust_users_per_worker\n"), answers, "{apis}\n{done}");
     }
@@ -50,8 +50,8 @@ fn the_autoscaler_asks_for_users_only_where_somebody_answers() {
 
 #[test]
 fn the_script_deploys_what_its_variables_say() {
-    let folder = tempfile::tempdir().unwrap();
-    let deploy = |variables: &[(&str, &str)]| deploy(folder.path(), variables);
+    let directory = tempfile::tempdir().unwrap();
+    let deploy = |variables: &[(&str, &str)]| deploy(directory.path(), variables);
     let output = deploy(&[
         ("NAMESPACE", "load"),
         ("IMAGE_TAG", "1.2.3"),
@@ -59,7 +59,7 @@ fn the_script_deploys_what_its_variables_say() {
         ("WORKER_REPLICAS_MAX", "60"),
     ]);
     assert!(output.status.success(), "{}", text_of(&output));
-    let done = fs::read_to_string(folder.path().join("log")).unwrap();
+    let done = fs::read_to_string(directory.path().join("log")).unwrap();
     for part in [
         "kubectl create secret generic akrida-secrets -n load ",
         "namespace: load\n",
@@ -78,16 +78,16 @@ fn the_script_deploys_what_its_variables_say() {
 #[test]
 fn the_autoscaler_keeps_to_the_numbers_of_workers_that_variables_say() {
     for (least, most, expected) in [("60", "", [60, 100]), ("150", "", [150, 150]), ("", "20", [10, 20])] {
-        let folder = tempfile::tempdir().unwrap();
-        let output = deploy(folder.path(), &[("WORKER_REPLICAS", least), ("WORKER_REPLICAS_MAX", most)]);
+        let directory = tempfile::tempdir().unwrap();
+        let output = deploy(directory.path(), &[("WORKER_REPLICAS", least), ("WORKER_REPLICAS_MAX", most)]);
         assert!(output.status.success(), "{}", text_of(&output));
-        let done = fs::read_to_string(folder.path().join("log")).unwrap();
+        let done = fs::read_to_string(directory.path().join("log")).unwrap();
         let [least, most] = expected;
         for part in [format!("  minReplicas: {least}\n"), format!("  maxReplicas: {most}\n")] {
             assert!(done.contains(&part), "{part}\n{done}");
         }
     }
-    let folder = tempfile::tempdir().unwrap();
-    let refused = deploy(folder.path(), &[("WORKER_REPLICAS", "60"), ("WORKER_REPLICAS_MAX", "50")]);
+    let directory = tempfile::tempdir().unwrap();
+    let refused = deploy(directory.path(), &[("WORKER_REPLICAS", "60"), ("WORKER_REPLICAS_MAX", "50")]);
     assert_eq!(refused.status.code(), Some(2), "{}", text_of(&refused));
 }

@@ -156,10 +156,10 @@ impl Objects {
 
     /// The real program takes the configuration, and it names the pods that there will be.
     fn check_configuration(&self) {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let data = |map: &str, key: &str| {
             let text = self.named("ConfigMap", &json!(map))["data"][key].as_str().unwrap();
-            let path = folder.path().join(key);
+            let path = directory.path().join(key);
             fs::write(&path, text).unwrap();
             path
         };
@@ -211,8 +211,8 @@ fn ports_of(workload: &Value) -> Vec<&Value> {
 
 #[test]
 fn what_kustomize_makes_is_valid_and_fits_together() {
-    for folder in ["k8s", "k8s-overlays/production", "k8s-overlays/trial", "k8s-overlays/locustfiles"] {
-        rendered(&["kustomize", folder]).check();
+    for directory in ["k8s", "k8s-overlays/production", "k8s-overlays/trial", "k8s-overlays/locustfiles"] {
+        rendered(&["kustomize", directory]).check();
     }
 }
 
@@ -326,8 +326,8 @@ fn autoscaled_metric() -> String {
 fn a_worker_exports_what_the_autoscaler_asks_for() {
     let metric = autoscaled_metric();
     let port = crate::support::cluster::free_ports(1)[0];
-    let folder = tempfile::tempdir().unwrap();
-    let config = folder.path().join("worker.yml");
+    let directory = tempfile::tempdir().unwrap();
+    let config = directory.path().join("worker.yml");
     let text = format!(
         "worker: {{ master: {{ host: 127.0.0.1 }}, monitoring: {{ metrics_enabled: true, metrics_port: {port} }} }}"
     );
@@ -360,8 +360,8 @@ fn the_adapter_passes_on_what_the_autoscaler_asks_for() {
     assert_eq!(value("matches: "), format!("^{metric}$"));
     let asked = value("metricsQuery: ").replace("<<.Series>>", &metric).replace("<<.GroupBy>>", "pod");
     let asked = asked.replace("<<.LabelMatchers>>", "namespace=\"locust\",pod=~\"a|b\"");
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("rules.yml");
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("rules.yml");
     let rules = json!([
         {"record": "adapter:series", "expr": value("seriesQuery: ")},
         {"record": "adapter:metric", "expr": asked},

@@ -10,10 +10,10 @@ const MOST_EXPOSURE: &str = "--threshold=20";
 
 #[test]
 fn units_are_understood_and_confine_their_process() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     for unit in ["akrida-master.service", "akrida-worker.service"] {
         let text = fs::read_to_string(sources().join("systemd").join(unit)).unwrap();
-        let installed = folder.path().join(unit);
+        let installed = directory.path().join(unit);
         fs::write(&installed, text.replace("/usr/bin/akrida", PROGRAM)).unwrap();
         let said = succeed(Command::new("systemd-analyze").args(["verify", "--man=no"]).arg(&installed));
         assert!(!said.contains(unit), "{said}");

@@ -52,12 +52,12 @@ fn every_path_of_the_api_is_in_the_manual() {
 /// The names of metrics in the code: those of our own, and all. One that ends with `_` is completed by the code.
 fn metrics() -> [BTreeSet<String>; 2] {
     let crates = fs::read_dir(sources().join("crates")).unwrap().map(|entry| entry.unwrap().path().join("src"));
-    let mut folders: Vec<PathBuf> = crates.chain(["src", "actors/src"].map(|path| sources().join(path))).collect();
+    let mut directories: Vec<PathBuf> = crates.chain(["src", "actors/src"].map(|path| sources().join(path))).collect();
     let (mut own, mut known) = (BTreeSet::new(), BTreeSet::new());
-    while let Some(folder) = folders.pop() {
-        for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
+    while let Some(directory) = directories.pop() {
+        for path in fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()) {
             if path.is_dir() {
-                folders.push(path);
+                directories.push(path);
                 continue;
             }
             if path.extension().is_none_or(|extension| extension != "rs") {

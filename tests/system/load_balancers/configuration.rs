@@ -22,32 +22,32 @@ fn shipped_masters() -> [String; 3] {
     [10, 11, 12].map(|host| format!("10.0.1.{host}:8089"))
 }
 
-fn folder_with_certificates() -> tempfile::TempDir {
-    let folder = tempfile::tempdir().unwrap();
-    crate::support::certificates::make_certificates(folder.path());
-    folder
+fn directory_with_certificates() -> tempfile::TempDir {
+    let directory = tempfile::tempdir().unwrap();
+    crate::support::certificates::make_certificates(directory.path());
+    directory
 }
 
-fn said_of(kind: Kind, folder: &Path) -> String {
-    let checked = kind.check(folder);
+fn said_of(kind: Kind, directory: &Path) -> String {
+    let checked = kind.check(directory);
     assert!(checked.status.success(), "{}", text_of(&checked));
     text_of(&checked)
 }
 
 #[test]
 fn nginx_finds_nothing_to_warn_of() {
-    let folder = folder_with_certificates();
+    let directory = directory_with_certificates();
     // `nginx -t` binds the ports, and only root may bind the shipped ones.
-    Kind::Nginx.configure(folder.path(), &shipped_masters(), free_ports(3).try_into().unwrap());
-    let said = said_of(Kind::Nginx, folder.path());
+    Kind::Nginx.configure(directory.path(), &shipped_masters(), free_ports(3).try_into().unwrap());
+    let said = said_of(Kind::Nginx, directory.path());
     assert!(said.lines().all(|line| line.ends_with("is ok") || line.ends_with("is successful")), "{said}");
 }
 
 #[test]
 fn haproxy_finds_nothing_to_warn_of() {
-    let folder = folder_with_certificates();
-    Kind::Haproxy.configure(folder.path(), &shipped_masters(), [80, 443, 8404]);
-    assert_eq!(said_of(Kind::Haproxy, folder.path()).trim(), "Configuration file is valid");
+    let directory = directory_with_certificates();
+    Kind::Haproxy.configure(directory.path(), &shipped_masters(), [80, 443, 8404]);
+    assert_eq!(said_of(Kind::Haproxy, directory.path()).trim(), "Configuration file is valid");
 }
 
 #[test]

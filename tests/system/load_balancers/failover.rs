@@ -55,8 +55,8 @@ struct Stage {
 impl Stage {
     fn set(kind: Kind, network: Option<Rc<Network>>) -> Self {
         let target = Target::start(&[]);
-        let folder = tempfile::tempdir().unwrap();
-        let scenario = folder.path().join("scenario.yml");
+        let directory = tempfile::tempdir().unwrap();
+        let scenario = directory.path().join("scenario.yml");
         std::fs::write(&scenario, SCENARIO).unwrap();
         let arguments = ["-f", scenario.to_str().unwrap(), "-H", target.url()].map(str::to_owned).to_vec();
         let cluster = Cluster::start(&Options { arguments, network, ..Options::default() }, &["worker-1"]);
@@ -64,7 +64,7 @@ impl Stage {
         let balancer = Balancer::start(kind, &masters);
         let client = balancer.client();
         let run = start_run(&cluster, &client);
-        Self { cluster, client, run, _balancer: balancer, _target: target, _scenario: folder }
+        Self { cluster, client, run, _balancer: balancer, _target: target, _scenario: directory }
     }
 
     /// Sends the requests of a round while `fault` goes on, which is told how far the round is.

@@ -52,20 +52,20 @@ const CSV_PATHS: [(&str, &str); 3] = [
 struct Both {
     locust: PythonLocust,
     cluster: Cluster,
-    _folder: tempfile::TempDir,
+    _directory: tempfile::TempDir,
 }
 
 impl Both {
     fn start(target: &Target) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let scenario = folder.path().join("scenario.yml");
+        let directory = tempfile::tempdir().unwrap();
+        let scenario = directory.path().join("scenario.yml");
         fs::write(&scenario, SCENARIO).unwrap();
         let locust = PythonLocust::start(LOCUSTFILE, target.url());
         let arguments = ["-f", scenario.to_str().unwrap(), "-H", target.url()].map(str::to_owned).to_vec();
         let options = Options { masters: 1, arguments, ..Options::default() };
         let cluster = Cluster::start(&options, &["worker-1"]);
         locust.await_answer("/worker-count", |answer| answer["worker_count"] == 1);
-        Self { locust, cluster, _folder: folder }
+        Self { locust, cluster, _directory: directory }
     }
 
     /// The answers of Locust and of the master.

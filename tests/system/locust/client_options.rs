@@ -46,7 +46,7 @@ mod extended {
     fn the_client_that_akrida_run_chooses_is_that_of_all_workers() {
         let target = Target::start(&[]);
         let akrida = with_locustfile(&LOCUSTFILE.replace("self.environment.runner.quit()", "time.sleep(0.1)"));
-        let file = akrida.folder().join("locustfile.py").display().to_string();
+        let file = akrida.directory().join("locustfile.py").display().to_string();
         let cluster = cluster_for(&file);
         for (client, is_native) in [("stock", false), ("native", true)] {
             let load = ["-H", target.url(), "-u", "4", "-r", "100", "-t", "2s", "--locust-client", client];

@@ -155,6 +155,6 @@ class Reader(User):
         print('rows', *(ids.next()['id'] for _ in range(3)))
 ",
     );
-    std::fs::write(akrida.folder().join("ids.csv"), "id\na\nb\n").unwrap();
+    std::fs::write(akrida.directory().join("ids.csv"), "id\na\nb\n").unwrap();
     assert_shows(&run(&akrida, &["--debug-user"]), &["== read", "rows a b a", "nothing failed"]);
 }

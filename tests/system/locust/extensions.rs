@@ -74,20 +74,20 @@ class Member(FastHttpUser):
 /// A directory with a locustfile of this code, and `accounts.csv` with the ids from 0.
 pub(super) fn with_code(code: &str, rows: u64) -> Akrida {
     let akrida = with_locustfile("");
-    let prelude = PRELUDE.replace("NOTES", akrida.folder().to_str().unwrap());
-    fs::write(akrida.folder().join("locustfile.py"), prelude + code).unwrap();
+    let prelude = PRELUDE.replace("NOTES", akrida.directory().to_str().unwrap());
+    fs::write(akrida.directory().join("locustfile.py"), prelude + code).unwrap();
     let rows: String = (0..rows).map(|id| format!("{id};user {id}\r\n")).collect();
-    fs::write(akrida.folder().join("accounts.csv"), format!("\u{feff}id;name\r\n{rows}")).unwrap();
+    fs::write(akrida.directory().join("accounts.csv"), format!("\u{feff}id;name\r\n{rows}")).unwrap();
     akrida
 }
 
-pub(super) fn notes(folder: &Path, name: &str) -> Vec<String> {
-    fs::read_to_string(folder.join(name)).unwrap_or_default().lines().map(str::to_owned).collect()
+pub(super) fn notes(directory: &Path, name: &str) -> Vec<String> {
+    fs::read_to_string(directory.join(name)).unwrap_or_default().lines().map(str::to_owned).collect()
 }
 
 /// The noted ids, in ascending order.
-pub(super) fn ids(folder: &Path, name: &str) -> Vec<u64> {
-    let mut ids: Vec<u64> = notes(folder, name).iter().map(|id| id.parse().unwrap()).collect();
+pub(super) fn ids(directory: &Path, name: &str) -> Vec<u64> {
+    let mut ids: Vec<u64> = notes(directory, name).iter().map(|id| id.parse().unwrap()).collect();
     ids.sort_unstable();
     ids
 }
@@ -107,7 +107,7 @@ pub(super) fn assert_each_arrival_runs_one_task(processes: &str) {
     let endpoints = ended.summary["endpoints"].as_array().unwrap();
     let buyers = endpoints.iter().find(|endpoint| endpoint["name"] == "Buyer").unwrap();
     assert_eq!(buyers["requests"], 20);
-    let [started, stopped] = ["started", "stopped"].map(|name| notes(akrida.folder(), name).len());
+    let [started, stopped] = ["started", "stopped"].map(|name| notes(akrida.directory(), name).len());
     assert!(started == stopped && (1..60).contains(&started), "{started} started, {stopped} stopped");
 }
 
@@ -115,7 +115,7 @@ pub(super) fn assert_each_row_has_one_user(processes: &str) {
     let (target, akrida) = (Target::start(&[]), with_code(ACCOUNTS, 5));
     let ended = run(&akrida, &["-H", target.url(), "-u", "8", "-r", "4", "-t", "3s", "--processes", processes]);
     assert_eq!((ended.code, target.received()), (Some(0), 5), "{}", ended.stderr);
-    assert_eq!(["rows", "stopped"].map(|name| ids(akrida.folder(), name)), [[0, 1, 2, 3, 4]; 2]);
+    assert_eq!(["rows", "stopped"].map(|name| ids(akrida.directory(), name)), [[0, 1, 2, 3, 4]; 2]);
     assert_eq!(ended.summary["incidents"]["users_out_of_rows"], json!([{"feeder": "accounts.csv", "users": 3}]));
     assert!(!ended.stderr.contains("Traceback"), "{}", ended.stderr);
 }

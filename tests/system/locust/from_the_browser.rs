@@ -38,8 +38,8 @@ class Buyer(Visitor):
 ";
 
 /// A master that offers the file with these arguments, and a worker that gets it with the run.
-fn offered(folder: &Path, target: &Target, more: &[&str]) -> Cluster {
-    let (file, python) = (folder.join("locustfile.py"), environment().display().to_string());
+fn offered(directory: &Path, target: &Target, more: &[&str]) -> Cluster {
+    let (file, python) = (directory.join("locustfile.py"), environment().display().to_string());
     fs::write(&file, LOCUSTFILE).unwrap();
     let master = ["-f", file.to_str().unwrap(), "--python", &python, "-H", target.url(), "--class-picker"];
     let worker = [["worker-1", "LOCUST_LOCUSTFILE", "-"], ["worker-1", "AKRIDA_PYTHON", &python]];
@@ -79,8 +79,8 @@ fn stopped(cluster: &Cluster) -> Vec<Value> {
 #[test]
 fn a_class_with_a_host_of_its_own_leaves_that_of_the_others() {
     let (target, other) = (Target::start(&[]), Target::start(&[]));
-    let folder = tempfile::tempdir().unwrap();
-    let cluster = offered(folder.path(), &target, &[]);
+    let directory = tempfile::tempdir().unwrap();
+    let cluster = offered(directory.path(), &target, &[]);
     scenario_of(&cluster);
     let classes = json!([{"name": "Visitor"}, {"name": "Buyer", "host": other.url()}]);
     let body = json!({"classes": classes, "users": 4, "spawn_rate_per_s": 20.0}).to_string();
@@ -98,8 +98,8 @@ fn a_class_with_a_host_of_its_own_leaves_that_of_the_others() {
 
 #[test]
 fn runs_of_a_locustfile_take_its_options_and_classes_from_a_form() {
-    let (target, folder) = (Target::start(&[]), tempfile::tempdir().unwrap());
-    let cluster = offered(folder.path(), &target, &["--title", "given"]);
+    let (target, directory) = (Target::start(&[]), tempfile::tempdir().unwrap());
+    let cluster = offered(directory.path(), &target, &["--title", "given"]);
     let scenario = scenario_of(&cluster);
     let told = |name: &str, key: &str| {
         let options = scenario["options"].as_array().unwrap();

@@ -108,7 +108,7 @@ class Caller(User):
 /// A directory with this locustfile.
 pub(super) fn with_locustfile(text: &str) -> Akrida {
     let akrida = Akrida::with_scenario("");
-    fs::write(akrida.folder().join("locustfile.py"), text).unwrap();
+    fs::write(akrida.directory().join("locustfile.py"), text).unwrap();
     akrida
 }
 
@@ -221,7 +221,7 @@ class Visitor(FastHttpUser):
 ",
     );
     let ended = run(&akrida, &["-H", &nginx.url(), "-u", "6", "-r", "6", "-t", "7s", "--processes", "2"]);
-    assert!(akrida.folder().join("killed").exists(), "{}", ended.stderr);
+    assert!(akrida.directory().join("killed").exists(), "{}", ended.stderr);
     let (reported, received) = (ended.total("requests"), nginx.log_lines().len() as u64);
     // Three users send at most fifty requests a second each, and report every second.
     assert!((received.saturating_sub(300)..=received).contains(&reported), "{reported} of {received}");
@@ -262,14 +262,14 @@ class Steps(LoadTestShape):
 fn a_folder_of_files_runs_as_one_and_so_does_a_list() {
     let mut nginx = Nginx::start();
     let akrida = Akrida::with_scenario("");
-    fs::create_dir(akrida.folder().join("shop")).unwrap();
+    fs::create_dir(akrida.directory().join("shop")).unwrap();
     for class in ["Visitor", "Buyer"] {
         let text = format!(
             "from locust import FastHttpUser, constant, task\n\nclass {class}(FastHttpUser):\n    \
              wait_time = constant(0.05)\n\n    @task\n    def look(self):\n        \
              self.client.get('/', name='{class}')\n"
         );
-        fs::write(akrida.folder().join(format!("shop/{class}.py")), text).unwrap();
+        fs::write(akrida.directory().join(format!("shop/{class}.py")), text).unwrap();
     }
     let python = environment();
     let python = python.to_str().unwrap();
@@ -281,11 +281,11 @@ fn a_folder_of_files_runs_as_one_and_so_does_a_list() {
 
     let check = |named: &str| {
         let mut command = program();
-        command.current_dir(akrida.folder()).args(["check", named, "--python", python]).output().unwrap()
+        command.current_dir(akrida.directory()).args(["check", named, "--python", python]).output().unwrap()
     };
     let several = String::from_utf8(check("shop/Visitor.py,shop/Buyer.py").stdout).unwrap();
     assert!(several.contains("OK, user classes Visitor, Buyer, loaded by Locust"), "{several}");
-    fs::create_dir(akrida.folder().join("empty")).unwrap();
+    fs::create_dir(akrida.directory().join("empty")).unwrap();
     let nothing = check("empty");
     let reason = String::from_utf8_lossy(&nothing.stderr);
     assert!(nothing.status.code() == Some(2) && reason.contains("any locustfiles in directory 'empty'"), "{reason}");
@@ -294,8 +294,8 @@ fn a_folder_of_files_runs_as_one_and_so_does_a_list() {
 #[test]
 fn a_file_in_a_package_called_locust_sees_the_variables_of_its_load() {
     let akrida = Akrida::with_scenario("");
-    fs::create_dir(akrida.folder().join("locust")).unwrap();
-    fs::write(akrida.folder().join("locust/__init__.py"), "").unwrap();
+    fs::create_dir(akrida.directory().join("locust")).unwrap();
+    fs::write(akrida.directory().join("locust/__init__.py"), "").unwrap();
     let text = "
 import os
 from locust import User, constant, task
@@ -308,9 +308,9 @@ class Visitor(User):
     def say(self):
         print('at', self.host, 'with', os.environ['LOCUST_USERS'])
 ";
-    fs::write(akrida.folder().join("locust/shop.py"), text).unwrap();
+    fs::write(akrida.directory().join("locust/shop.py"), text).unwrap();
     let mut command = program();
-    command.current_dir(akrida.folder()).env("LOCUST_HOST", "http://shop.test").env("LOCUST_USERS", "2");
+    command.current_dir(akrida.directory()).env("LOCUST_HOST", "http://shop.test").env("LOCUST_USERS", "2");
     command.args(["-f", "locust/shop.py", "--headless", "--only-summary", "-t", "2s", "--python"]).arg(environment());
     let output = command.output().unwrap();
     let said = String::from_utf8_lossy(&output.stdout);
@@ -387,14 +387,14 @@ fn what_is_wrong_is_said_before_anything_starts() {
     assert!(unknown.stderr.contains("unrecognized arguments: --titel"), "{}", unknown.stderr);
 
     let akrida = with_locustfile(LOCUSTFILE);
-    fs::write(akrida.folder().join("locust.conf"), "title = a\nuserz = 500\n").unwrap();
+    fs::write(akrida.directory().join("locust.conf"), "title = a\nuserz = 500\n").unwrap();
     let mistyped = run(&akrida, &[]);
     assert_eq!(mistyped.code, Some(2), "{}", mistyped.stderr);
     let place = "\nlocust.conf:2: userz: unknown key; did you mean users?\n";
     assert!(mistyped.stderr.ends_with(place) && !mistyped.stderr.contains("locust.conf:1:"), "{}", mistyped.stderr);
 
     let akrida = with_locustfile(LOCUSTFILE);
-    let (file, python) = (akrida.folder().join("locustfile.py"), environment());
+    let (file, python) = (akrida.directory().join("locustfile.py"), environment());
     let check = |file: &Path| program().arg("check").arg(file).arg("--python").arg(&python).output().unwrap();
     let good = String::from_utf8(check(&file).stdout).unwrap();
     assert!(
@@ -415,7 +415,7 @@ fn what_is_wrong_is_said_before_anything_starts() {
     assert!(shaped.stderr.contains("load shape Steps cannot be followed: AttributeError"), "{}", shaped.stderr);
 
     let akrida = with_locustfile(LOCUSTFILE);
-    let bare = akrida.folder().join("python");
+    let bare = akrida.directory().join("python");
     let python = environment().join("bin/python");
     // Without the packages that are installed beside it.
     fs::write(&bare, format!("#!/bin/sh\nexec {} -S \"$@\"\n", python.display())).unwrap();

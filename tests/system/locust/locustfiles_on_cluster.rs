@@ -49,8 +49,8 @@ pub(super) fn cluster_for(file: &str) -> Cluster {
 #[test]
 fn the_load_goes_on_when_the_leader_dies_and_no_sample_is_lost_or_doubled() {
     let target = Target::start(&[]);
-    let folder = tempfile::tempdir().unwrap();
-    let file = locustfile_in(folder.path());
+    let directory = tempfile::tempdir().unwrap();
+    let file = locustfile_in(directory.path());
     let mut cluster = cluster_for(&file);
 
     let run = start_run(&cluster, &target, &file, &["-u", "10", "-r", "10"]);
@@ -68,9 +68,9 @@ fn the_load_goes_on_when_the_leader_dies_and_no_sample_is_lost_or_doubled() {
 
 #[test]
 fn a_worker_with_a_file_of_its_own_loads_no_other_and_keeps_its_secrets() {
-    let (folder, python) = (tempfile::tempdir().unwrap(), environment().display().to_string());
+    let (directory, python) = (tempfile::tempdir().unwrap(), environment().display().to_string());
     let [own, other] = ["own", "other"].map(|name| {
-        let file = folder.path().join(format!("{name}.py"));
+        let file = directory.path().join(format!("{name}.py"));
         let names = "[name for name in os.environ if name.startswith('AKRIDA')]";
         fs::write(
             &file,
@@ -115,8 +115,8 @@ fn post_run(cluster: &Cluster, arguments: &[&str], tags: &[&str]) -> String {
     reply.json()["run"].as_str().unwrap().to_owned()
 }
 
-fn locustfile_in(folder: &Path) -> String {
-    let file = folder.join("locustfile.py");
+fn locustfile_in(directory: &Path) -> String {
+    let file = directory.join("locustfile.py");
     fs::write(&file, LOCUSTFILE).unwrap();
     file.display().to_string()
 }
@@ -152,7 +152,7 @@ fn reported(run: Child, cluster: &Cluster) -> u64 {
 pub(super) fn summary(run: Child, cluster: &Cluster) -> Value {
     let ended = run.wait_with_output().unwrap();
     assert!(ended.status.success(), "{}\n{}", String::from_utf8_lossy(&ended.stderr), cluster.logs());
-    let summary = fs::read_to_string(cluster.folder().join("out.json")).unwrap();
+    let summary = fs::read_to_string(cluster.directory().join("out.json")).unwrap();
     serde_json::from_str(&summary).unwrap()
 }
 
@@ -169,15 +169,15 @@ mod extended {
     #[test]
     fn locust_workers_that_connect_to_a_bridge_serve_run_after_run() {
         let (target, own) = (Target::start(&[]), Target::start(&[]));
-        let folder = tempfile::tempdir().unwrap();
-        let file = locustfile_in(folder.path());
+        let directory = tempfile::tempdir().unwrap();
+        let file = locustfile_in(directory.path());
         let with_host = LOCUSTFILE.replace("    wait_time", &format!("    host = '{}'\n    wait_time", own.url()));
         fs::write(&file, with_host).unwrap();
         let port = free_ports(1)[0].to_string();
         let address = format!("127.0.0.1:{port}");
         let variables = vec![told("bridge", "AKRIDA_LISTEN", &address), told("bridge", "LOCUST_LOCUSTFILE", &file)];
         let cluster = Cluster::start(&Options { masters: 1, variables, ..Options::default() }, &["bridge"]);
-        let _workers = ["a", "b"].map(|name| PythonLocust::worker(folder.path(), name, "-", &port));
+        let _workers = ["a", "b"].map(|name| PythonLocust::worker(directory.path(), name, "-", &port));
 
         let mut all = 0;
         for users in ["4", "7"] {
@@ -195,8 +195,8 @@ mod extended {
     #[test]
     fn the_workers_of_a_lost_bridge_go_on_behind_another_one() {
         let target = Target::start(&[]);
-        let folder = tempfile::tempdir().unwrap();
-        let file = locustfile_in(folder.path());
+        let directory = tempfile::tempdir().unwrap();
+        let file = locustfile_in(directory.path());
         let ports = free_ports(3);
         let listening = |bridge, port: u16| {
             let told = |name, value| told(bridge, name, value);
@@ -205,10 +205,10 @@ mod extended {
         let variables = [listening("bridge-1", ports[1]), listening("bridge-2", ports[2])].concat();
         let options = Options { masters: 1, variables, ..Options::default() };
         let mut cluster = Cluster::start(&options, &["bridge-1", "bridge-2"]);
-        let _balancer = TcpBalancer::start(folder.path(), ports[0], &ports[1..]);
+        let _balancer = TcpBalancer::start(directory.path(), ports[0], &ports[1..]);
         let address = ports[0].to_string();
         // Each connects once, and so to a bridge of its own.
-        let _workers = ["a", "b"].map(|name| PythonLocust::worker(folder.path(), name, &file, &address));
+        let _workers = ["a", "b"].map(|name| PythonLocust::worker(directory.path(), name, &file, &address));
 
         let run = start_run(&cluster, &target, &file, &["-u", "10", "-r", "10"]);
         await_users(&cluster, 10);
@@ -228,8 +228,8 @@ mod extended {
     #[test]
     fn each_process_of_all_workers_has_a_number_of_its_own() {
         let target = Target::start(&[]);
-        let folder = tempfile::tempdir().unwrap();
-        let (file, signs) = (locustfile_in(folder.path()), folder.path().join("signs"));
+        let directory = tempfile::tempdir().unwrap();
+        let (file, signs) = (locustfile_in(directory.path()), directory.path().join("signs"));
         fs::create_dir(&signs).unwrap();
         let begins = format!(
             "
@@ -262,8 +262,8 @@ def begin(environment, **_):
     #[test]
     fn a_worker_whose_locustfile_quits_leaves_its_users_to_the_other_one() {
         let target = Target::start(&[]);
-        let folder = tempfile::tempdir().unwrap();
-        let (file, sign) = (locustfile_in(folder.path()), folder.path().join("quit"));
+        let directory = tempfile::tempdir().unwrap();
+        let (file, sign) = (locustfile_in(directory.path()), directory.path().join("quit"));
         let quits = format!(
             "
         try:
@@ -292,8 +292,8 @@ def begin(environment, **_):
     #[test]
     fn a_worker_that_ends_in_mid_run_leaves_its_users_to_the_other_one_and_loses_nothing() {
         let target = Target::start(&[]);
-        let folder = tempfile::tempdir().unwrap();
-        let file = locustfile_in(folder.path());
+        let directory = tempfile::tempdir().unwrap();
+        let file = locustfile_in(directory.path());
         let mut cluster = cluster_for(&file);
         let memory = || figure_of(&cluster, "worker-1", "memory_bytes").filter(|bytes| *bytes > 0);
         let idle_bytes = cluster.await_that("the memory of a worker", memory);

@@ -50,7 +50,7 @@ impl Shop {
             options.variables.extend(all);
         }
         let cluster = Cluster::start(&options, &workers.iter().map(|(name, _)| *name).collect::<Vec<_>>());
-        Self { directory: cluster.folder().join("shop"), cluster }
+        Self { directory: cluster.directory().join("shop"), cluster }
     }
 
     pub(super) fn write(&self, name: &str, content: impl AsRef<[u8]>) {

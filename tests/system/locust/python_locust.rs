@@ -17,7 +17,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// Both processes; they are killed when it is dropped.
 #[derive(Debug)]
 pub(crate) struct PythonLocust {
-    folder: TempDir,
+    directory: TempDir,
     url: String,
     processes: Vec<Child>,
 }
@@ -25,21 +25,21 @@ pub(crate) struct PythonLocust {
 impl PythonLocust {
     /// Starts it with this locustfile against this host.
     pub(crate) fn start(locustfile: &str, host: &str) -> Self {
-        let folder = tempfile::Builder::new().prefix("locust-").tempdir().unwrap();
-        fs::write(folder.path().join("locustfile.py"), locustfile).unwrap();
+        let directory = tempfile::Builder::new().prefix("locust-").tempdir().unwrap();
+        fs::write(directory.path().join("locustfile.py"), locustfile).unwrap();
         let ports = free_ports(2);
         let (link, web) = (ports[0].to_string(), ports[1].to_string());
         let master = ["--master", "--master-bind-host", "127.0.0.1", "--master-bind-port", &link];
         let ui = ["--web-host", "127.0.0.1", "--web-port", &web, "--host", host];
         let worker = ["--worker", "--master-port", &link];
-        let of = |name, arguments: &[&str]| start(folder.path(), name, "locustfile.py", arguments);
+        let of = |name, arguments: &[&str]| start(directory.path(), name, "locustfile.py", arguments);
         let processes = vec![of("master", &[&master[..], &ui].concat()), of("worker", &worker)];
-        Self { url: format!("http://127.0.0.1:{web}"), folder, processes }
+        Self { url: format!("http://127.0.0.1:{web}"), directory, processes }
     }
 
     /// A worker of a master on this port, which it asks for its locustfile if that is `-`.
-    pub(crate) fn worker(folder: &Path, name: &str, locustfile: &str, port: &str) -> Worker {
-        Worker(start(folder, name, locustfile, &["--worker", "--master-port", port]))
+    pub(crate) fn worker(directory: &Path, name: &str, locustfile: &str, port: &str) -> Worker {
+        Worker(start(directory, name, locustfile, &["--worker", "--master-port", port]))
     }
 
     /// Its base address.
@@ -61,7 +61,7 @@ impl PythonLocust {
     }
 
     fn logs(&self) -> String {
-        let log = |name: &str| fs::read_to_string(self.folder.path().join(name)).unwrap_or_default();
+        let log = |name: &str| fs::read_to_string(self.directory.path().join(name)).unwrap_or_default();
         log("master.log") + &log("worker.log")
     }
 }
@@ -91,14 +91,19 @@ pub(crate) fn environment() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("target/tools/locust")
 }
 
-fn start(folder: &Path, name: &str, locustfile: &str, arguments: &[&str]) -> Child {
+fn start(directory: &Path, name: &str, locustfile: &str, arguments: &[&str]) -> Child {
     // Locust writes a locustfile that it is sent to a fixed name in this directory.
-    let temporary = folder.join(format!("{name}.tmp"));
+    let temporary = directory.join(format!("{name}.tmp"));
     fs::create_dir_all(&temporary).unwrap();
     let program = environment().join("bin/locust");
-    let log = File::create(folder.join(format!("{name}.log"))).unwrap();
+    let log = File::create(directory.join(format!("{name}.log"))).unwrap();
     let mut command = Command::new(program);
-    command.current_dir(folder).env("TMPDIR", temporary).env("HOME", folder).args(["-f", locustfile]).args(arguments);
+    command
+        .current_dir(directory)
+        .env("TMPDIR", temporary)
+        .env("HOME", directory)
+        .args(["-f", locustfile])
+        .args(arguments);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
     command.spawn().expect("Locust is missing: run scripts/test.sh, which installs it")
 }

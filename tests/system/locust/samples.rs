@@ -40,7 +40,7 @@ fn assert_captured(arguments: &[&str]) -> serde_json::Value {
     let (target, akrida) = (Target::start(&[]), with_locustfile(&LOCUSTFILE.replace("OWN", OWN_TRACEPARENT)));
     let common = ["-H", target.url(), "-u", "2", "-r", "100", "--trace-context", "--request-log", "log"];
     let ended = run(&akrida, &[&common[..], arguments].concat());
-    let (samples, lines) = (&ended.summary["samples"], log_lines(&akrida.folder().join("log")));
+    let (samples, lines) = (&ended.summary["samples"], log_lines(&akrida.directory().join("log")));
     assert_eq!((lines.len(), ended.total("requests")), (50, 50), "{}", ended.stderr);
     for class in ["Plain", "Fast"] {
         let of = |list, name| samples_of(samples, list, &format!("{class} {name}"));

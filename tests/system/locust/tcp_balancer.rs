@@ -12,7 +12,7 @@ pub(crate) struct TcpBalancer(Child);
 
 impl TcpBalancer {
     /// Listens on a port and gives each connection to one of these, in turn, that takes it.
-    pub(crate) fn start(folder: &Path, port: u16, servers: &[u16]) -> Self {
+    pub(crate) fn start(directory: &Path, port: u16, servers: &[u16]) -> Self {
         let servers = servers.iter().map(|port| format!("    server on-{port} 127.0.0.1:{port}\n"));
         let text = format!(
             "defaults
@@ -28,7 +28,7 @@ listen bridges
 {}",
             servers.collect::<String>()
         );
-        let file = folder.join("tcp.cfg");
+        let file = directory.join("tcp.cfg");
         fs::write(&file, text).unwrap();
         let mut command = Command::new(program("haproxy"));
         command.arg("-db").arg("-f").arg(file).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());

@@ -11,14 +11,14 @@ const EXPIRY: &str = "locust_cert_expiry_timestamp_seconds";
 /// Renewed by a program that restarts nothing, a file says nothing of the certificate that a process still shows.
 #[test]
 fn a_certificate_counts_while_it_is_in_use_whatever_is_in_its_file() {
-    let folder = tempfile::tempdir().expect("a folder");
-    make_certificates(folder.path());
-    let options = Options { https: Some(folder.path().to_owned()), ..watched(1) };
+    let directory = tempfile::tempdir().expect("a folder");
+    make_certificates(directory.path());
+    let options = Options { https: Some(directory.path().to_owned()), ..watched(1) };
     let cluster = Cluster::start(&options, &[]);
     let [of_master, _] = cluster.watched_master(0);
 
     let port = free_ports(1)[0];
-    let config = folder.path().join("worker.yml");
+    let config = directory.path().join("worker.yml");
     let tls = "{ ca: ca.pem, certificate: server.pem, key: server.key }";
     let monitoring = format!("{{ metrics_enabled: true, metrics_port: {port} }}");
     let text = format!("worker:\n  cluster: {{ tls: {tls} }}\n  monitoring: {monitoring}\n");
@@ -30,6 +30,6 @@ fn a_certificate_counts_while_it_is_in_use_whatever_is_in_its_file() {
     let expiries = || [&of_master, &of_worker].map(|url| value(&metrics(url), EXPIRY));
     let before = expiries();
     assert!(before.iter().all(Option::is_some), "{before:?}");
-    fs::remove_file(folder.path().join("server.pem")).expect("it was there");
+    fs::remove_file(directory.path().join("server.pem")).expect("it was there");
     assert_eq!(expiries(), before);
 }

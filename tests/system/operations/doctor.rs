@@ -39,7 +39,7 @@ fn a_cluster_is_fit_until_it_has_lost_too_many_masters() {
     let taken = TcpListener::bind("0.0.0.0:0").expect("a port");
     let port = taken.local_addr().expect("an address").port();
     let config = format!("worker: {{ monitoring: {{ metrics_enabled: true, metrics_port: {port} }} }}");
-    fs::write(cluster.folder().join("watched.yml"), config).expect("a file");
+    fs::write(cluster.directory().join("watched.yml"), config).expect("a file");
     let (said, _) = doctor(&cluster, &["--config", "watched.yml"]);
     assert_eq!(verdicts(&said, "port"), ["warn"], "Prometheus itself may be there: {said:#}");
 
@@ -62,16 +62,16 @@ fn a_cluster_is_fit_until_it_has_lost_too_many_masters() {
 #[test]
 fn masters_with_certificates_of_the_authority_of_the_cluster_are_believed() {
     let [of_cluster, own] = [(); 2].map(|()| tempfile::tempdir().expect("a folder"));
-    [&of_cluster, &own].into_iter().for_each(|folder| make_certificates(folder.path()));
+    [&of_cluster, &own].into_iter().for_each(|directory| make_certificates(directory.path()));
     let https = Some(of_cluster.path().to_owned());
     let cluster = Cluster::start(&Options { masters: 1, https, ..Options::default() }, &[]);
     // The master that is checked has another certificate than the one that answers.
-    let file = fs::read_to_string(cluster.folder().join("masters.yml")).expect("a file");
+    let file = fs::read_to_string(cluster.directory().join("masters.yml")).expect("a file");
     let (nodes, _) = file.split_once("\nmaster:\n").expect("both objects");
     let (ca, own) = (of_cluster.path().join("ca.pem"), own.path().display());
     let own = format!("certificate: {own}/server.pem, key: {own}/server.key");
     let tls = format!("  web: {{ tls: {{ {own} }} }}\n  cluster: {{ tls: {{ ca: {}, {own} }} }}\n", ca.display());
-    fs::write(cluster.folder().join("https.yml"), format!("{nodes}\nmaster:\n{tls}")).expect("a file");
+    fs::write(cluster.directory().join("https.yml"), format!("{nodes}\nmaster:\n{tls}")).expect("a file");
     let (said, _) = doctor(&cluster, &["--config", "https.yml"]);
     assert_eq!(verdicts(&said, "master"), ["ok"], "{said:#}");
 }

@@ -95,20 +95,20 @@ fn no_line_is_lost_when_files_are_put_aside_and_none_tells_a_secret() {
     let target = Target::start(&[]);
     let options = Options { masters: 1, master: logging("master"), worker: logging("worker"), ..Options::default() };
     let mut cluster = Cluster::start(&options, &["worker-1"]);
-    let folder = cluster.folder().join("logs/here");
+    let directory = cluster.directory().join("logs/here");
     let header = format!("Authorization: \"Bearer {TOKEN}\"");
     let mut run = run(&cluster, &target, &["-u", "2", "-t", "2s", "--exit-code-on-error", "0"]);
     let scenario = format!("users: {{ V: {{ tasks: {{ t: [ {{ get: /, headers: {{ {header} }} }} ] }} }} }}\n");
-    fs::write(cluster.folder().join("scenario.yml"), scenario).expect("a file");
+    fs::write(cluster.directory().join("scenario.yml"), scenario).expect("a file");
     let output = run.output().expect("it ends");
     assert!(output.status.success(), "{}\n{}", text(&output), cluster.logs());
     assert!(target.received() > 0);
 
     // Somebody moves the file away and wants a new one.
-    fs::rename(folder.join("master.log"), folder.join("master.log.moved")).expect("it is there");
+    fs::rename(directory.join("master.log"), directory.join("master.log.moved")).expect("it is there");
     cluster.hang_up_master(0);
     cluster.await_that("a new log file", || {
-        fs::read_to_string(folder.join("master.log")).ok()?.contains("reopened the log file").then_some(())
+        fs::read_to_string(directory.join("master.log")).ok()?.contains("reopened the log file").then_some(())
     });
     let urls = [cluster.watched_master(0)[0].clone(), cluster.watched_worker(0)[0].clone()];
     let told = urls.map(|url| {
@@ -120,9 +120,9 @@ fn no_line_is_lost_when_files_are_put_aside_and_none_tells_a_secret() {
     let mapping = fs::read(shipped().join("filebeat/index-template.json")).expect("a shipped file");
     let mapping: Value = serde_json::from_slice(&mapping).expect("JSON");
     for (name, told) in ["master.log", "worker.log"].into_iter().zip(told) {
-        let lines = all_lines(&folder, name);
+        let lines = all_lines(&directory, name);
         assert!(lines.len() >= told && told > 2, "{name}: {} of {told}", lines.len());
-        assert!(folder.join(format!("{name}.1")).exists(), "{name} was never put aside");
+        assert!(directory.join(format!("{name}.1")).exists(), "{name} was never put aside");
         let mut of_run = 0;
         for line in &lines {
             let object: Value = serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"));
@@ -145,7 +145,7 @@ fn no_line_is_lost_when_files_are_put_aside_and_none_tells_a_secret() {
 #[test]
 fn a_run_goes_on_when_its_log_file_was_moved_away() {
     let (target, akrida) = (Target::start(&[]), Akrida::with_scenario(SCENARIO));
-    let log = akrida.folder().join("run.log");
+    let log = akrida.directory().join("run.log");
     let arguments = ["-H", target.url(), "-t", "60s", "--exit-code-on-error", "0", "--logfile", "run.log"];
     let mut run = akrida.start(&arguments);
     let id = Pid::from_raw(run.id().cast_signed());
@@ -168,8 +168,8 @@ fn is_mapped(mapping: &Value, name: &str) -> bool {
 }
 
 /// The lines of a log and of all that was put aside of it.
-fn all_lines(folder: &Path, name: &str) -> Vec<String> {
-    let files = fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
+fn all_lines(directory: &Path, name: &str) -> Vec<String> {
+    let files = fs::read_dir(directory).expect("a folder").map(|entry| entry.expect("an entry").path());
     let of_log = files.filter(|file| file.file_name().is_some_and(|file| file.to_string_lossy().starts_with(name)));
     let texts = of_log.map(|file| fs::read_to_string(file).expect("text"));
     texts.flat_map(|text| text.lines().map(str::to_owned).collect::<Vec<_>>()).collect()

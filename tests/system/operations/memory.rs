@@ -36,7 +36,7 @@ mod extended {
         };
         await_worker(&cluster);
         let idle_bytes = value(&metrics(&worker), "process_resident_memory_bytes").expect("its size");
-        let config = cluster.folder().join("worker-1.yml");
+        let config = cluster.directory().join("worker-1.yml");
         let limit_mb = ((idle_bytes + ROOM_BYTES) / 1e6).ceil();
         let limit = format!("  resources: {{ memory_limit: {limit_mb}MB }}\n{MONITORING}");
         let limited = fs::read_to_string(&config).expect("its configuration").replace(MONITORING, &limit);
@@ -44,7 +44,7 @@ mod extended {
         cluster.end_worker(0);
         cluster.start_worker(0);
         await_worker(&cluster);
-        fs::write(cluster.folder().join("sleepers.yml"), SCENARIO).expect("a file");
+        fs::write(cluster.directory().join("sleepers.yml"), SCENARIO).expect("a file");
         let masters = cluster.addresses();
         let run = ["run", "--masters", &masters, "-f", "sleepers.yml", "-H", target.url(), "--only-summary"];
         let load = ["-u", "40000", "-r", "4000", "-t", "10s"];

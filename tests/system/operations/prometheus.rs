@@ -129,8 +129,8 @@ fn each_pod_is_asked_at_its_own_address() {
         pod("10.244.1.8", "locust-master", "9091"),
         pod("10.244.1.9:80", "shop", "9092"),
     ];
-    let folder = tempfile::tempdir().expect("a folder");
-    let config = folder.path().join("prometheus.yml");
+    let directory = tempfile::tempdir().expect("a folder");
+    let config = directory.path().join("prometheus.yml");
     let pods = pods.concat();
     fs::write(&config, format!("{before}    static_configs:\n{pods}    relabel_configs:\n{after}")).expect("a file");
     // It always looks for as long as it may, at the cost of a core.

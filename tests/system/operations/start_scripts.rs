@@ -22,10 +22,10 @@ struct Script {
 }
 
 impl Script {
-    fn start(name: &str, folder: &Path, variables: &[(&str, &str)]) -> Self {
-        let (pid_file, log) = (folder.join(format!("run/{name}.pid")), folder.join(format!("{name}.out")));
+    fn start(name: &str, directory: &Path, variables: &[(&str, &str)]) -> Self {
+        let (pid_file, log) = (directory.join(format!("run/{name}.pid")), directory.join(format!("{name}.out")));
         let mut command = Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts").join(name));
-        command.current_dir(folder).env("PROGRAM", program().get_program()).env("PID_FILE", &pid_file);
+        command.current_dir(directory).env("PROGRAM", program().get_program()).env("PID_FILE", &pid_file);
         command.env("LOG_FILE", "").envs(variables.iter().copied());
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(fs::File::create(&log).expect("a file"));
         Self { child: command.spawn().expect("the script starts"), pid_file, log }
@@ -77,14 +77,14 @@ impl Drop for Script {
 fn a_master_and_a_worker_that_are_told_to_end_in_mid_run_lose_nothing() {
     let target = Target::start(&[]);
     let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
-    let folder = cluster.folder().to_owned();
+    let directory = cluster.directory().to_owned();
     let first = cluster.leader();
     let name = format!("master-{}", first + 1);
     assert_eq!((cluster.end_worker(0), cluster.end_master(first)), (Some(0), Some(0)));
-    let mut master = Script::start("start-master.sh", &folder, &[("CONFIG", "masters.yml"), ("NODE", &name)]);
+    let mut master = Script::start("start-master.sh", &directory, &[("CONFIG", "masters.yml"), ("NODE", &name)]);
     let health_port = free_ports(1)[0].to_string();
     let mut worker =
-        Script::start("start-worker.sh", &folder, &[("CONFIG", "worker-1.yml"), ("HEALTH_PORT", &health_port)]);
+        Script::start("start-worker.sh", &directory, &[("CONFIG", "worker-1.yml"), ("HEALTH_PORT", &health_port)]);
     master.process();
     worker.process();
     let masters = cluster.addresses();
@@ -104,7 +104,7 @@ fn a_master_and_a_worker_that_are_told_to_end_in_mid_run_lose_nothing() {
 
 #[test]
 fn the_variables_of_the_reference_start_a_master_and_a_worker() {
-    let folder = tempfile::tempdir().expect("a folder");
+    let directory = tempfile::tempdir().expect("a folder");
     let ports: Vec<String> = free_ports(3).iter().map(ToString::to_string).collect();
     let [port, web_port, health_port] = &ports[..] else { unreachable!("there are three") };
     let variables = [
@@ -117,9 +117,9 @@ fn the_variables_of_the_reference_start_a_master_and_a_worker() {
         ("LOG_FILE", "logs/master.log"),
         ("AKRIDA_DATA_DIR", "data"),
     ];
-    let mut master = Script::start("start-master.sh", folder.path(), &variables);
+    let mut master = Script::start("start-master.sh", directory.path(), &variables);
     master.process();
-    assert!(folder.path().join("logs/master.log").exists());
+    assert!(directory.path().join("logs/master.log").exists());
     let variables = [
         ("MASTER_HOST", "127.0.0.1"),
         ("MASTER_PORT", port),
@@ -127,7 +127,7 @@ fn the_variables_of_the_reference_start_a_master_and_a_worker() {
         ("HEALTH_PORT", health_port),
         ("LOCUSTFILE", "-"),
     ];
-    let mut worker = Script::start("start-worker.sh", folder.path(), &variables);
+    let mut worker = Script::start("start-worker.sh", directory.path(), &variables);
     let arguments = fs::read_to_string(format!("/proc/{}/cmdline", worker.process())).expect("it runs");
     assert!(arguments.contains("\0--locustfile\0-\0"), "{arguments:?}");
     let url = format!("http://127.0.0.2:{web_port}");
@@ -137,14 +137,14 @@ fn the_variables_of_the_reference_start_a_master_and_a_worker() {
 
 #[test]
 fn a_container_needs_nothing_but_variables() {
-    let folder = tempfile::tempdir().expect("a folder");
+    let directory = tempfile::tempdir().expect("a folder");
     let ports: Vec<String> = free_ports(4).iter().map(ToString::to_string).collect();
     let [port, web_port, health_port, metrics_port] = &ports[..] else { unreachable!("there are four") };
-    let log = folder.path().join("container.log");
+    let log = directory.path().join("container.log");
     let start = |variables: &[(&str, &str)]| {
         let mut command = program();
         let log = fs::File::options().create(true).append(true).open(&log).expect("a file");
-        command.current_dir(folder.path()).envs(variables.iter().copied()).stderr(log);
+        command.current_dir(directory.path()).envs(variables.iter().copied()).stderr(log);
         Ended(command.spawn().expect("the program starts"))
     };
     let _master = start(&[

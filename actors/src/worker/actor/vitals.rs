@@ -14,7 +14,7 @@ use crate::limits;
 impl WorkerActor {
     pub(super) fn watch_vitals(&self, context: &mut Context<Self>) {
         if self.memory_limit_bytes.is_some() {
-            context.run_interval(limits::WORKER_MEMORY_EVERY, Self::look_at_memory);
+            context.run_interval(limits::WORKER_MEMORY_EVERY, Self::check_memory);
         }
         let mut meter = TreeMeter::default();
         context
@@ -38,7 +38,7 @@ impl WorkerActor {
 
     /// Lets no more users start while memory is short: at the whole of it the kernel would kill the process, and its users
     /// would move to the next one.
-    pub(super) fn look_at_memory(&mut self, context: &mut Context<Self>) {
+    pub(super) fn check_memory(&mut self, context: &mut Context<Self>) {
         let vitals = self.vitals();
         let may_start = !vitals.is_short_of_memory();
         if may_start == self.permit.may_start() {

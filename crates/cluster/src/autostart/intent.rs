@@ -61,7 +61,7 @@ impl IntentKeeper {
         }
         let led = Duration::from_micros(now_us.saturating_sub(*self.leads_since_us.get_or_insert(now_us)));
         let is_complete = led >= ABSENT_MAX || are_voters_connected(group, connected);
-        decide(intended, self.took_part, told_to_start(self.command, connected), is_complete)
+        decide(intended, self.took_part, find_autostarting(self.command, connected), is_complete)
     }
 }
 
@@ -77,7 +77,7 @@ fn decide(intended: Option<&IntendedRun>, took_part: bool, present: Present, is_
 }
 
 /// Masters that were told to start another run, or none, take no part even if they are connected.
-fn told_to_start(command: u64, connected: &[PeerHello]) -> Present {
+fn find_autostarting(command: u64, connected: &[PeerHello]) -> Present {
     let told = connected.iter().filter(|master| master.command == Some(command));
     told.map(|master| (Arc::clone(&master.name), master.incarnation)).collect()
 }
@@ -125,7 +125,7 @@ mod tests {
     #[test]
     fn masters_that_were_told_nothing_or_something_else_take_no_part() {
         let connected = [hello("a", 1, Some(1)), hello("b", 1, None), hello("c", 1, Some(2)), hello("d", 1, Some(1))];
-        assert_eq!(told_to_start(1, &connected), present(&[("a", 1), ("d", 1)]));
+        assert_eq!(find_autostarting(1, &connected), present(&[("a", 1), ("d", 1)]));
     }
 
     #[test]

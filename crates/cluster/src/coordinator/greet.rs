@@ -162,7 +162,7 @@ impl Coordinator {
     /// Notes where a worker is in the run.
     pub(super) fn report(&mut self, worker: &WorkerId, running: Option<Running>, at: At<'_>) {
         let Some(Running { run, plan_us }) = running else { return };
-        let life = self.life_of(worker);
+        let life = self.incarnation_of(worker);
         let Some(control) = self.runs.get_mut(&run) else { return };
         // One that was lost before the launch still waits for it, however long the run has gone on.
         let is_live =

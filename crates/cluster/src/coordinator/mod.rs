@@ -200,7 +200,7 @@ pub enum OperatorCommand {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     Propose(Command),
-    /// Tell a worker something, in the incarnation that this leader speaks with: see [`Coordinator::life_of`].
+    /// Tell a worker something, in the incarnation that this leader speaks with: see [`Coordinator::incarnation_of`].
     Send(WorkerId, ToWorker),
     /// Tell a certain incarnation of a worker something, and no other.
     SendTo(WorkerId, Incarnation, ToWorker),
@@ -293,7 +293,7 @@ impl Coordinator {
 
     /// The incarnation of a worker that this leader speaks with.
     #[must_use]
-    pub fn life_of(&self, worker: &WorkerId) -> Option<Incarnation> {
+    pub fn incarnation_of(&self, worker: &WorkerId) -> Option<Incarnation> {
         self.sessions.get(worker).map(|session| session.incarnation)
     }
 

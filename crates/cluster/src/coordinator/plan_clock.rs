@@ -67,7 +67,6 @@ impl PlanClock {
         Self { run: Some(run), since_us: now.mono_us, ..Self::default() }
     }
 
-    /// Whether it is the clock of this run.
     pub(super) fn is_of(&self, run: RunId) -> bool {
         self.run == Some(run)
     }

@@ -141,7 +141,7 @@ impl Leader {
 
     /// A worker greets; if it is a new incarnation, the link of the one before has ended.
     fn hello(&mut self, name: &str, incarnation: u64, running: Option<Running>) {
-        let before = self.coordinator.life_of(&worker(name)).filter(|life| life.0 != incarnation);
+        let before = self.coordinator.incarnation_of(&worker(name)).filter(|life| life.0 != incarnation);
         if let Some(before) = before {
             self.step(Input::Unlinked { worker: worker(name), incarnation: before, died: false });
         }

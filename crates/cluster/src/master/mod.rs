@@ -367,7 +367,7 @@ impl<A> Master<A> {
             match output {
                 Output::Propose(command) => self.propose(command, None, None, now),
                 Output::Send(worker, message) => {
-                    let Some(life) = self.coordinator().and_then(|core| core.life_of(&worker)) else { continue };
+                    let Some(life) = self.coordinator().and_then(|core| core.incarnation_of(&worker)) else { continue };
                     match message {
                         ToWorker::HeartbeatHeard { sent_us, plan } if self.gives_leases() => {
                             self.unconfirmed.keep_heartbeat(worker, life, sent_us, plan, now);

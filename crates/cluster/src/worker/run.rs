@@ -351,7 +351,7 @@ impl ActiveRun {
 
     /// Seals what was drained.
     pub(super) fn sealed(&mut self, worker: &WorkerId, incarnation: Incarnation, mut sealed: Sealed) -> Vec<Output> {
-        let is_held_back = self.tell_held_back(&mut sealed.measurements);
+        let is_held_back = self.report_held_back(&mut sealed.measurements);
         let tallies = std::mem::take(&mut sealed.iterations);
         let Some(mut delta) = self.sealing.seal((worker, incarnation, self.id), sealed, !self.retires) else {
             return Vec::new();

@@ -19,7 +19,6 @@ use crate::webhook::WebhookConfig;
 /// The configuration of one master, with every value filled in.
 #[derive(Clone, Debug, PartialEq)]
 pub struct MasterConfig {
-    /// This master.
     pub node: NodeConfig,
     /// All masters of the cluster in the order of the file, this one among them; only this one if it is alone.
     pub nodes: Vec<NodeConfig>,

@@ -14,7 +14,7 @@ use crate::credentials::{Credentials, WebTlsFiles};
 use crate::logging::{LoggingConfig, LoggingOverrides};
 use crate::monitoring::{MonitoringConfig, ObservedPorts};
 use crate::network::{SocketBind, is_every_address, is_same_host};
-use crate::written::{MasterFile, WrittenLogging, WrittenMonitoring, WrittenNode, master_name};
+use crate::written::{MasterFile, RawLogging, RawMasterNode, RawMonitoring, master_name};
 
 /// What the command line and variables say about a master. It wins over the file.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -233,7 +233,7 @@ impl MasterFile {
         };
         let port = self.bind_port.unwrap_or(defaults::PORT);
         let web_port = self.web.port.unwrap_or(defaults::WEB_PORT);
-        let with_defaults = |(at, node): (usize, &WrittenNode)| NodeConfig {
+        let with_defaults = |(at, node): (usize, &RawMasterNode)| NodeConfig {
             name: node.name.clone(),
             host: node.host.clone(),
             port: node.port.unwrap_or(port),
@@ -294,7 +294,7 @@ fn refuse_ports_taken_twice(config: &MasterConfig) -> Result<(), MasterError> {
     Ok(())
 }
 
-impl WrittenMonitoring {
+impl RawMonitoring {
     /// Masters on different hosts serve metrics unless told not to. A port that was not asked for must not keep this
     /// master from starting, nor another one on its host.
     fn of_master(self, ports: ObservedPorts, own: &NodeConfig, nodes: &[NodeConfig]) -> MonitoringConfig {
@@ -327,7 +327,7 @@ impl WrittenMonitoring {
     }
 }
 
-impl WrittenLogging {
+impl RawLogging {
     /// What holds, with what the command line says.
     pub(crate) fn with_defaults(self, overrides: LoggingOverrides) -> LoggingConfig {
         LoggingConfig {

@@ -9,7 +9,7 @@ use akrida_model::limits::MASTERS_MAX;
 
 use super::reader::Reader;
 use super::shared::master_name;
-use super::{WrittenCluster, WrittenNode};
+use super::{RawCluster, RawMasterNode};
 use crate::keys;
 use crate::master::defaults;
 use crate::network::{host_name, is_every_address};
@@ -25,20 +25,20 @@ const SYNC_INTERVAL_MIN: Duration = Duration::from_secs(1);
 const LATEST_WINS: &str = "latest_wins";
 
 /// Reads the object.
-pub(super) fn decode(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> WrittenCluster {
+pub(super) fn decode(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> RawCluster {
     let Some(object) = reader.problems.object(cursor, keys::MASTER_CLUSTER.keys) else {
-        return WrittenCluster::default();
+        return RawCluster::default();
     };
     let enabled = reader.switch(&object, "enabled");
     let nodes = object.get("nodes").map(|nodes| decode_nodes(reader, &nodes)).unwrap_or_default();
     let is_group = enabled != Some(false) && nodes.len() > 1;
     let (election_timeout, election_heartbeat) = election(reader, &object, is_group).unwrap_or_default();
     let sync_interval = synchronization(reader, &object, is_group);
-    WrittenCluster { enabled, nodes, election_timeout, election_heartbeat, sync_interval }
+    RawCluster { enabled, nodes, election_timeout, election_heartbeat, sync_interval }
 }
 
 /// The masters, in the order of the file. One that is not understood is left out.
-fn decode_nodes(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> Vec<WrittenNode> {
+fn decode_nodes(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> Vec<RawMasterNode> {
     let Some(items) = cursor.items() else {
         reader.problems.wrong_kind(cursor, "a list of masters, each with `name` and `host`");
         return Vec::new();
@@ -56,7 +56,7 @@ fn decode_node(
     reader: &mut Reader<'_>,
     cursor: &Cursor<'_>,
     taken: &mut BTreeMap<String, String>,
-) -> Option<WrittenNode> {
+) -> Option<RawMasterNode> {
     let object = reader.problems.object(cursor, keys::NODE.keys)?;
     for missing in ["name", "host"].iter().filter(|key| object.get(key).is_none()) {
         reader.problems.of_node(cursor, format!("`{missing}` is missing"));
@@ -65,7 +65,7 @@ fn decode_node(
     let host = reader.parsed(&object, "host", "a host name or address", reachable_host);
     let (port, web_port) = (reader.port(&object, "port"), reader.port(&object, "web_port"));
     let priority = reader.whole(&object, "priority", 0, PRIORITY_MAX).and_then(|number| number.try_into().ok());
-    let node = WrittenNode { name: name?, host: host?, port, web_port, priority };
+    let node = RawMasterNode { name: name?, host: host?, port, web_port, priority };
     refuse_twins(reader, &object, &node, taken);
     Some(node)
 }
@@ -83,7 +83,7 @@ fn reachable_host(text: &str) -> Result<String, String> {
 fn refuse_twins(
     reader: &mut Reader<'_>,
     object: &Object<'_>,
-    node: &WrittenNode,
+    node: &RawMasterNode,
     taken: &mut BTreeMap<String, String>,
 ) {
     let address = |key: &str, port: Option<u16>, default: u16| {

@@ -6,7 +6,7 @@ use akrida_model::document::cursor::Object;
 use akrida_state::command::{LossPolicy, Strategy};
 
 use super::reader::Reader;
-use super::{MasterFile, WrittenWeb, cluster, web_users, webhooks};
+use super::{MasterFile, RawWeb, cluster, web_users, webhooks};
 use crate::base_path::base_path;
 use crate::credentials::WebTlsFiles;
 use crate::keys;
@@ -50,8 +50,8 @@ pub(super) fn decode(reader: &mut Reader<'_>, file: &Object<'_>) -> MasterFile {
     master
 }
 
-fn decode_web(reader: &mut Reader<'_>, object: &Object<'_>) -> WrittenWeb {
-    WrittenWeb {
+fn decode_web(reader: &mut Reader<'_>, object: &Object<'_>) -> RawWeb {
+    RawWeb {
         host: reader.parsed(object, "host", LISTEN_HOST, listen_host),
         port: reader.listen_port(object, "port"),
         base_path: reader.parsed(object, "base_path", "a path such as `/locust`", base_path),

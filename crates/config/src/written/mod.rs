@@ -31,13 +31,13 @@ pub(super) use web_users::role_word;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct MasterFile {
     /// `master_cluster`.
-    pub cluster: WrittenCluster,
+    pub cluster: RawCluster,
     /// `master.bind.host`.
     pub bind_host: Option<String>,
     /// `master.bind.port`.
     pub bind_port: Option<u16>,
     /// `master.web`.
-    pub web: WrittenWeb,
+    pub web: RawWeb,
     /// `master.workers.expect_workers`.
     pub expect_workers: Option<usize>,
     /// `master.workers.expect_workers_max_wait`; zero waits for ever.
@@ -67,11 +67,11 @@ pub struct MasterFile {
     /// `master.data_dir`.
     pub data_dir: Option<std::path::PathBuf>,
     /// `master.cluster`.
-    pub trust: WrittenTrust,
+    pub trust: RawTrust,
     /// `master.monitoring`.
-    pub monitoring: WrittenMonitoring,
+    pub monitoring: RawMonitoring,
     /// `master.logging`.
-    pub logging: WrittenLogging,
+    pub logging: RawLogging,
     /// `master.drills.enabled`.
     pub drills_enabled: Option<bool>,
     /// `master.drills.supervised`.
@@ -82,11 +82,11 @@ pub struct MasterFile {
 
 /// What a file says about the group of masters.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct WrittenCluster {
+pub struct RawCluster {
     /// Whether the masters form a group.
     pub enabled: Option<bool>,
     /// The masters; their names and addresses are distinct.
-    pub nodes: Vec<WrittenNode>,
+    pub nodes: Vec<RawMasterNode>,
     /// `election.timeout`.
     pub election_timeout: Option<Duration>,
     /// `election.heartbeat_interval`.
@@ -97,7 +97,7 @@ pub struct WrittenCluster {
 
 /// What a file says about one master.
 #[derive(Clone, Debug, PartialEq)]
-pub struct WrittenNode {
+pub struct RawMasterNode {
     /// Its name, which can be that of a directory.
     pub name: String,
     /// Where other masters and workers reach it.
@@ -111,7 +111,7 @@ pub struct WrittenNode {
 
 /// What a file says about the web UI.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct WrittenWeb {
+pub struct RawWeb {
     /// The address to listen on.
     pub host: Option<String>,
     pub port: Option<u16>,
@@ -157,11 +157,11 @@ pub struct WorkerFile {
     /// `worker.data_dir`.
     pub data_dir: Option<std::path::PathBuf>,
     /// `worker.monitoring`.
-    pub monitoring: WrittenMonitoring,
+    pub monitoring: RawMonitoring,
     /// `worker.logging`.
-    pub logging: WrittenLogging,
+    pub logging: RawLogging,
     /// `worker.cluster`.
-    pub trust: WrittenTrust,
+    pub trust: RawTrust,
     /// `worker.drills.supervised`.
     pub is_supervised: Option<bool>,
     /// `worker.drain_on_shutdown`.
@@ -170,7 +170,7 @@ pub struct WorkerFile {
 
 /// What masters and workers know each other by.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct WrittenTrust {
+pub struct RawTrust {
     /// `secret`, or what the file `secret_file` holds.
     pub secret: Option<Secret>,
     /// `worker_secret`, or what the file `worker_secret_file` holds. Files of workers have none.
@@ -185,7 +185,7 @@ pub struct WrittenTrust {
 
 /// What a file says about monitoring.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct WrittenMonitoring {
+pub struct RawMonitoring {
     /// `metrics_enabled`.
     pub metrics_enabled: Option<bool>,
     /// `metrics_port`.
@@ -196,7 +196,7 @@ pub struct WrittenMonitoring {
 
 /// What a file says about logging.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct WrittenLogging {
+pub struct RawLogging {
     /// `level`.
     pub level: Option<LogLevel>,
     /// `format`.
@@ -216,8 +216,8 @@ pub(super) fn decode(
     surroundings: &ConfigContext<'_>,
     problems: Problems,
 ) -> Result<ConfigFile, Vec<Problem>> {
-    let folder = file.parent().unwrap_or(Path::new("")).to_owned();
-    let mut reader = Reader { problems, surroundings, folder };
+    let directory = file.parent().unwrap_or(Path::new("")).to_owned();
+    let mut reader = Reader { problems, surroundings, directory };
     let decoded = whole_file(&mut reader, document);
     let problems = reader.problems;
     decoded.filter(|_| problems.is_empty()).ok_or_else(|| problems.in_order())

@@ -22,7 +22,7 @@ pub(super) struct Reader<'s> {
     pub(super) problems: Problems,
     pub(super) surroundings: &'s ConfigContext<'s>,
     /// The directory of the configuration file.
-    pub(super) folder: PathBuf,
+    pub(super) directory: PathBuf,
 }
 
 impl Reader<'_> {
@@ -176,8 +176,8 @@ impl Reader<'_> {
 
     /// The name of a file that the program reads, from the directory of the configuration.
     pub(super) fn read_path(&mut self, object: &Object<'_>, key: &str) -> Option<PathBuf> {
-        let folder: &Path = &self.folder.clone();
-        self.parsed(object, key, "the name of a file", non_empty).map(|name| folder.join(name))
+        let directory: &Path = &self.directory.clone();
+        self.parsed(object, key, "the name of a file", non_empty).map(|name| directory.join(name))
     }
 }
 

@@ -6,7 +6,7 @@ use akrida_model::limits::NODE_NAME_BYTES_MAX;
 use akrida_model::line_break::without_line_break;
 
 use super::reader::Reader;
-use super::{WrittenLogging, WrittenMonitoring, WrittenTrust};
+use super::{RawLogging, RawMonitoring, RawTrust};
 use crate::credentials::TlsFiles;
 use crate::keys::Section;
 use crate::logging::{LogFormat, LogLevel};
@@ -37,14 +37,14 @@ const BACKUPS_MAX: u32 = 1_000;
 
 impl Reader<'_> {
     /// The object `cluster` of a master or worker.
-    pub(super) fn trust(&mut self, parent: &Object<'_>, section: &Section, tls: &Section) -> WrittenTrust {
-        let Some(object) = self.section(parent, "cluster", section) else { return WrittenTrust::default() };
+    pub(super) fn trust(&mut self, parent: &Object<'_>, section: &Section, tls: &Section) -> RawTrust {
+        let Some(object) = self.section(parent, "cluster", section) else { return RawTrust::default() };
         let secret = self.secret(&object, SECRET);
         let has_worker_secret = section.keys.contains(&WORKER_SECRET[0]);
         let worker_secret = if has_worker_secret { self.worker_secret(&object) } else { None };
         let [encryption_key, previous_encryption_key] =
             ENCRYPTION_KEYS.map(|keys| if section.keys.contains(&keys[0]) { self.secret(&object, keys) } else { None });
-        WrittenTrust { secret, worker_secret, encryption_key, previous_encryption_key, tls: self.tls(&object, tls) }
+        RawTrust { secret, worker_secret, encryption_key, previous_encryption_key, tls: self.tls(&object, tls) }
     }
 
     fn worker_secret(&mut self, object: &Object<'_>) -> Option<Secret> {
@@ -97,9 +97,9 @@ impl Reader<'_> {
     }
 
     /// The object `monitoring` of a master or worker.
-    pub(super) fn monitoring(&mut self, parent: &Object<'_>, section: &Section) -> WrittenMonitoring {
-        let Some(object) = self.section(parent, "monitoring", section) else { return WrittenMonitoring::default() };
-        WrittenMonitoring {
+    pub(super) fn monitoring(&mut self, parent: &Object<'_>, section: &Section) -> RawMonitoring {
+        let Some(object) = self.section(parent, "monitoring", section) else { return RawMonitoring::default() };
+        RawMonitoring {
             metrics_enabled: self.switch(&object, "metrics_enabled"),
             metrics_port: self.port(&object, "metrics_port"),
             health_check_port: self.port(&object, "health_check_port"),
@@ -107,9 +107,9 @@ impl Reader<'_> {
     }
 
     /// The object `logging` of a master or worker.
-    pub(super) fn logging(&mut self, parent: &Object<'_>, section: &Section) -> WrittenLogging {
-        let Some(object) = self.section(parent, "logging", section) else { return WrittenLogging::default() };
-        WrittenLogging {
+    pub(super) fn logging(&mut self, parent: &Object<'_>, section: &Section) -> RawLogging {
+        let Some(object) = self.section(parent, "logging", section) else { return RawLogging::default() };
+        RawLogging {
             level: self.word(&object, "level", LEVELS),
             format: self.word(&object, "format", FORMATS),
             file: self.written_path(&object, "file"),

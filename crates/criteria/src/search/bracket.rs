@@ -27,7 +27,6 @@ pub(super) enum Next {
 }
 
 impl<'a> Bracket<'a> {
-    /// The bracket of these steps.
     #[must_use]
     pub fn from_steps(steps: &'a [Step]) -> Self {
         let held = steps.iter().filter(|step| step.verdict == StepVerdict::Passed).max_by_key(|step| step.rate);

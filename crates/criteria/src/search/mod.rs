@@ -43,7 +43,6 @@ const LEAD_MAX_S: u64 = 16;
 /// What a search evaluates its steps against.
 #[derive(Clone, Copy, Debug)]
 pub struct Criteria<'a> {
-    /// The search.
     pub spec: &'a SearchSpec,
     /// The thresholds of the run.
     pub thresholds: &'a [Threshold],

@@ -66,7 +66,6 @@ impl RawNetwork {
 pub enum Security {
     /// Not at all.
     Plain,
-    /// By TLS.
     Tls(Arc<ClientConfig>),
     /// By TLS settings that cannot be used.
     Unusable,

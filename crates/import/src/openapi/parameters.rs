@@ -33,7 +33,6 @@ pub(super) fn collect<'n>(
     parameters
 }
 
-/// Whether a parameter is this header.
 pub(super) fn is_header(parameter: &Node, name: &str) -> bool {
     parameter.str_of("in") == Some("header") && parameter.str_of("name").is_some_and(|n| n.eq_ignore_ascii_case(name))
 }

@@ -237,7 +237,6 @@ fn properties_of<'n>(document: &Document<'n>, part: &'n Node) -> Result<Option<&
         .map_or(Ok(properties), |path| document.find(path).map(Some))
 }
 
-/// The schemas that one part has for a property.
 fn property_schemas<'n>(document: &Document<'n>, part: &'n Node, name: &str) -> Vec<&'n Node> {
     let by_pattern = part.field("patternProperties").map_or(&[][..], Node::entries).iter();
     let by_pattern = by_pattern.filter(|entry| document.patterns.allows(&entry.key, name)).map(|entry| &entry.node);

@@ -426,7 +426,6 @@ pub(super) fn find_reference(text: &str, mut start: usize) -> Option<Range<usize
     }
 }
 
-/// The name in a reference.
 pub(super) fn name_in<'t>(text: &'t str, reference: &Range<usize>) -> &'t str {
     &text[reference.start + 2..reference.end - 2]
 }

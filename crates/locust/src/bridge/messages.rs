@@ -86,7 +86,6 @@ pub struct SetClock(pub PlanClock);
 #[rtype(result = "()")]
 pub struct StartUsers(pub Vec<UserSpec>);
 
-/// Some users are to stop.
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
 pub struct StopUsers {
@@ -100,7 +99,6 @@ pub struct StopUsers {
 /// Which users are to stop.
 #[derive(Clone, Debug)]
 pub enum Leaving {
-    /// These.
     Users(Vec<UserIndex>),
     /// Those of all slots but these.
     OutsideOf(SlotSet),

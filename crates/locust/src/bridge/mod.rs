@@ -149,8 +149,8 @@ impl Bridge {
         // Nothing else is read along with it.
         self.processes.memory_bytes.store(self.session.memory_bytes(), Ordering::Relaxed);
         self.announce_processes();
-        self.tell_who_waits();
-        self.tell_if_all_have_quit();
+        self.log_waiting_workers();
+        self.notify_if_all_have_quit();
         self.flush(context);
     }
 
@@ -173,7 +173,7 @@ impl Bridge {
 
     /// Ends the run if the code of the locustfile has done so in each of our processes. Those that connect by themselves
     /// come and go: they quit when their machine is shut down, too.
-    fn tell_if_all_have_quit(&mut self) {
+    fn notify_if_all_have_quit(&mut self) {
         if self.session.has_been_left_by(self.processes.count())
             && let Some(exhausted) = self.exhausted.take()
         {
@@ -228,7 +228,7 @@ impl Bridge {
         told
     }
 
-    fn tell_who_waits(&mut self) {
+    fn log_waiting_workers(&mut self) {
         let now = self.now();
         for waiting in std::mem::take(&mut self.waiting) {
             match self.outcome(&waiting, now) {

@@ -71,7 +71,7 @@ impl Processes {
 
     fn ended(&mut self, number: usize, ended: &Exited) {
         self.running[number] = None;
-        let directory = self.launch.as_ref().and_then(|(launch, _)| Some(launch.folder.as_ref()?.path()));
+        let directory = self.launch.as_ref().and_then(|(launch, _)| Some(launch.unpacked.as_ref()?.path()));
         let output = traceback::shortened(&ended.last_lines, directory);
         let failure = match &ended.status {
             Ok(status) => format!("a Locust process has ended ({status}):\n{output}"),
@@ -129,8 +129,8 @@ mod tests {
 
     #[actix::test]
     async fn a_process_that_cannot_be_started_in_mid_run_is_tried_again() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let [there, missing, sign] = ["there", "missing", "sign"].map(|name| folder.path().join(name));
+        let directory = tempfile::tempdir().expect("a folder");
+        let [there, missing, sign] = ["there", "missing", "sign"].map(|name| directory.path().join(name));
         fs::create_dir(&there).expect("a folder");
         fs::write(there.join("python"), format!("#!/bin/sh\ntouch '{}'\n", sign.display())).expect("a file");
         fs::set_permissions(there.join("python"), fs::Permissions::from_mode(0o755)).expect("it is ours");

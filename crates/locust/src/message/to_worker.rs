@@ -68,7 +68,6 @@ pub struct ClassChange {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Locustfile {
-    /// The files.
     Locustfiles(Vec<File>),
     /// Why there are none.
     Error(String),

@@ -14,7 +14,6 @@ use super::outline::Outline;
 pub struct CustomOption {
     /// Its name, under which the code of the file finds its value.
     pub name: String,
-    /// What it is for.
     pub help: Option<String>,
     /// `int` or `float`, if its values are made so.
     pub number: Option<String>,

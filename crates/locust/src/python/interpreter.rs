@@ -22,19 +22,18 @@ pub struct SearchPaths {
     /// This program's file, or a link to it.
     pub program: Option<PathBuf>,
     /// Directories with programs.
-    pub folders: Vec<PathBuf>,
+    pub directories: Vec<PathBuf>,
 }
 
 impl SearchPaths {
-    /// Those of this process.
     #[must_use]
     pub fn of_process(asked: Option<PathBuf>) -> Self {
-        let folders = std::env::var_os("PATH").map(|path| std::env::split_paths(&path).collect());
+        let directories = std::env::var_os("PATH").map(|path| std::env::split_paths(&path).collect());
         Self {
             asked,
             active: std::env::var_os("VIRTUAL_ENV").map(PathBuf::from),
             program: std::env::current_exe().ok(),
-            folders: folders.unwrap_or_default(),
+            directories: directories.unwrap_or_default(),
         }
     }
 
@@ -65,15 +64,15 @@ impl SearchPaths {
     /// Skips links to this program, which may be named `locust`.
     fn find(&self, name: &str) -> Option<PathBuf> {
         let own = self.program.as_ref().and_then(|program| program.canonicalize().ok());
-        self.folders
+        self.directories
             .iter()
-            .map(|folder| folder.join(name))
+            .map(|directory| directory.join(name))
             .find(|path| path.is_file() && path.canonicalize().ok() != own)
     }
 }
 
-fn in_environment(folder: &Path) -> PathBuf {
-    folder.join("bin/python")
+fn in_environment(directory: &Path) -> PathBuf {
+    directory.join("bin/python")
 }
 
 /// The Python of the environment into which `program` was installed from a wheel. pipx and uv link to it from elsewhere.
@@ -143,7 +142,7 @@ mod tests {
         let [own, active, any] = ["own/bin/python", "active/bin/python", "path/python3"].map(|name| root.join(name));
         let inactive = SearchPaths {
             program: Some(root.join("path/akrida")),
-            folders: vec![root.join("path")],
+            directories: vec![root.join("path")],
             ..SearchPaths::default()
         };
         let activated = SearchPaths { active: Some(root.join("active")), ..inactive.clone() };
@@ -167,15 +166,18 @@ mod tests {
         let (_kept, root) = files(&["links/akrida", "links/python3", "real/python"]);
         symlink(root.join("links/akrida"), root.join("links/locust")).expect("a link");
         fs::write(root.join("real/locust"), format!("#!{}/real/python\n", root.display())).expect("a script");
-        let (program, folders) = (Some(root.join("links/akrida")), vec![root.join("links"), root.join("real")]);
-        assert_eq!(SearchPaths { program, folders, ..SearchPaths::default() }.python(), Some(root.join("real/python")));
+        let (program, directories) = (Some(root.join("links/akrida")), vec![root.join("links"), root.join("real")]);
+        assert_eq!(
+            SearchPaths { program, directories, ..SearchPaths::default() }.python(),
+            Some(root.join("real/python"))
+        );
     }
 
     #[test]
     fn a_python_beside_a_program_that_is_from_no_wheel_is_not_preferred() {
         let (_kept, root) = files(&["usr/bin/akrida", "usr/bin/python3", "path/python3"]);
         let program = Some(root.join("usr/bin/akrida"));
-        let paths = SearchPaths { program, folders: vec![root.join("path")], ..SearchPaths::default() };
+        let paths = SearchPaths { program, directories: vec![root.join("path")], ..SearchPaths::default() };
         assert_eq!(paths.python_by(|_| panic!("no Python is started")), Some(root.join("path/python3")));
     }
 
@@ -189,25 +191,28 @@ mod tests {
 
     #[test]
     fn the_python_of_the_command_locust_comes_before_any_other() {
-        let folder = std::env::temp_dir().join(format!("akrida-python-{}", std::process::id()));
-        let [programs, own] = ["programs", "own/bin"].map(|name| folder.join(name));
-        for folder in [&programs, &own] {
-            fs::create_dir_all(folder).expect("a folder");
+        let directory = std::env::temp_dir().join(format!("akrida-python-{}", std::process::id()));
+        let [programs, own] = ["programs", "own/bin"].map(|name| directory.join(name));
+        for directory in [&programs, &own] {
+            fs::create_dir_all(directory).expect("a folder");
         }
         let (python, any) = (own.join("python"), programs.join("python3"));
         fs::write(&python, "").expect("a file");
         fs::write(&any, "").expect("a file");
-        let places =
-            |active: Option<PathBuf>| SearchPaths { active, folders: vec![programs.clone()], ..SearchPaths::default() };
+        let places = |active: Option<PathBuf>| SearchPaths {
+            active,
+            directories: vec![programs.clone()],
+            ..SearchPaths::default()
+        };
         assert_eq!(places(None).python(), Some(any.clone()));
         fs::write(programs.join("locust"), "#!/bin/sh\n").expect("a file");
         assert_eq!(places(None).python(), Some(any));
         fs::write(programs.join("locust"), format!("#!{}\nimport locust\n", python.display())).expect("a file");
         assert_eq!(places(None).python(), Some(python.clone()));
-        let other = folder.join("elsewhere");
+        let other = directory.join("elsewhere");
         assert_eq!(places(Some(other)).python(), Some(python.clone()), "an environment that is gone");
-        let asked = SearchPaths { asked: Some(folder.join("own")), ..SearchPaths::default() };
+        let asked = SearchPaths { asked: Some(directory.join("own")), ..SearchPaths::default() };
         assert_eq!(asked.python(), Some(python));
-        fs::remove_dir_all(&folder).expect("it can be removed");
+        fs::remove_dir_all(&directory).expect("it can be removed");
     }
 }

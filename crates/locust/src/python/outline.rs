@@ -22,7 +22,6 @@ pub struct Outline {
     /// The values of the options that it adds.
     #[serde(default)]
     pub options: BTreeMap<String, Value>,
-    /// What these options are.
     #[serde(default)]
     pub own_options: Vec<CustomOption>,
     /// The arguments that say so: each of its processes is started with them.
@@ -156,7 +155,6 @@ pub struct OutlineRequest {
 /// Why nothing is known of a locustfile.
 #[derive(Debug, thiserror::Error)]
 pub enum OutlineError {
-    /// There is no Python.
     #[error(
         "{file} needs Python with Locust, and there is no python3 here; \
          --python names a Python or a virtual environment"
@@ -168,7 +166,6 @@ pub enum OutlineError {
     /// Python cannot be started.
     #[error("{python} cannot be started: {reason}")]
     NotStarted { python: String, reason: std::io::Error },
-    /// Python has no Locust.
     #[error(
         "{python} (Python {version}) has no Locust, which {file} needs; install it with '{python} -m pip install \
          locust', or name a Python or virtual environment that has it with --python"

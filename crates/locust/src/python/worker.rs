@@ -44,8 +44,8 @@ pub struct Launch {
     pub stop_timeout_s: f64,
     /// What they capture of single requests; nothing if null.
     pub capture: Value,
-    /// The directory of the locustfile, if it is deleted when nobody needs it any more.
-    pub folder: Option<Arc<TempDir>>,
+    /// The directory of the locustfile, if it is temporary.
+    pub unpacked: Option<Arc<TempDir>>,
     /// The working directory of the processes; ours if `None`.
     pub directory: Option<PathBuf>,
     /// Environment variables that the processes get in addition to ours.
@@ -70,7 +70,7 @@ impl Launch {
             is_hosted: false,
             stop_timeout_s: 0.0,
             capture: Value::Null,
-            folder: None,
+            unpacked: None,
             directory: None,
             variables: Vec::new(),
         }

@@ -256,7 +256,7 @@ impl Session {
             .map(|(node, _)| Arc::clone(node))
             .collect();
         let mut sends: Vec<_> = due.iter().flat_map(|node| self.spawn(node, now)).collect();
-        sends.extend(self.tell_that_all_exist(now));
+        sends.extend(self.announce_spawning_complete(now));
         sends
     }
 
@@ -386,7 +386,7 @@ impl Session {
     }
 
     /// Tells each process once, after its first order: for its code the run begins with that.
-    fn tell_that_all_exist(&mut self, now: Duration) -> Vec<Send> {
+    fn announce_spawning_complete(&mut self, now: Duration) -> Vec<Send> {
         let Some((_, user_count)) = self.all_exist.filter(|(at, _)| *at <= now) else { return Vec::new() };
         let waiting = self.peers.iter_mut().filter(|(_, peer)| peer.awaits_all());
         let told = waiting.filter_map(|(node, peer)| {

@@ -21,7 +21,6 @@ use crate::limits;
 pub struct ConnectionId(u64);
 
 impl ConnectionId {
-    /// The connection of this number.
     #[must_use]
     pub fn new(number: u64) -> Self {
         Self(number)

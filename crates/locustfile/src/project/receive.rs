@@ -92,7 +92,7 @@ impl Workspace {
         let inside = |path: &PathBuf| self.root.path().join(path);
         let named: Vec<_> = self.manifest.named.iter().map(|path| inside(path).display().to_string()).collect();
         launch.file = named.join(",").into();
-        launch.folder = Some(Arc::clone(&self.root));
+        launch.unpacked = Some(Arc::clone(&self.root));
         launch.directory.clone_from(&self.directory);
         launch.python = independent_of_directory(std::mem::take(&mut launch.python));
         launch.variables.extend(search_path("PYTHONPATH", self.manifest.import_paths.iter().map(inside).collect())?);

@@ -7,7 +7,6 @@ use super::node::{Entry, Node, NodeValue, refuse_duplicates};
 use crate::document::problem::{Lines, Position, Problems};
 use crate::limits::SCENARIO_DEPTH_MAX;
 
-/// Reads a text.
 pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
     if let Err(error) = serde_json::from_str::<serde::de::IgnoredAny>(text) {
         let at = Position { line: error.line().max(1), column: error.column().max(1) };

@@ -9,7 +9,6 @@ use super::node::{Entry, Node, NodeValue};
 use crate::document::problem::{Lines, Position, Problems};
 use crate::limits::SCENARIO_DEPTH_MAX;
 
-/// Reads a text.
 pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
     let lines = Lines::index(text);
     let document = match Document::parse(text) {

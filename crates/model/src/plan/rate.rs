@@ -14,7 +14,6 @@ pub struct SpawnRate {
 const MILLION: u128 = 1_000_000;
 
 impl SpawnRate {
-    /// One user per second.
     pub const ONE_PER_SECOND: Self = Self { users_per_million_s: 1_000_000 };
 
     /// The highest rate: a user every microsecond.

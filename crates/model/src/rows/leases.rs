@@ -117,7 +117,6 @@ impl RowLeases {
         self.leased.values().map(RowSet::count).sum()
     }
 
-    /// Whether a worker holds any.
     #[must_use]
     pub fn holds(&self, worker: &WorkerId) -> bool {
         self.leased.contains_key(worker)

@@ -33,7 +33,7 @@ pub struct MergedInterval {
     /// The latest end of the intervals, in plan time.
     pub to_us: u64,
     /// Each worker's own figures.
-    pub workers: BTreeMap<WorkerId, WorkerFigures>,
+    pub workers: BTreeMap<WorkerId, WorkerInterval>,
     /// What was measured.
     pub measurements: Measurements,
     /// The load that was delivered. Written only from cluster version 3 on.
@@ -43,7 +43,7 @@ pub struct MergedInterval {
 
 /// What a worker says of itself in an interval.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WorkerFigures {
+pub struct WorkerInterval {
     /// Its users per class at the end of the interval.
     pub users: Vec<u64>,
     /// Its CPU use, in thousandths of what it may use.
@@ -91,7 +91,7 @@ impl MergedIntervals {
         merged.to_us = merged.to_us.max(interval.to_us);
         let width_us = interval.to_us.saturating_sub(interval.from_us);
         let width_s = width_us.div_ceil(limits::INTERVAL.as_micros() as u64).max(1) as u32;
-        let figures = WorkerFigures {
+        let figures = WorkerInterval {
             users: interval.users.clone(),
             cpu_permille: interval.cpu_permille,
             width_s,
@@ -329,7 +329,7 @@ impl WorkerStats {
         self.users.iter().copied().fold(0, u64::saturating_add)
     }
 
-    fn note(&mut self, second: u64, figures: &WorkerFigures) {
+    fn note(&mut self, second: u64, figures: &WorkerInterval) {
         self.until_s = self.until_s.max(second + u64::from(figures.width_s));
         if second >= self.second {
             self.second = second;

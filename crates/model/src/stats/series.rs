@@ -84,7 +84,6 @@ impl Series {
         }
     }
 
-    /// The point at a place.
     #[must_use]
     pub fn at(&self, place: BucketKey) -> Option<&Point> {
         self.points.get(&place)

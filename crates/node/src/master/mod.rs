@@ -240,8 +240,8 @@ impl Master {
 /// Pages that the operator brings have one to begin with.
 fn check_front_end(config: &MasterConfig) -> anyhow::Result<()> {
     match config.web.build_path.as_deref() {
-        Some(folder) if !folder.join("index.html").is_file() => {
-            bail!("--build-path: {} has no index.html", folder.display())
+        Some(directory) if !directory.join("index.html").is_file() => {
+            bail!("--build-path: {} has no index.html", directory.display())
         }
         _ => Ok(()),
     }
@@ -288,9 +288,9 @@ impl Ports {
 fn identity_in(store: &dyn LogStore, config: &MasterConfig) -> anyhow::Result<Option<Identity>> {
     let identity = store.identity();
     if let Some(other) = identity.as_ref().filter(|known| *known.name != *config.node.name) {
-        let (folder, own) = (config.data_dir.display(), &config.node.name);
+        let (directory, own) = (config.data_dir.display(), &config.node.name);
         bail!(
-            "data directory {folder} belongs to the master {}, and this is {own}: use an empty directory",
+            "data directory {directory} belongs to the master {}, and this is {own}: use an empty directory",
             other.name
         );
     }

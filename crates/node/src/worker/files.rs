@@ -19,7 +19,7 @@ use tokio::task::spawn_blocking;
 
 /// The chunks that a worker has, and its way to others.
 pub(super) struct WorkerFiles {
-    folder: PathBuf,
+    directory: PathBuf,
     /// Opened when a file first needs it; `None` if the directory cannot be used.
     store: OnceLock<Option<Arc<ChunkStore>>>,
     lines: ChunkLines,
@@ -35,8 +35,8 @@ struct Transfer {
 }
 
 impl WorkerFiles {
-    pub(super) fn new(folder: PathBuf, lines: ChunkLines) -> Self {
-        Self { folder, store: OnceLock::new(), lines }
+    pub(super) fn new(directory: PathBuf, lines: ChunkLines) -> Self {
+        Self { directory, store: OnceLock::new(), lines }
     }
 
     /// Reads files for a scenario. To be called on a thread that may wait.
@@ -94,11 +94,11 @@ impl WorkerFiles {
     }
 
     fn store(&self) -> Option<&Arc<ChunkStore>> {
-        let open = || match ChunkStore::open(&self.folder) {
+        let open = || match ChunkStore::open(&self.directory) {
             Ok(store) => Some(Arc::new(store)),
             Err(error) => {
-                let folder = self.folder.display();
-                tracing::warn!(%folder, %error, "data files cannot be kept; each run fetches them");
+                let directory = self.directory.display();
+                tracing::warn!(folder = %directory, %error, "data files cannot be kept; each run fetches them");
                 None
             }
         };

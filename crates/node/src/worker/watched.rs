@@ -50,12 +50,12 @@ pub(super) fn start(config: &WorkerConfig, worker: Addr<WorkerActor>) -> anyhow:
         worker,
     };
     let watched = Arc::new(watched);
-    let looking = actix_rt::spawn(look_at_limits(Arc::clone(&watched)));
+    let looking = actix_rt::spawn(check_limits(Arc::clone(&watched)));
     let watched: Arc<dyn Watched> = watched;
     Ok(Watching { _monitoring: monitoring::start(&config.node_id, &config.monitoring, &watched)?, looking })
 }
 
-async fn look_at_limits(watched: Arc<WatchedWorker>) {
+async fn check_limits(watched: Arc<WatchedWorker>) {
     let warned = Warned::default();
     let mut last_run = None;
     while let Some(snapshot) = watched.look().await {

@@ -68,12 +68,12 @@ mod tests {
 
     #[test]
     fn only_numbers_that_a_machine_can_have_are_limits() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let file = folder.path().join("memory.max");
+        let directory = tempfile::tempdir().expect("a folder");
+        let file = directory.path().join("memory.max");
         for (text, limit) in [("max\n", None), ("2147483648\n", Some(1 << 31)), ("9223372036854771712\n", None)] {
             fs::write(&file, text).expect("a file");
             assert_eq!(limit_in(&file), limit, "{text}");
         }
-        assert_eq!(limit_in(&folder.path().join("none")), None);
+        assert_eq!(limit_in(&directory.path().join("none")), None);
     }
 }

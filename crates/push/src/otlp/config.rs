@@ -30,7 +30,6 @@ pub enum Otlp {
     Off,
     /// This setting disables it.
     DisabledBy(&'static str),
-    /// They are.
     On(Box<OtlpConfig>),
 }
 

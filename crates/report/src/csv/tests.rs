@@ -168,10 +168,10 @@ fn the_history_ends_with_the_last_figures_also_if_the_run_ends_within_a_second_t
 
 #[test]
 fn the_files_of_a_past_run_have_its_whole_history() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let view = sample_view::small();
-    CsvWriter::write_past(&folder.path().join("past"), &view, false).unwrap();
-    let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
+    CsvWriter::write_past(&directory.path().join("past"), &view, false).unwrap();
+    let read = |name: &str| fs::read_to_string(directory.path().join(name)).unwrap();
     assert_eq!(read("past_stats_history.csv"), history(&view));
     assert_eq!(read("past_stats.csv"), stats(&view));
 }

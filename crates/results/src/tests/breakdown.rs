@@ -3,7 +3,7 @@
 use akrida_model::limits::LATENCY_DIGITS;
 use akrida_model::stats::breakdown::{BYTES_MAX, Counts};
 use akrida_model::stats::histogram::{Exact, Histogram};
-use akrida_model::stats::run::{MergedInterval, WorkerFigures};
+use akrida_model::stats::run::{MergedInterval, WorkerInterval};
 use akrida_state::packed_size::packed_size;
 
 use super::*;
@@ -113,7 +113,7 @@ fn record_a_day(endpoints: usize, workers: usize, step_s: u64) -> [u64; 3] {
     }
     let requests = second.measurements.requests() / workers as u64;
     let counts = Counts { requests, failures: 0, timed: requests, latency_sum_us: requests * 30_000, max_us: 900_000 };
-    let figures = WorkerFigures { counts: Some(counts), ..WorkerFigures::default() };
+    let figures = WorkerInterval { counts: Some(counts), ..WorkerInterval::default() };
     second.workers = names.iter().map(|name| (worker(name), figures.clone())).collect();
     let size = |log: &Log| packed_size(log.run().breakdown().expect("series"));
     let mut peak = 0;

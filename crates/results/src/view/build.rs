@@ -19,7 +19,7 @@ use super::hooks::HooksView;
 use super::master_side::{self, MasterSideView};
 use super::observed::QueryView;
 use super::origin::RunOrigin;
-use super::progress::{arrivals, elapsed_s, target_users, told_at_us, unix_ms};
+use super::progress::{arrivals, elapsed_s, reported_at_us, target_users, unix_ms};
 use super::samples::SamplesView;
 use super::search::SearchView;
 use super::shortfall::Shortfall;
@@ -119,7 +119,7 @@ pub(crate) fn info(run: &Run) -> RunInfo {
     let spec = run.spec();
     let first = spec.plan.loads().first().map_or(&spec.plan, |load| load.template());
     let arrivals = first.arrivals();
-    let at_us = told_at_us(run);
+    let at_us = reported_at_us(run);
     RunInfo {
         id: run.id(),
         scenario: Arc::clone(&spec.scenario),

@@ -71,7 +71,6 @@ pub struct Refreshes {
 }
 
 impl HooksView {
-    /// Those of a run.
     #[must_use]
     pub fn from_run(run: &Run) -> Self {
         let Some(hooks) = run.hooks() else { return Self::default() };

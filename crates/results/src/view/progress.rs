@@ -6,13 +6,13 @@ use akrida_state::run::Run;
 use super::ArrivalsView;
 
 /// The plan time of which a run is told. An edit is told of at once, and takes effect a moment later.
-pub(crate) fn told_at_us(run: &Run) -> u64 {
+pub(crate) fn reported_at_us(run: &Run) -> u64 {
     run.stats().until_us.max(run.edited_at_us())
 }
 
 pub(crate) fn target_users(run: &Run) -> u64 {
     let target = |plan: &Plan, at_us| plan.arrivals().map_or_else(|| plan.target_at(at_us), |open| open.users_max);
-    let (plan, at_us) = (run.plan(), told_at_us(run));
+    let (plan, at_us) = (run.plan(), reported_at_us(run));
     // After the end, the loads that ran last.
     let last_us = plan.ends_at_us().map_or(at_us, |end_us| at_us.min(end_us.saturating_sub(1)));
     let active = plan.loads().iter().filter(|load| load.is_active_at(last_us));

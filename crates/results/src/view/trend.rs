@@ -8,7 +8,6 @@ use super::progress;
 /// One run of a trend.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TrendPoint {
-    /// The run.
     pub line: RunLine,
     /// The length of its statistics, in seconds.
     pub elapsed_s: f64,

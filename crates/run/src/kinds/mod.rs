@@ -36,7 +36,6 @@ pub fn for_worker(file: &Path) -> &'static dyn FileKind {
     if akrida_locustfile::is_sent(file) { &LocustfileKind } else { for_file(file) }
 }
 
-/// The kind of a bundle.
 #[must_use]
 pub fn for_bundle(bundle: &Bundle) -> &'static dyn TestKind {
     match bundle.kind {

@@ -154,7 +154,6 @@ fn outline_in(bundle: &Bundle) -> anyhow::Result<ProgramOutline> {
 }
 
 impl ProgramOutline {
-    /// All that there is.
     pub fn scenario(&self, name: &str, read_file: &ReadFile<'_>) -> anyhow::Result<Scenario> {
         let settings = self.settings.as_deref().map(|text| settings(text, read_file)).transpose()?.unwrap_or_default();
         let host = self.host.as_deref().map(|host| host.trim_end_matches('/').into());
@@ -202,14 +201,14 @@ mod tests {
 
     #[test]
     fn a_program_brings_its_data_files_to_the_cluster() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let file = folder.path().join("rows.csv");
+        let directory = tempfile::tempdir().expect("a folder");
+        let file = directory.path().join("rows.csv");
         std::fs::write(&file, "id\n1\n2\n").expect("a file");
         let settings = Some(format!("data: {{ rows: {} }}", file.display()));
         let outline = ProgramOutline { classes: vec![class("A", &["a"])], settings, ..ProgramOutline::default() };
         let users = ProgramUsers { outline, natives: Arc::default() };
         let packed = users.pack_selection("program", BundleSelection::default()).expect("the file is here");
-        folder.close().expect("removed");
+        directory.close().expect("removed");
         let there = ProgramKind.unpack(&packed.bundle, &no_large_files()).expect("the file came along");
         assert_eq!((there.feeders[0].table.rows(), packed.scenario.feeders.len()), (2, 1));
         assert!(users.pack_selection("program", BundleSelection::default()).is_err(), "it is gone here");

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use akrida_kind::bundle_file::{Files, Packed, ReadLarge, environment, file_in, in_folder_of, read_data};
+use akrida_kind::bundle_file::{Files, Packed, ReadLarge, environment, file_in, in_directory_of, read_data};
 use akrida_kind::options::RunOptions;
 use akrida_kind::{Checked, FileKind, Test, TestKind, UserSource};
 use akrida_model::bundle::{Bundle, BundleKind};
@@ -70,7 +70,6 @@ impl Test for ScenarioKind {
     }
 }
 
-/// What a bundle selects of its scenario.
 fn select_classes(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Arc<Scenario>> {
     let wanted = &bundle.selection;
     if let Some(host) = &wanted.host {
@@ -109,7 +108,7 @@ fn lines(problems: &[Problem]) -> String {
 pub fn read(file: &Path) -> Result<Arc<Scenario>, ScenarioFileError> {
     text_of(file)?.compile(&|name| match environment(name) {
         Some(value) => value,
-        None => read_data(&in_folder_of(file, name)),
+        None => read_data(&in_directory_of(file, name)),
     })
 }
 

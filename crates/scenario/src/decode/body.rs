@@ -18,7 +18,6 @@ use crate::model::{Body, Part, PartContent, ValueTemplate};
 const KINDS: &[&str] = &["json", "form", "multipart", "body"];
 
 impl<'n> Decoder<'n> {
-    /// The body of a request step.
     pub(super) fn request_body(&mut self, step: &Object<'n>) -> Option<Body> {
         let given = step.given(KINDS);
         if given.len() > 1 {

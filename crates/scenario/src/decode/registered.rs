@@ -77,7 +77,6 @@ impl<'n> StepReader<'_, 'n> {
         object.get(key).map_or(Some(None), |cursor| decode(self, &cursor).map(Some))
     }
 
-    /// An object with these keys.
     pub fn object(&mut self, cursor: &Cursor<'n>, keys: &[&str]) -> Option<Object<'n>> {
         self.decoder.problems.object(cursor, keys)
     }

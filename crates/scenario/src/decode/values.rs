@@ -122,7 +122,6 @@ impl<'n> Decoder<'n> {
         }
     }
 
-    /// Variables and their values.
     pub(super) fn variables(&mut self, cursor: &Cursor<'n>) -> Option<Named<ValueTemplate>> {
         self.variables_with(cursor, Self::value)
     }

@@ -49,9 +49,9 @@ impl World {
                 let record = self.check_timestamp(at, record);
                 let record = self.plant_in_proposal(record);
                 let times = if self.is_repeated(&record) { 2 } else { 1 };
-                (0..times).for_each(|_| self.tell_raft(at, Inbox::Propose(proposal, record.clone())));
+                (0..times).for_each(|_| self.send_to_raft(at, Inbox::Propose(proposal, record.clone())));
             }
-            Effect::Raft(inbox) => self.tell_raft(at, inbox),
+            Effect::Raft(inbox) => self.send_to_raft(at, inbox),
             Effect::Send(link, what) => {
                 self.note(format_args!("master {at} > {link}: {what:?}"));
                 self.plant_foreign_begin(at, &what);

@@ -225,12 +225,12 @@ impl World {
         self.note(format_args!("master {at} dies"));
         self.close_all_of(Node::Master(at), life, is_clean);
         if is_clean {
-            self.tell_of_end(at);
+            self.notify_of_end(at);
         }
     }
 
     /// Most others learn that nobody listens any more where a master was.
-    fn tell_of_end(&mut self, of: usize) {
+    fn notify_of_end(&mut self, of: usize) {
         let id = self.masters[of].id;
         for at in (0..self.masters.len()).filter(|at| *at != of) {
             if self.random.u32(..4) > 0 {
@@ -278,7 +278,7 @@ impl World {
     }
 
     /// The raft thread says something to the coordinator, which takes its time.
-    pub(crate) fn tell_coordinator(&mut self, at: usize, event: LogEvent) {
+    pub(crate) fn send_to_coordinator(&mut self, at: usize, event: LogEvent) {
         let (now_us, lag_us) = (self.schedule.now_us(), self.masters[at].lag_us);
         let due_us = now_us + self.random.u64(20..=lag_us.max(20));
         let Some(process) = &mut self.masters[at].process else { return };
@@ -288,7 +288,7 @@ impl World {
         self.schedule.at(due_us, Event::Master { at, life, what: MasterEvent::Log });
     }
 
-    fn tell_raft(&mut self, at: usize, inbox: Inbox) {
+    fn send_to_raft(&mut self, at: usize, inbox: Inbox) {
         let due_us = self.schedule.now_us() + self.random.u64(10..300);
         let Some(process) = &mut self.masters[at].process else { return };
         process.raft_due_us = process.raft_due_us.max(due_us);

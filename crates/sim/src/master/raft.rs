@@ -93,7 +93,7 @@ impl World {
             Output::Write(write) => self.write(at, write),
             Output::Tell(event) => {
                 self.look_at(at, &event);
-                self.tell_coordinator(at, event);
+                self.send_to_coordinator(at, event);
             }
             Output::Removed => self.note(format_args!("master {at} was removed")),
         }

@@ -94,7 +94,7 @@ impl World {
         }
         let due = self.with_open_model(at, |open, mono_us| open.ring(timer, mono_us));
         self.hand(at, due);
-        self.tell_what_is_due(at);
+        self.deliver_due_events(at);
         self.arm_arrivals(at);
     }
 

@@ -83,7 +83,7 @@ impl World {
                 stock.into_iter().for_each(|stock| stock.is_scarce = true);
             }
         }
-        self.tell_what_is_due(at);
+        self.deliver_due_events(at);
     }
 
     /// A user that may send completes its iteration and begins the next, unless it was told to stop.

@@ -33,7 +33,6 @@ impl Masters {
         self.links.get(&master).is_some_and(|link| link.connection.is_some())
     }
 
-    /// Whether a connection is one of these.
     pub(crate) fn is_any(&self, connection: ConnectionId) -> bool {
         self.links.values().any(|link| link.connection == Some(connection))
     }
@@ -72,7 +71,6 @@ impl Masters {
         self.settle()
     }
 
-    /// The connection to the leader.
     pub(crate) fn to_leader(&self) -> Option<ConnectionId> {
         let leader = self.leader.link()?;
         self.links.get(&leader).filter(|link| link.is_up).and_then(|link| link.connection)

@@ -188,10 +188,10 @@ impl World {
         if let Some(load) = self.load_at(at) {
             waits(load);
         }
-        self.tell_what_is_due(at);
+        self.deliver_due_events(at);
     }
 
-    pub(super) fn tell_what_is_due(&mut self, at: usize) {
+    pub(super) fn deliver_due_events(&mut self, at: usize) {
         let Some(load) = self.load_at(at) else { return };
         let (run, due) = (load.run, load.take_due());
         for event in due {
@@ -213,7 +213,7 @@ impl World {
         self.forget_abandoned(at);
         self.oracle.slots.ended(run, index, at);
         self.hand(at, handed.map(|handed| (run, handed)));
-        self.tell_what_is_due(at);
+        self.deliver_due_events(at);
     }
 
     /// A user sends a request if it exists and may. One that may not waits for the order to stop.

@@ -58,8 +58,8 @@ impl Acknowledged {
     }
 
     /// Where the file is in a data directory.
-    pub(super) fn path_in(folder: &Path) -> PathBuf {
-        folder.join("ACKNOWLEDGED")
+    pub(super) fn path_in(directory: &Path) -> PathBuf {
+        directory.join("ACKNOWLEDGED")
     }
 }
 

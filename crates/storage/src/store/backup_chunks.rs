@@ -107,8 +107,8 @@ mod tests {
 
     #[test]
     fn chunks_are_read_as_they_were_written_and_damage_is_found() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("backup");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("backup");
         let snapshot = StoredSnapshot { index: 1, term: 1, conf_state: Default::default(), data: "state".into() };
         let origin = Origin { cluster: ClusterId(1), master: "m".to_owned(), made_unix_ms: 0, members: Vec::new() };
         let save = |count| {

@@ -81,15 +81,15 @@ fn refuse_foreign(path: &Path) -> Result<(), StoreError> {
         let name = entry.map_err(StoreError::io("list", path))?.file_name();
         if !HARMLESS.iter().any(|harmless| name == *harmless) {
             let reason = format!("it has no file {FORMAT}, but holds {}", name.display());
-            return Err(StoreError::NotADataFolder { path: path.to_owned(), reason });
+            return Err(StoreError::NotADataDirectory { path: path.to_owned(), reason });
         }
     }
     Ok(())
 }
 
 /// Takes the directory. The system lets go of the lock when the process ends, however it ends.
-fn lock(folder: &Path) -> Result<File, StoreError> {
-    let path = folder.join(LOCK);
+fn lock(directory: &Path) -> Result<File, StoreError> {
+    let path = directory.join(LOCK);
     let opened = OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(0o600).open(&path);
     let mut file = opened.map_err(StoreError::io("open", &path))?;
     match file.try_lock() {
@@ -97,7 +97,7 @@ fn lock(folder: &Path) -> Result<File, StoreError> {
         Err(TryLockError::WouldBlock) => {
             let holder = fs::read_to_string(&path).ok().and_then(|text| text.trim().parse::<u32>().ok());
             let holder = holder.map_or_else(|| "another process".to_owned(), |id| format!("process {id}"));
-            return Err(StoreError::InUse { path: folder.to_owned(), holder });
+            return Err(StoreError::InUse { path: directory.to_owned(), holder });
         }
         Err(TryLockError::Error(source)) => return Err(StoreError::io("lock", &path)(source)),
     }

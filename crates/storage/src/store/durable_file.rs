@@ -35,7 +35,7 @@ pub(super) fn prepare(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()
 /// Gives a finished file its name, and makes that durable.
 pub(super) fn publish(unfinished: &Path, path: &Path) -> Result<(), StoreError> {
     fs::rename(unfinished, path).map_err(StoreError::io("rename", unfinished))?;
-    sync_folder(folder_of(path))
+    sync_directory(directory_of(path))
 }
 
 /// A new file that only the owner may read, in place of what had the name. In a directory like `/tmp` that may be a
@@ -49,8 +49,10 @@ pub(super) fn create(path: &Path) -> io::Result<File> {
 }
 
 /// Makes the names in a directory durable.
-pub(super) fn sync_folder(folder: &Path) -> Result<(), StoreError> {
-    File::open(folder).and_then(|folder| folder.sync_all()).map_err(StoreError::io("sync directory", folder))
+pub(super) fn sync_directory(directory: &Path) -> Result<(), StoreError> {
+    File::open(directory)
+        .and_then(|directory| directory.sync_all())
+        .map_err(StoreError::io("sync directory", directory))
 }
 
 /// Where a file is until it is finished.
@@ -60,6 +62,6 @@ pub(super) fn unfinished(path: &Path) -> PathBuf {
     name.into()
 }
 
-fn folder_of(path: &Path) -> &Path {
-    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+fn directory_of(path: &Path) -> &Path {
+    path.parent().filter(|directory| !directory.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }

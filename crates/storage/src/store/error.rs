@@ -39,7 +39,7 @@ pub enum StoreError {
     },
     /// The directory has other content.
     #[error("{} is not a data directory: {reason}; choose an empty or a new directory", path.display())]
-    NotADataFolder {
+    NotADataDirectory {
         /// The directory.
         path: PathBuf,
         /// What is wrong.

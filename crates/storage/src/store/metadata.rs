@@ -25,7 +25,6 @@ pub(super) struct StoredHardState {
 pub(super) struct LogMetadata {
     /// Transactions so far, the one that wrote this included.
     pub(super) writes: u64,
-    /// The hard state.
     pub(super) ballot: StoredHardState,
     /// The last entry that is not there any more: the log begins after it.
     pub(super) start: Position,

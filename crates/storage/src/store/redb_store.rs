@@ -22,26 +22,26 @@ pub struct RedbStore {
     snapshots: SnapshotDirectory,
     has_failed: bool,
     // Last, so that the directory is let go of only when the files are closed.
-    _folder: DataDirectory,
+    _directory: DataDirectory,
 }
 
 impl RedbStore {
     /// Opens the data directory of a master, and makes it if it is not there. Checks everything but the content of
     /// entries and snapshots, which [`LogStore::load`] does.
     pub fn open(data_dir: &Path) -> Result<Self, StoreError> {
-        let mut folder = DataDirectory::open(data_dir)?;
+        let mut directory = DataDirectory::open(data_dir)?;
         let mut acknowledged = Acknowledged::open(Acknowledged::path_in(data_dir))?;
-        let log = if folder.is_complete() {
-            open_log(&folder.log(), acknowledged.count())?
+        let log = if directory.is_complete() {
+            open_log(&directory.log(), acknowledged.count())?
         } else {
-            let log = make_log(&folder.log())?;
+            let log = make_log(&directory.log())?;
             acknowledged.set(log.facts().writes)?;
             acknowledged.sync()?;
-            folder.complete()?;
+            directory.complete()?;
             log
         };
-        let snapshots = SnapshotDirectory::open(folder.path())?;
-        let mut store = Self { log, acknowledged, snapshots, has_failed: false, _folder: folder };
+        let snapshots = SnapshotDirectory::open(directory.path())?;
+        let mut store = Self { log, acknowledged, snapshots, has_failed: false, _directory: directory };
         if store.log.facts().purging {
             store.finish_purge()?;
         }
@@ -228,7 +228,7 @@ fn make_log(path: &Path) -> Result<LogFile, StoreError> {
         }
         let reason = "it has a log, but no file FORMAT to say which format it has".to_owned();
         let path = path.parent().unwrap_or(path).to_owned();
-        return Err(StoreError::NotADataFolder { path, reason });
+        return Err(StoreError::NotADataDirectory { path, reason });
     }
     let unfinished = durable_file::unfinished(path);
     let file = durable_file::create(&unfinished).map_err(StoreError::io("make", &unfinished))?;
@@ -261,24 +261,24 @@ mod tests {
 
     #[test]
     fn an_interrupted_purge_is_finished_at_the_next_start() {
-        let folder = tempfile::tempdir().unwrap();
-        let mut store = RedbStore::open(folder.path()).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let mut store = RedbStore::open(directory.path()).unwrap();
         let snapshot =
             StoredSnapshot { index: 5, term: 1, conf_state: Default::default(), data: b"state".as_slice().into() };
         store.save_snapshot(&snapshot).unwrap();
         store.log.begin_purge().unwrap();
         drop(store);
-        assert!(folder.path().join("snapshot-5-1.akrida").exists());
-        let mut store = RedbStore::open(folder.path()).unwrap();
+        assert!(directory.path().join("snapshot-5-1.akrida").exists());
+        let mut store = RedbStore::open(directory.path()).unwrap();
         assert_eq!(store.load().unwrap(), Stored::default());
-        assert!(!folder.path().join("snapshot-5-1.akrida").exists());
+        assert!(!directory.path().join("snapshot-5-1.akrida").exists());
     }
 
     #[test]
     fn a_store_refuses_everything_after_a_failure() {
-        let folder = tempfile::tempdir().unwrap();
-        let mut store = RedbStore::open(folder.path()).unwrap();
-        std::fs::create_dir(folder.path().join("snapshot-5-1.akrida.tmp")).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let mut store = RedbStore::open(directory.path()).unwrap();
+        std::fs::create_dir(directory.path().join("snapshot-5-1.akrida.tmp")).unwrap();
         let snapshot = StoredSnapshot { index: 5, term: 1, conf_state: Default::default(), data: Default::default() };
         assert!(matches!(store.save_snapshot(&snapshot).unwrap_err(), StoreError::Io { .. }));
         let identity = Identity { cluster_id: None, raft_id: akrida_model::ids::RaftId(1), name: "one".into() };

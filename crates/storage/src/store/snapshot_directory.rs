@@ -22,13 +22,13 @@ const SET_ASIDE: &str = ".damaged";
 /// The snapshots in a data directory.
 #[derive(Clone)]
 pub(super) struct SnapshotDirectory {
-    folder: PathBuf,
+    directory: PathBuf,
 }
 
 impl SnapshotDirectory {
     /// Those in this directory. Files that were never finished are removed.
-    pub(super) fn open(folder: &Path) -> Result<Self, StoreError> {
-        let snapshots = Self { folder: folder.to_owned() };
+    pub(super) fn open(directory: &Path) -> Result<Self, StoreError> {
+        let snapshots = Self { directory: directory.to_owned() };
         snapshots.remove_unfinished()?;
         Ok(snapshots)
     }
@@ -36,12 +36,12 @@ impl SnapshotDirectory {
     /// Writes a snapshot that counts once it is published. The directory may be used otherwise meanwhile.
     pub(super) fn prepare(&self, snapshot: &StoredSnapshot) -> Result<(), StoreError> {
         let position = Position { index: snapshot.index, term: snapshot.term };
-        snapshot_file::prepare(&self.folder.join(name_of(position)), Kind::Snapshot, snapshot, &[])
+        snapshot_file::prepare(&self.directory.join(name_of(position)), Kind::Snapshot, snapshot, &[])
     }
 
     /// Has a snapshot count that was prepared, then removes all but the newest. Another one may be being prepared.
     pub(super) fn publish(&self, position: Position) -> Result<(), StoreError> {
-        let path = self.folder.join(name_of(position));
+        let path = self.directory.join(name_of(position));
         durable_file::publish(&durable_file::unfinished(&path), &path)?;
         let kept: Vec<String> = self.list()?.into_iter().take(SNAPSHOTS_KEPT).map(name_of).collect();
         self.remove(|name| !name.ends_with(durable_file::UNFINISHED) && !kept.iter().any(|kept| kept == name))
@@ -58,7 +58,7 @@ impl SnapshotDirectory {
         let mut damaged = Vec::new();
         let mut good = None;
         for position in self.list()? {
-            let path = self.folder.join(name_of(position));
+            let path = self.directory.join(name_of(position));
             match read(&path, position) {
                 Ok(snapshot) => {
                     good = Some(snapshot);
@@ -87,7 +87,7 @@ impl SnapshotDirectory {
     /// Removes all snapshots, for good when it returns.
     pub(super) fn clear(&self) -> Result<(), StoreError> {
         self.remove(|_| true)?;
-        durable_file::sync_folder(&self.folder)
+        durable_file::sync_directory(&self.directory)
     }
 
     /// Where the snapshots are that seem to be there, the newest first.
@@ -100,7 +100,7 @@ impl SnapshotDirectory {
     /// Removes those files of snapshots whose name is meant.
     fn remove(&self, is_meant: impl Fn(&str) -> bool) -> Result<(), StoreError> {
         for name in self.names()?.iter().filter(|name| is_meant(name)) {
-            let path = self.folder.join(name);
+            let path = self.directory.join(name);
             match fs::remove_file(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 removed => removed.map_err(StoreError::io("remove", &path))?,
@@ -111,8 +111,8 @@ impl SnapshotDirectory {
 
     /// The names of all files that are snapshots, or were, or were to be.
     fn names(&self) -> Result<Vec<String>, StoreError> {
-        let listed = fs::read_dir(&self.folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-        let listed = listed.map_err(StoreError::io("list", &self.folder))?;
+        let listed = fs::read_dir(&self.directory).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+        let listed = listed.map_err(StoreError::io("list", &self.directory))?;
         let names = listed.into_iter().filter_map(|entry| entry.file_name().into_string().ok());
         let whole = |name: &String| {
             let name = name.strip_suffix(durable_file::UNFINISHED).unwrap_or(name);

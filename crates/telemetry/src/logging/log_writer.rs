@@ -154,8 +154,8 @@ mod tests {
     #[test]
     fn no_line_is_lost_while_many_threads_write_and_the_file_is_put_aside() {
         let (threads, count) = (8, 2_000);
-        let folder = tempfile::tempdir().expect("a folder");
-        let path = folder.path().join("x.log");
+        let directory = tempfile::tempdir().expect("a folder");
+        let path = directory.path().join("x.log");
         let file = LogWriter::of_file(&path, Some(4_096), 1_000).expect("a file");
         std::thread::scope(|scope| {
             for thread in 0..threads {
@@ -170,7 +170,7 @@ mod tests {
                 });
             }
         });
-        let files = std::fs::read_dir(folder.path()).expect("a folder").map(|entry| entry.expect("an entry").path());
+        let files = std::fs::read_dir(directory.path()).expect("a folder").map(|entry| entry.expect("an entry").path());
         let files: Vec<_> = files.collect();
         let text: String = files.iter().map(|file| std::fs::read_to_string(file).expect("text")).collect();
         let lines: std::collections::BTreeSet<&str> = text.lines().collect();

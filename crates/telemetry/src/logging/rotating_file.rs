@@ -24,8 +24,8 @@ impl RotatingFile {
     /// # Errors
     /// When it cannot be opened.
     pub(super) fn open(path: &Path, max_bytes: Option<u64>, backups: u32) -> io::Result<Self> {
-        if let Some(folder) = path.parent().filter(|folder| !folder.as_os_str().is_empty()) {
-            fs::create_dir_all(folder)?;
+        if let Some(directory) = path.parent().filter(|directory| !directory.as_os_str().is_empty()) {
+            fs::create_dir_all(directory)?;
         }
         let file = append_to(path)?;
         let bytes = file.metadata()?.len();
@@ -110,7 +110,7 @@ mod tests {
 
     use super::*;
 
-    fn folder() -> TempDir {
+    fn directory() -> TempDir {
         tempfile::tempdir().expect("a folder")
     }
 
@@ -118,8 +118,8 @@ mod tests {
         fs::read_to_string(path).unwrap_or_default()
     }
 
-    fn names(folder: &Path) -> Vec<String> {
-        let entries = fs::read_dir(folder).expect("a folder");
+    fn names(directory: &Path) -> Vec<String> {
+        let entries = fs::read_dir(directory).expect("a folder");
         let mut names: Vec<_> =
             entries.map(|entry| entry.expect("an entry").file_name().to_string_lossy().into_owned()).collect();
         names.sort();
@@ -128,32 +128,32 @@ mod tests {
 
     #[test]
     fn it_is_put_aside_before_it_is_too_large_and_only_so_many_are_kept() {
-        let folder = folder();
-        let path = folder.path().join("logs/of/akrida.log");
+        let directory = directory();
+        let path = directory.path().join("logs/of/akrida.log");
         let mut file = RotatingFile::open(&path, Some(8), 2).expect("a file in a new folder");
         for line in ["one1\n", "22\n", "three\n", "four4\n", "a long fifth line\n", "6\n"] {
             file.append(line.as_bytes()).expect("written");
         }
-        let folder = path.parent().expect("a folder");
-        assert_eq!(names(folder), ["akrida.log", "akrida.log.1", "akrida.log.2"]);
-        let contents = ["akrida.log", "akrida.log.1", "akrida.log.2"].map(|name| read(&folder.join(name)));
+        let directory = path.parent().expect("a folder");
+        assert_eq!(names(directory), ["akrida.log", "akrida.log.1", "akrida.log.2"]);
+        let contents = ["akrida.log", "akrida.log.1", "akrida.log.2"].map(|name| read(&directory.join(name)));
         assert_eq!(contents, ["6\n", "a long fifth line\n", "four4\n"]);
     }
 
     #[test]
     fn what_was_there_counts_and_stays() {
-        let folder = folder();
-        let path = folder.path().join("x.log");
+        let directory = directory();
+        let path = directory.path().join("x.log");
         fs::write(&path, "before\n").expect("a file");
         let mut file = RotatingFile::open(&path, Some(10), 1).expect("a file");
         file.append(b"now\n").expect("written");
-        assert_eq!((read(&path).as_str(), read(&folder.path().join("x.log.1")).as_str()), ("now\n", "before\n"));
+        assert_eq!((read(&path).as_str(), read(&directory.path().join("x.log.1")).as_str()), ("now\n", "before\n"));
     }
 
     #[test]
     fn a_file_that_was_moved_away_is_replaced_when_asked_for() {
-        let folder = folder();
-        let (path, moved) = (folder.path().join("x.log"), folder.path().join("moved"));
+        let directory = directory();
+        let (path, moved) = (directory.path().join("x.log"), directory.path().join("moved"));
         let mut file = RotatingFile::open(&path, None, 0).expect("a file");
         file.append(b"1\n").expect("written");
         fs::rename(&path, &moved).expect("moved");
@@ -165,23 +165,23 @@ mod tests {
 
     #[test]
     fn without_backups_only_the_file_itself_is_there() {
-        let folder = folder();
-        let mut file = RotatingFile::open(&folder.path().join("x.log"), Some(4), 0).expect("a file");
+        let directory = directory();
+        let mut file = RotatingFile::open(&directory.path().join("x.log"), Some(4), 0).expect("a file");
         for line in ["a\n", "b\n", "c\n"] {
             file.append(line.as_bytes()).expect("written");
         }
         assert_eq!(
-            (names(folder.path()), read(&folder.path().join("x.log"))),
+            (names(directory.path()), read(&directory.path().join("x.log"))),
             (vec!["x.log".to_owned()], "c\n".into())
         );
     }
 
     #[test]
     fn a_file_that_cannot_be_put_aside_is_gone_on_with() {
-        let folder = folder();
-        let path = folder.path().join("x.log");
+        let directory = directory();
+        let path = directory.path().join("x.log");
         // A directory that is not empty cannot be replaced by a file.
-        fs::create_dir_all(folder.path().join("x.log.1/inside")).expect("a folder");
+        fs::create_dir_all(directory.path().join("x.log.1/inside")).expect("a folder");
         let mut file = RotatingFile::open(&path, Some(4), 1).expect("a file");
         for line in ["a\n", "b\n", "c\n"] {
             file.append(line.as_bytes()).expect("written");

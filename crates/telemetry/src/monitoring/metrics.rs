@@ -136,7 +136,6 @@ pub struct WorkerMetrics {
     pub users_max: Option<u64>,
     /// Whether a leader knows it and listens to it.
     pub is_connected: bool,
-    /// Masters that it has a link to.
     pub masters_linked: u64,
     /// How often a link to a master came up again.
     pub reconnects: u64,

@@ -18,8 +18,8 @@ pub(super) struct FreeSpace {
 
 impl FreeSpace {
     /// That under this directory; `None` where the system does not tell.
-    pub(super) fn under(folder: &Path) -> Option<Self> {
-        let Space { free_bytes, size_bytes } = read_space(folder)?;
+    pub(super) fn under(directory: &Path) -> Option<Self> {
+        let Space { free_bytes, size_bytes } = read_space(directory)?;
         (size_bytes > 0).then(|| Self::new(size_bytes, free_bytes))
     }
 

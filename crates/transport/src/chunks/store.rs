@@ -25,7 +25,7 @@ const GIVEN_UP_AFTER: Duration = Duration::from_secs(3_600);
 /// The chunks in a directory. Several processes may share it. All calls wait for the disk.
 #[derive(Debug)]
 pub struct ChunkStore {
-    folder: PathBuf,
+    directory: PathBuf,
     /// The size of what is there, as far as this process knows.
     bytes: AtomicU64,
     /// The size of what this process is writing.
@@ -46,8 +46,8 @@ pub enum ChunkError {
     #[error("no space is left for data files, because the last {0} bytes of the disk are reserved for the log")]
     NoRoom(u64),
     /// The disk does not take it.
-    #[error("a chunk cannot be kept in {folder}: {source}")]
-    Disk { folder: PathBuf, source: io::Error },
+    #[error("a chunk cannot be kept in {directory}: {source}")]
+    Disk { directory: PathBuf, source: io::Error },
 }
 
 impl ChunkStore {
@@ -55,10 +55,10 @@ impl ChunkStore {
     ///
     /// # Errors
     /// When the directory cannot be made or read.
-    pub fn open(folder: &Path) -> io::Result<Self> {
-        durable_directory::make(folder)?;
+    pub fn open(directory: &Path) -> io::Result<Self> {
+        durable_directory::make(directory)?;
         let (bytes, under_way, damaged) = Default::default();
-        let store = Self { folder: folder.to_owned(), bytes, under_way, damaged };
+        let store = Self { directory: directory.to_owned(), bytes, under_way, damaged };
         let bytes = store.list()?.iter().map(|stored| stored.bytes).sum();
         store.bytes.store(bytes, Ordering::Relaxed);
         Ok(store)
@@ -121,9 +121,11 @@ impl ChunkStore {
         }
         // Those that are written at the same time need room as well.
         let under_way = self.under_way.fetch_add(bytes, Ordering::Relaxed) + bytes;
-        let kept = match FreeSpace::under(&self.folder) {
+        let kept = match FreeSpace::under(&self.directory) {
             Some(room) if !room.has(under_way) => Err(ChunkError::NoRoom(room.reserve_bytes)),
-            _ => self.write(chunk, content).map_err(|source| ChunkError::Disk { folder: self.folder.clone(), source }),
+            _ => self
+                .write(chunk, content)
+                .map_err(|source| ChunkError::Disk { directory: self.directory.clone(), source }),
         };
         self.under_way.fetch_sub(bytes, Ordering::Relaxed);
         kept?;
@@ -132,7 +134,7 @@ impl ChunkStore {
     }
 
     fn write(&self, chunk: ChunkHash, content: &[u8]) -> io::Result<()> {
-        let unfinished = self.folder.join(format!("{chunk}-{:016x}{UNFINISHED}", fastrand::u64(..)));
+        let unfinished = self.directory.join(format!("{chunk}-{:016x}{UNFINISHED}", fastrand::u64(..)));
         let written =
             OpenOptions::new().write(true).create_new(true).mode(0o600).open(&unfinished).and_then(|mut file| {
                 file.write_all(content)?;
@@ -143,7 +145,7 @@ impl ChunkStore {
             // The reason that counts is the first one.
             let _ = fs::remove_file(&unfinished);
         }
-        written.and_then(|()| File::open(&self.folder)?.sync_all())
+        written.and_then(|()| File::open(&self.directory)?.sync_all())
     }
 
     /// Removes chunks that are not needed and were not used for long, or take too much room, those first that were used
@@ -152,7 +154,8 @@ impl ChunkStore {
     /// # Errors
     /// When the directory cannot be read, or a file not be removed.
     pub fn tidy(&self, needed: &BTreeSet<ChunkHash>) -> io::Result<usize> {
-        let unused_for = FreeSpace::under(&self.folder).map_or(limits::CHUNKS_KEPT_UNUSED, FreeSpace::keeps_unused_for);
+        let unused_for =
+            FreeSpace::under(&self.directory).map_or(limits::CHUNKS_KEPT_UNUSED, FreeSpace::keeps_unused_for);
         self.tidy_to(needed, unused_for, limits::CHUNKS_UNUSED_BYTES_MAX)
     }
 
@@ -168,7 +171,7 @@ impl ChunkStore {
                 kept_bytes += unneeded.bytes;
                 continue;
             }
-            match fs::remove_file(self.folder.join(&unneeded.name)) {
+            match fs::remove_file(self.directory.join(&unneeded.name)) {
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 done => done?,
             }
@@ -181,7 +184,7 @@ impl ChunkStore {
     fn list(&self) -> io::Result<Vec<Stored>> {
         let now = SystemTime::now();
         let mut all = Vec::new();
-        for entry in fs::read_dir(&self.folder)? {
+        for entry in fs::read_dir(&self.directory)? {
             let entry = entry?;
             let Ok(name) = entry.file_name().into_string() else { continue };
             let chunk = name.parse().ok();
@@ -197,7 +200,7 @@ impl ChunkStore {
     }
 
     fn path_of(&self, chunk: ChunkHash) -> PathBuf {
-        self.folder.join(chunk.to_string())
+        self.directory.join(chunk.to_string())
     }
 }
 
@@ -218,14 +221,14 @@ mod tests {
     const FOREVER: Duration = Duration::MAX;
 
     fn store() -> (tempfile::TempDir, ChunkStore) {
-        let folder = tempfile::tempdir().unwrap();
-        let store = ChunkStore::open(&folder.path().join("files")).unwrap();
-        (folder, store)
+        let directory = tempfile::tempdir().unwrap();
+        let store = ChunkStore::open(&directory.path().join("files")).unwrap();
+        (directory, store)
     }
 
     #[test]
     fn what_is_read_is_what_was_kept() {
-        let (folder, store) = store();
+        let (directory, store) = store();
         let (one, other) = (ChunkHash::compute(b"one"), ChunkHash::compute(b"other"));
         assert!(matches!(store.keep(one, b"other"), Err(ChunkError::Other(chunk)) if chunk == one));
         let too_large = vec![0; CHUNK_BYTES + 1];
@@ -233,7 +236,7 @@ mod tests {
         assert_eq!(store.lacking(&[one, other]), [one, other]);
         store.keep(one, b"one").unwrap();
         store.keep(one, b"one").unwrap();
-        let store = ChunkStore::open(&folder.path().join("files")).unwrap();
+        let store = ChunkStore::open(&directory.path().join("files")).unwrap();
         assert_eq!((store.lacking(&[one, other]), store.read(one).unwrap()), (vec![other], Some(b"one".to_vec())));
         assert_eq!(store.bytes.load(Ordering::Relaxed), 3);
         fs::write(store.path_of(one), b"on3").unwrap();
@@ -245,7 +248,7 @@ mod tests {
 
     #[test]
     fn only_what_nothing_needs_is_removed() {
-        let (_folder, store) = store();
+        let (_directory, store) = store();
         let kept = [b"1", b"2", b"3"].map(|content| {
             let chunk = ChunkHash::compute(content);
             store.keep(chunk, content).unwrap();

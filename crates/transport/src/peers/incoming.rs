@@ -73,7 +73,7 @@ async fn receive(mut reader: FrameReader, peer: &PeerHello, inbox: &dyn PeerInbo
         };
         let kind = match frame.kind {
             FrameKind::Raft => PeerFrameKind::Raft,
-            FrameKind::Formation => PeerFrameKind::Formation,
+            FrameKind::Bootstrap => PeerFrameKind::Bootstrap,
             FrameKind::Chunks => PeerFrameKind::Chunks,
             FrameKind::MasterSide => PeerFrameKind::MasterSide,
             other => return LinkError::NotAllowed(other),

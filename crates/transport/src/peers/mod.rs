@@ -47,7 +47,7 @@ pub enum PeerFrameKind {
     /// A message of the Raft group.
     Raft,
     /// A message of masters that form a group, or change it.
-    Formation,
+    Bootstrap,
     /// A question or answer about chunks of files.
     Chunks,
     /// A message from or to a host of master-side code that is attached to a follower.
@@ -241,7 +241,7 @@ impl From<PeerFrameKind> for FrameKind {
     fn from(kind: PeerFrameKind) -> Self {
         match kind {
             PeerFrameKind::Raft => Self::Raft,
-            PeerFrameKind::Formation => Self::Formation,
+            PeerFrameKind::Bootstrap => Self::Bootstrap,
             PeerFrameKind::Chunks => Self::Chunks,
             PeerFrameKind::MasterSide => Self::MasterSide,
         }

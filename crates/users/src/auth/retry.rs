@@ -22,17 +22,19 @@ pub(crate) trait Retryable<'r>: Copy {
         Ok(false)
     }
 
-    /// Whether a reply rejects the credentials, although the step does not expect that.
-    fn is_unauthorized(self, reply: &Self::Reply) -> bool;
+    /// Whether a reply rejects the credentials, although the step does not expect that, so that `on_unauthorized` runs.
+    fn is_unauthorized(self, _reply: &Self::Reply) -> bool {
+        false
+    }
 
     /// Records such a reply as the step's sample, since no retry follows.
-    fn record_rejection(self, user: &mut Runner, reply: &Self::Reply);
+    fn record_rejection(self, _user: &mut Runner, _reply: &Self::Reply) {}
 }
 
 impl Runner {
     /// The reply that is the step's sample: that of the retry, if there was one.
     pub(crate) async fn send_with_retries<'r, S: Retryable<'r>>(&mut self, step: S) -> Result<S::Reply, Flow> {
-        // All but the plain request is boxed, so that it adds nothing to the size of a user.
+        // Boxed, so that a step without credentials does not grow by it.
         let reply = match step.request().auth {
             None => step.send_once(self).await?,
             Some(_) => Box::pin(self.send_with_credentials(step)).await?,

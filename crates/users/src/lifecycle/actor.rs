@@ -58,8 +58,8 @@ pub fn start_user(
         ctx.set_mailbox_capacity(ORDERS_WAITING_MAX);
         let live = LiveUser::new(context, spec, ctx.address(), ended);
         let stop = Rc::new(StopSignal::default());
-        let life = live_out(live, program, Rc::clone(&stop));
-        ctx.spawn(wrap_future::<_, UserActor>(life).map(|(), _, ctx| ctx.stop()));
+        let work = run_user(live, program, Rc::clone(&stop));
+        ctx.spawn(wrap_future::<_, UserActor>(work).map(|(), _, ctx| ctx.stop()));
         UserActor { stop }
     })
 }
@@ -106,28 +106,28 @@ impl Drop for LiveUser {
     }
 }
 
-async fn live_out(live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
+async fn run_user(live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
     let (context, spec) = (&live.context, live.spec);
     // In an open model arrivals are planned and not users: how late the host was is recorded there.
     if context.dispatcher.is_none() {
         let lag_us = context.clock.now_us().saturating_sub(spec.intended_start_us);
         context.recorder.borrow_mut().record_schedule_lag(lag_us);
     }
-    stop.unless(Phase::Dead, pin!(lives(context, &program, spec, &stop))).await;
+    stop.unless(Phase::Dead, pin!(run_with_restarts(context, &program, spec, &stop))).await;
     if let Some(iterations) = &context.iterations {
         iterations.change(|stock| stock.end_user(spec.index.0, stop.phase() == Phase::Running, context.clock.now_us()));
     }
 }
 
-/// Lives, and lives again after a panic.
-async fn lives(context: &SharedContext, program: &Rc<Program>, spec: UserSpec, stop: &Rc<StopSignal>) {
+/// Runs a user, and restarts it after a panic.
+async fn run_with_restarts(context: &SharedContext, program: &Rc<Program>, spec: UserSpec, stop: &Rc<StopSignal>) {
     if let (Some(users), Some(dispatcher)) = (&context.remote_users, &context.dispatcher) {
         // Boxed, so that other users do not grow by it.
         return Box::pin(async { RemoteUserTask { context, dispatcher, spec, stop }.run(&**users).await }).await;
     }
     loop {
         let mut runner = Runner::new(Rc::clone(context), Rc::clone(program), spec, Rc::clone(stop));
-        // A incarnation that panicked is thrown away whole; what outlives it is changed in single steps only.
+        // A runner that panicked is discarded. What outlives it is changed only in single steps.
         let Err(panic) = AssertUnwindSafe(runner.run()).catch_unwind().await else { return };
         drop(runner);
         let class = &program.classes[spec.class].name;

@@ -32,7 +32,6 @@ struct Facts {
 }
 
 impl Variables {
-    /// Those of a new user of a class.
     pub(crate) fn new(index: UserIndex, class: Arc<str>) -> Self {
         Self {
             own: Vec::new(),

@@ -102,7 +102,6 @@ impl ArrivalDispatcher {
         self.classes.iter().any(|line| !line.borrow().backlog.is_empty())
     }
 
-    /// Whether arrivals of a class wait.
     pub(crate) fn has_waiting_of(&self, class: usize) -> bool {
         !self.classes[class].borrow().backlog.is_empty()
     }

@@ -38,11 +38,4 @@ impl<'r> Retryable<'r> for &'r WebSocketProgram {
         let rejected = user.exchange(*endpoint, &plain).await?;
         Ok(user.accept_challenge(&self.opening, &plain, &rejected))
     }
-
-    /// A handshake does not run `on_unauthorized`.
-    fn is_unauthorized(self, _: &Self::Reply) -> bool {
-        false
-    }
-
-    fn record_rejection(self, _: &mut Runner, _: &Self::Reply) {}
 }

@@ -58,11 +58,11 @@ impl Client {
         key: Option<&RelayKey>,
     ) -> Self {
         let path = request.uri().path();
-        if let Some(told) = key.and_then(|key| told_by_master(request.headers(), path, key)) {
+        if let Some(told) = key.and_then(|key| read_forwarded_by_master(request.headers(), path, key)) {
             return told;
         }
         let peer = request.peer_addr().map_or(Ipv4Addr::UNSPECIFIED.into(), |peer| peer.ip().to_canonical());
-        told_by_proxy(request.headers(), peer, proxies).unwrap_or(Self { address: peer, is_https })
+        read_forwarded_by_proxy(request.headers(), peer, proxies).unwrap_or(Self { address: peer, is_https })
     }
 
     pub(super) fn network(self) -> Network {
@@ -84,7 +84,7 @@ fn mark_of(said: &str, path: &str, key: &RelayKey) -> Hmac<Sha256> {
     mac
 }
 
-fn told_by_master(headers: &HeaderMap, path: &str, key: &RelayKey) -> Option<Client> {
+fn read_forwarded_by_master(headers: &HeaderMap, path: &str, key: &RelayKey) -> Option<Client> {
     let (said, digits) = headers.get(WORD_OF_MASTER)?.to_str().ok()?.rsplit_once(' ')?;
     let byte = |at: usize| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
     let mark: Vec<u8> = (0..digits.len()).step_by(2).map(byte).collect::<Option<_>>()?;
@@ -95,7 +95,7 @@ fn told_by_master(headers: &HeaderMap, path: &str, key: &RelayKey) -> Option<Cli
 
 /// What a proxy says of the client that speaks to it. Each proxy adds the one before it at the end, so that the last
 /// one that is no proxy of ours is the client; what stands before it anybody may have written.
-fn told_by_proxy(headers: &HeaderMap, peer: IpAddr, proxies: &[TrustedProxy]) -> Option<Client> {
+fn read_forwarded_by_proxy(headers: &HeaderMap, peer: IpAddr, proxies: &[TrustedProxy]) -> Option<Client> {
     let is_ours = |address: &IpAddr| proxies.iter().any(|proxy| proxy.contains(*address));
     if !is_ours(&peer) {
         return None;

@@ -11,7 +11,6 @@ use crate::frame::{Frame, FrameKind};
 /// Why a connection is refused. Sides are named as "caller" and "master", because both log the same text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// No protocol version in common.
     #[error(
         "no common protocol version: the caller speaks {}-{}, the master {}-{}; one of the two programs is too old",
         caller.min, caller.max, master.min, master.max
@@ -45,11 +44,7 @@ pub enum Refusal {
     UnknownPeer { name: Arc<str> },
     /// A master answered that is not the one that was called.
     #[error("the master {called:?} was called, {answered:?} answered")]
-    OtherMaster {
-        /// Which was called.
-        called: Arc<str>,
-        answered: Arc<str>,
-    },
+    OtherMaster { called: Arc<str>, answered: Arc<str> },
     /// The caller's certificate is not that of the master that it says it is.
     #[error("the caller's certificate is not for the host {host:?} of the master that it claims to be")]
     OtherCertificate {

@@ -88,7 +88,6 @@ impl Secrets {
         if cluster.is_none() && worker.is_some() { Err(WorkerSecretAlone) } else { Ok(Self { cluster, worker }) }
     }
 
-    /// The secret of the cluster.
     #[must_use]
     pub fn cluster(&self) -> Option<&Secret> {
         self.cluster.as_ref()

@@ -117,6 +117,6 @@ class Counting(LoadTestShape):
 ",
     );
     let ended = run(&akrida, &[]);
-    let read = |name: &str| std::fs::read_to_string(akrida.folder().join(name)).unwrap();
+    let read = |name: &str| std::fs::read_to_string(akrida.directory().join(name)).unwrap();
     assert_eq!([read("ticks"), read("opened")], ["1 2 3 "; 2], "{}", ended.stderr);
 }

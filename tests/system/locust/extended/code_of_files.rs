@@ -55,7 +55,7 @@ class Retired(Visitor):
     }
     assert!(!all.stdout.contains("Retired with"), "{}", all.stderr);
 
-    let (file, python) = (akrida.folder().join("locustfile.py"), environment());
+    let (file, python) = (akrida.directory().join("locustfile.py"), environment());
     let checked = program().arg("check").arg(file).arg("--python").arg(python).output().unwrap();
     assert!(checked.status.success(), "a check gives no options: {checked:?}");
 }
@@ -112,7 +112,7 @@ class Visitor(User):
     );
     let ended = run(&akrida, &["-t", "2s"]);
     assert_eq!(ended.code, Some(7), "{}", ended.stderr);
-    let is_there = |name: &str| akrida.folder().join(name).exists();
+    let is_there = |name: &str| akrida.directory().join(name).exists();
     assert!(is_there("tidied") && is_there("left"), "{}", ended.stderr);
     assert_eq!(ended.summary["exceptions"], Value::Array(Vec::new()));
 }
@@ -372,7 +372,7 @@ class Visitor(User):
 fn percentiles_that_an_imported_module_sets_are_warned_of() {
     let akrida = with_locustfile(&format!("import settings\n{IDLE}"));
     let settings = "from locust import stats\nstats.PERCENTILES_TO_REPORT = [0.5, 0.97]\n";
-    std::fs::write(akrida.folder().join("settings.py"), settings).unwrap();
+    std::fs::write(akrida.directory().join("settings.py"), settings).unwrap();
     let ended = run(&akrida, &["-t", "1s"]);
     assert!(ended.stderr.contains("locustfile.py uses PERCENTILES_TO_REPORT: "), "{}", ended.stderr);
 }
@@ -414,7 +414,7 @@ class Buyer(User):
 ";
     let akrida = with_locustfile(&format!("{IDLE}{listeners}"));
     let ended = run(&akrida, &["-u", "3", "-r", "3", "-t", "60s", "Buyer"]);
-    let written = std::fs::read_to_string(akrida.folder().join("requests.txt")).unwrap();
+    let written = std::fs::read_to_string(akrida.directory().join("requests.txt")).unwrap();
     assert_eq!((ended.code, &*written), (Some(6), "annannann"), "{}", ended.stderr);
 }
 

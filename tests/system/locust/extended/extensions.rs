@@ -63,7 +63,7 @@ fn rows_are_unique_in_one_process() {
 #[test]
 fn arrivals_and_their_rows_are_exact_through_a_change_of_leader() {
     let (target, akrida) = (Target::start(&[]), with_code(&ORDERS.replace("EXHAUSTED", "stop_user"), 100_000));
-    let file = akrida.folder().join("locustfile.py").display().to_string();
+    let file = akrida.directory().join("locustfile.py").display().to_string();
     let mut cluster = cluster_for(&file);
     let run = start_run(&cluster, &target, &file, &["--arrival-rate", "50/s", "-t", "12s", "-s", "30s"]);
     await_requests(&target, 100);
@@ -71,10 +71,10 @@ fn arrivals_and_their_rows_are_exact_through_a_change_of_leader() {
     let summary = summary(run, &cluster);
     assert_eq!(arrivals(&summary), [600, 600, 0], "{}", cluster.logs());
     assert_eq!((exchanges(&summary), target.received()), (600, 600), "{}", cluster.logs());
-    let mut rows = ids(akrida.folder(), "rows");
+    let mut rows = ids(akrida.directory(), "rows");
     rows.dedup();
     assert_eq!(rows.len(), 600);
-    let mut runners = notes(akrida.folder(), "test_start");
+    let mut runners = notes(akrida.directory(), "test_start");
     runners.sort();
     assert_eq!(runners, ["MasterRunner", "WorkerRunner", "WorkerRunner"]);
 }
@@ -82,13 +82,13 @@ fn arrivals_and_their_rows_are_exact_through_a_change_of_leader() {
 #[test]
 fn every_row_is_used_once_through_a_change_of_leader() {
     let (target, akrida) = (Target::start(&[]), with_code(&ORDERS.replace("EXHAUSTED", "stop_run"), 800));
-    let file = akrida.folder().join("locustfile.py").display().to_string();
+    let file = akrida.directory().join("locustfile.py").display().to_string();
     let mut cluster = cluster_for(&file);
     let run = start_run(&cluster, &target, &file, &["-u", "10", "-r", "10", "-s", "30s"]);
     await_requests(&target, 100);
     kill_leader(&mut cluster);
     assert_eq!((exchanges(&summary(run, &cluster)), target.received()), (800, 800), "{}", cluster.logs());
-    assert_eq!(ids(akrida.folder(), "rows"), (0..800).collect::<Vec<_>>());
+    assert_eq!(ids(akrida.directory(), "rows"), (0..800).collect::<Vec<_>>());
 }
 
 #[test]
@@ -96,7 +96,7 @@ fn arrivals_without_a_row_start_no_users() {
     let (target, akrida) = (Target::start(&[]), with_code(&ORDERS.replace("EXHAUSTED", "stop_user"), 5));
     let ended = run(&akrida, &["-H", target.url(), "--arrival-rate", "10/s", "-u", "1", "-t", "2s", "-s", "30s"]);
     assert_eq!((arrivals(&ended.summary), target.received()), ([20, 6, 14], 5), "{}", ended.stderr);
-    assert_eq!(notes(akrida.folder(), "started").len(), 1);
+    assert_eq!(notes(akrida.directory(), "started").len(), 1);
     assert_eq!(ended.summary["incidents"]["users_out_of_rows"][0]["feeder"], "accounts.csv");
 }
 
@@ -156,7 +156,7 @@ fn code_that_decides_the_load_itself_gets_one_error() {
 #[test]
 fn a_bridge_refuses_an_arrival_rate() {
     let (target, akrida) = (Target::start(&[]), with_code(SHOP, 0));
-    let file = akrida.folder().join("locustfile.py").display().to_string();
+    let file = akrida.directory().join("locustfile.py").display().to_string();
     let address = format!("127.0.0.1:{}", free_ports(1)[0]);
     let variables = [["bridge-1", "AKRIDA_LISTEN", &address], ["bridge-1", "LOCUST_LOCUSTFILE", &file]];
     let variables = variables.map(|variable| variable.map(str::to_owned)).to_vec();
@@ -180,9 +180,9 @@ class Visitor(FastHttpUser):
         self.environment.runner.quit()
 ";
     let (target, akrida) = (Target::start(&[]), with_code(code, 0));
-    fs::write(akrida.folder().join("akrida.py"), "OWNER = 'mine'\n").unwrap();
+    fs::write(akrida.directory().join("akrida.py"), "OWNER = 'mine'\n").unwrap();
     let ended = run(&akrida, &["-H", target.url(), "--arrival-rate", "brisk"]);
-    assert_eq!(notes(akrida.folder(), "seen"), ["mine brisk"], "{}", ended.stderr);
+    assert_eq!(notes(akrida.directory(), "seen"), ["mine brisk"], "{}", ended.stderr);
     assert_eq!(ended.summary["arrivals"], json!(null));
 }
 
@@ -203,16 +203,16 @@ class Visitor(FastHttpUser):
         note('seen', f'{options.workers} {options.detach}')
 ";
     let (target, akrida) = (Target::start(&[]), with_code(code, 0));
-    let file = akrida.folder().join("locustfile.py").display().to_string();
+    let file = akrida.directory().join("locustfile.py").display().to_string();
     let cluster = cluster_for(&file);
     summary(start_run(&cluster, &target, &file, &["--workers", "many", "--detach", "-t", "2s"]), &cluster);
-    assert_eq!(notes(akrida.folder(), "seen"), ["many True"]);
+    assert_eq!(notes(akrida.directory(), "seen"), ["many True"]);
 }
 
 #[test]
 fn a_bad_data_file_is_reported_with_the_call_and_its_own_line() {
     let (target, akrida) = (Target::start(&[]), with_code(ACCOUNTS, 0));
-    fs::write(akrida.folder().join("accounts.csv"), "id,name\n1,a\n2,\"b\n").unwrap();
+    fs::write(akrida.directory().join("accounts.csv"), "id,name\n1,a\n2,\"b\n").unwrap();
     let ended = run(&akrida, &["-H", target.url(), "-t", "1s"]);
     let is_named = ended.stderr.contains("locustfile.py:11: akrida.data(): accounts.csv:3");
     assert!(ended.code == Some(2) && is_named, "{}", ended.stderr);
@@ -221,9 +221,9 @@ fn a_bad_data_file_is_reported_with_the_call_and_its_own_line() {
 #[test]
 fn one_process_serves_run_after_run_from_the_web_port() {
     let (target, python, data) = (Target::start(&[]), environment().display().to_string(), with_code("", 1_000));
-    let folder = data.folder().to_str().unwrap();
-    let orders = ORDERS.replace("EXHAUSTED", "stop_user").replace("accounts.csv", &format!("{folder}/accounts.csv"));
-    let code = PRELUDE.replace("NOTES", folder) + &orders;
+    let directory = data.directory().to_str().unwrap();
+    let orders = ORDERS.replace("EXHAUSTED", "stop_user").replace("accounts.csv", &format!("{directory}/accounts.csv"));
+    let code = PRELUDE.replace("NOTES", directory) + &orders;
     let arguments = ["-f", "locustfile.py", "--python", &python, "-H", target.url(), "--arrival-rate", "20/s"];
     let mut akrida = WithPages::start(program(), ("locustfile.py", &code), &arguments);
     for _ in 0..2 {
@@ -233,5 +233,5 @@ fn one_process_serves_run_after_run_from_the_web_port() {
     }
     assert_eq!(akrida.end(Signal::SIGTERM), Some(0), "{}", akrida.log());
     assert_eq!(arrivals(&akrida.summary())[1], exchanges(&akrida.summary()), "{}", akrida.log());
-    assert_eq!(ids(data.folder(), "rows")[..4], [0, 0, 1, 1], "each run has all rows");
+    assert_eq!(ids(data.directory(), "rows")[..4], [0, 0, 1, 1], "each run has all rows");
 }

@@ -115,7 +115,7 @@ fn a_run_that_follows_a_shape_is_not_edited() {
 #[test]
 fn keys_of_the_live_view_do_not_cut_off_a_shape() {
     let akrida = with_locustfile(STEPS);
-    let file = akrida.folder().join("locustfile.py").display().to_string();
+    let file = akrida.directory().join("locustfile.py").display().to_string();
     let python = environment().display().to_string();
     let program = Path::new(env!("CARGO_BIN_EXE_akrida"));
     let arguments = ["-f", &file, "--python", &python, "--headless"];

@@ -42,7 +42,7 @@ fn short_options_reach_the_file_and_a_mistyped_one_is_an_error() {
 #[test]
 fn a_file_claims_only_the_contested_options_that_it_adds_and_is_not_loaded_again() {
     let akrida = with_locustfile(LOCUSTFILE);
-    let file = akrida.folder().join("locustfile.py");
+    let file = akrida.directory().join("locustfile.py");
     let arguments: [OsString; 5] =
         ["akrida".into(), "-f".into(), (&file).into(), "--python".into(), environment().into()];
     let mut invocation = cli::parse(arguments, &Environment::of_process()).unwrap();

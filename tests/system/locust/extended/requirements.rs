@@ -43,7 +43,7 @@ fn requirements_are_installed_once_for_each_content() {
     assert_eq!(installations(), 1);
 
     // As if the installation had been interrupted.
-    let environments = fs::read_dir(shop.cluster.folder().join("data/worker-1/environments")).unwrap();
+    let environments = fs::read_dir(shop.cluster.directory().join("data/worker-1/environments")).unwrap();
     let environment = environments.map(|entry| entry.unwrap().path()).find(|path| path.is_dir()).unwrap();
     fs::remove_file(environment.join("ready")).unwrap();
     fs::remove_dir_all(environment.join("venv/lib")).unwrap();
@@ -58,7 +58,7 @@ fn requirements_are_installed_once_for_each_content() {
 #[test]
 fn two_workers_with_one_data_directory_install_once() {
     let shop = shop(&[("worker-1", "-"), ("worker-2", "-")], "true");
-    let data = shop.cluster.folder().join("data");
+    let data = shop.cluster.directory().join("data");
     fs::create_dir_all(data.join("worker-1")).unwrap();
     std::os::unix::fs::symlink("worker-1", data.join("worker-2")).unwrap();
     shop.write("requirements.txt", "--find-links wheels\ncatalog\n");
@@ -87,5 +87,5 @@ fn nothing_is_installed_without_the_option() {
     shop.write("requirements.txt", "--find-links wheels\ncatalog\n");
     shop.write("locustfile.py", locustfile("import importlib.util", "str(importlib.util.find_spec('catalog'))"));
     shop.run(&["--project", "."]).assert_requested("None");
-    assert!(!shop.cluster.folder().join("data/worker-1/environments").exists());
+    assert!(!shop.cluster.directory().join("data/worker-1/environments").exists());
 }

@@ -39,14 +39,14 @@ def write(environment, **_):
 fn csv_and_json_equal_those_of_locust() {
     let akrida = with_locustfile(LOCUSTFILE);
     let ended = run(&akrida, &["--csv", "ours", "--json-file", "ours"]);
-    fs::write(akrida.folder().join("final_csv.py"), FINAL_CSV).unwrap();
+    fs::write(akrida.directory().join("final_csv.py"), FINAL_CSV).unwrap();
     let mut locust = Command::new(environment().join("bin/locust"));
     locust
         .args(["-f", "locustfile.py,final_csv.py", "--headless", "--json-file", "theirs"])
-        .current_dir(akrida.folder());
+        .current_dir(akrida.directory());
     assert_eq!(ended.code, locust.output().unwrap().status.code(), "{}", ended.stderr);
 
-    let read = |name: String| fs::read_to_string(akrida.folder().join(name)).unwrap();
+    let read = |name: String| fs::read_to_string(akrida.directory().join(name)).unwrap();
     let rows = |prefix: &str| -> Vec<Vec<Option<f64>>> {
         let is_rate = |column: usize| [9, 10].contains(&column);
         let figures = |line: &str| {

@@ -12,7 +12,7 @@ impl ActiveRun {
 
     /// Whether users are held back. Makes an error of the generator of it: one in each statistics segment, since it says of
     /// the figures that they are those of fewer users, however many are missing and for however long.
-    pub(super) fn tell_held_back(&mut self, measured: &mut Measurements) -> bool {
+    pub(super) fn report_held_back(&mut self, measured: &mut Measurements) -> bool {
         // In an open model users start when arrivals need them; there it shows in those that found none.
         let has_late_arrivals = !self.users.may_start() && measured.arrivals().late > 0;
         let is_held_back = has_late_arrivals || self.users.are_held_back();

@@ -32,7 +32,6 @@ impl Fixed {
     /// Millionths in one.
     pub const SCALE: i128 = 1_000_000;
 
-    /// A whole number.
     #[must_use]
     pub fn whole(number: u64) -> Self {
         Self(i128::from(number) * Self::SCALE)

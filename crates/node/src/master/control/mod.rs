@@ -303,7 +303,7 @@ impl Control {
     }
 
     /// Calls the masters that the state names, and as the leader names those of the group.
-    pub(crate) async fn look_after_members(&self) {
+    pub(crate) async fn reconcile_members(&self) {
         let Ok(known) = self.look(|snapshot| snapshot.state.members().to_vec()).await else { return };
         self.peer_status.peers.set(self.to_be_called(members::all_peers(&self.nodes, &known), Instant::now()));
         let status = self.raft.status().borrow().clone();

@@ -10,7 +10,7 @@ use crate::master::control::Control;
 impl Control {
     /// As the leader, gives masters something to prove themselves with to each other, and ends sessions and tokens whose time
     /// is over, if the clock has been steady.
-    pub(crate) async fn look_after_access(&self, now_ms: u64, is_steady: bool) {
+    pub(crate) async fn reconcile_access(&self, now_ms: u64, is_steady: bool) {
         if !self.raft_status().borrow().leads() {
             return;
         }

@@ -65,11 +65,11 @@ impl EventLog {
                 log_action(action);
             }
         }
-        news.runs.iter().for_each(|run| self.tell_run(run));
+        news.runs.iter().for_each(|run| self.log_run(run));
         self.told.runs.retain(|run, _| !news.forgotten.contains(run));
     }
 
-    fn tell_run(&mut self, run: &Run) {
+    fn log_run(&mut self, run: &Run) {
         let is_new = self.told.runs.insert(run.id(), run.is_judged()).is_none();
         if is_new && (!run.is_judged() || self.saw(run.started_unix_ms())) {
             log_begin(&RunLine::from_run(run));

@@ -20,7 +20,7 @@ pub(crate) struct FilesReconciler(JoinHandle<()>);
 impl FilesReconciler {
     /// Starts on the calling thread's runtime.
     pub(crate) fn start(control: Arc<Control>) -> Self {
-        Self(actix_rt::spawn(look_after(control)))
+        Self(actix_rt::spawn(reconcile(control)))
     }
 }
 
@@ -30,7 +30,7 @@ impl Drop for FilesReconciler {
     }
 }
 
-async fn look_after(control: Arc<Control>) {
+async fn reconcile(control: Arc<Control>) {
     let (mut reconciler, since) = (Reconciler::default(), Instant::now());
     loop {
         sleep(limits::CHUNKS_LOOK_EVERY).await;

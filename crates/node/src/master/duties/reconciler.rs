@@ -31,7 +31,7 @@ impl Reconciler {
         let scheduling = actix_rt::spawn(schedules::follow(build, Arc::clone(&control)));
         let exporting = actix_rt::spawn(otlp::export(otlp, Arc::clone(&control)));
         let encrypting = actix_rt::spawn(Arc::clone(&control).keep_encrypted());
-        Self([actix_rt::spawn(look_after(control, own)), watching, scheduling, exporting, encrypting])
+        Self([actix_rt::spawn(reconcile(control, own)), watching, scheduling, exporting, encrypting])
     }
 }
 
@@ -41,7 +41,7 @@ impl Drop for Reconciler {
     }
 }
 
-async fn look_after(control: Arc<Control>, own: watch::Sender<PeerHello>) {
+async fn reconcile(control: Arc<Control>, own: watch::Sender<PeerHello>) {
     let mut status = control.raft_status();
     let mut event_log = EventLog::begin();
     loop {
@@ -50,10 +50,10 @@ async fn look_after(control: Arc<Control>, own: watch::Sender<PeerHello>) {
         control.resource_usage().look();
         control.note_in_log();
         event_log.write(&control).await;
-        control.look_after_members().await;
+        control.reconcile_members().await;
         control.note_own_term().await;
         let now_ms = now_unix_ms();
-        control.look_after_access(now_ms, control.has_steady_clock()).await;
+        control.reconcile_access(now_ms, control.has_steady_clock()).await;
         // It is enough to look again when something has changed, or now and then.
         if let Ok(Err(_)) = timeout(LOOK_EVERY, status.changed()).await {
             return;

@@ -68,7 +68,7 @@ impl PeerInbox for RaftInbound {
     fn receive(&self, peer: &PeerHello, kind: PeerFrameKind, body: Bytes) {
         let kind = match kind {
             PeerFrameKind::Raft => PeerFrame::Raft,
-            PeerFrameKind::Formation => PeerFrame::Formation,
+            PeerFrameKind::Bootstrap => PeerFrame::Bootstrap,
             PeerFrameKind::MasterSide => {
                 return self.hosts.get().into_iter().for_each(|hosts| hosts.receive(&peer.name, &body));
             }
@@ -97,7 +97,7 @@ impl PeerSender for RaftOutbound {
     fn send(&self, to: &str, kind: PeerFrame, body: Bytes) -> bool {
         let kind = match kind {
             PeerFrame::Raft => PeerFrameKind::Raft,
-            PeerFrame::Formation => PeerFrameKind::Formation,
+            PeerFrame::Bootstrap => PeerFrameKind::Bootstrap,
         };
         self.0.send(to, kind, body)
     }

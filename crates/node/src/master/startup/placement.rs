@@ -40,18 +40,18 @@ impl Placement {
                 Err(error) => return Err(unusable(error)),
             }
         }
-        let folder = tempfile::Builder::new().prefix("akrida-").tempdir();
-        let folder =
-            folder.context("cannot create a temporary directory for data files; --data-dir names another one")?;
-        config.data_dir = folder.path().to_owned();
-        Ok((Self { config, _temporary: Some(folder) }, Box::new(MemoryStore::default())))
+        let directory = tempfile::Builder::new().prefix("akrida-").tempdir();
+        let directory =
+            directory.context("cannot create a temporary directory for data files; --data-dir names another one")?;
+        config.data_dir = directory.path().to_owned();
+        Ok((Self { config, _temporary: Some(directory) }, Box::new(MemoryStore::default())))
     }
 
     /// Its large files of scenarios.
     pub(crate) fn files(&self) -> anyhow::Result<Arc<ChunkStore>> {
-        let folder = self.config.data_dir.join(FILES);
-        let unusable = || TransientError::new(format!("{} cannot be used", folder.display()));
-        Ok(Arc::new(ChunkStore::open(&folder).with_context(unusable)?))
+        let directory = self.config.data_dir.join(FILES);
+        let unusable = || TransientError::new(format!("{} cannot be used", directory.display()));
+        Ok(Arc::new(ChunkStore::open(&directory).with_context(unusable)?))
     }
 }
 

@@ -35,8 +35,8 @@ impl DataInPlace {
         Self::new(&config.node.name, &config.data_dir)
     }
 
-    fn new(master: &str, folder: &Path) -> Self {
-        let log = folder.join(LOG);
+    fn new(master: &str, directory: &Path) -> Self {
+        let log = directory.join(LOG);
         let open = found(&log).flatten();
         Self { master: master.to_owned(), log, open, warning: Mutex::default() }
     }
@@ -94,29 +94,29 @@ mod tests {
     #[test]
     fn a_log_that_is_deleted_moved_or_replaced_under_a_master_is_told_until_it_is_back() {
         let outer = tempfile::tempdir().expect("a folder");
-        let (folder, aside) = (outer.path().join("a"), outer.path().join("aside"));
-        fs::create_dir(&folder).expect("a folder");
-        fs::write(folder.join(LOG), "x").expect("a file");
-        let data = DataInPlace::new("a", &folder);
+        let (directory, aside) = (outer.path().join("a"), outer.path().join("aside"));
+        fs::create_dir(&directory).expect("a folder");
+        fs::write(directory.join(LOG), "x").expect("a file");
+        let data = DataInPlace::new("a", &directory);
         let told = || {
             data.note(found(&data.log));
             data.warning().is_some_and(|warning| warning.contains("'akrida cluster replace a'"))
         };
         assert!(!told());
-        fs::rename(&folder, &aside).expect("a folder");
+        fs::rename(&directory, &aside).expect("a folder");
         assert!(told(), "moved");
-        fs::create_dir(&folder).expect("a folder");
-        fs::write(folder.join(LOG), "x").expect("a file");
+        fs::create_dir(&directory).expect("a folder");
+        fs::write(directory.join(LOG), "x").expect("a file");
         assert!(told(), "another one is there");
-        fs::remove_dir_all(&folder).expect("a folder");
-        fs::rename(&aside, &folder).expect("a folder");
+        fs::remove_dir_all(&directory).expect("a folder");
+        fs::rename(&aside, &directory).expect("a folder");
         assert!(!told(), "back");
     }
 
     #[test]
     fn a_master_with_its_log_in_memory_misses_no_file() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let data = DataInPlace::new("a", folder.path());
+        let directory = tempfile::tempdir().expect("a folder");
+        let data = DataInPlace::new("a", directory.path());
         data.note(found(&data.log));
         assert_eq!(data.warning(), None);
     }

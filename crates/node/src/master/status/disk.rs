@@ -16,15 +16,15 @@ const PATIENCE: Duration = Duration::from_secs(2);
 
 /// The disk under a directory.
 pub(crate) struct Disk {
-    folder: PathBuf,
+    directory: PathBuf,
     wait_max: Duration,
     /// One thread waits for it at a time. If it does not answer, each question would keep another one.
     turn: Arc<Semaphore>,
 }
 
 impl Disk {
-    pub(crate) fn under(folder: &Path) -> Self {
-        Self { folder: folder.to_owned(), wait_max: PATIENCE, turn: Arc::new(Semaphore::new(1)) }
+    pub(crate) fn under(directory: &Path) -> Self {
+        Self { directory: directory.to_owned(), wait_max: PATIENCE, turn: Arc::new(Semaphore::new(1)) }
     }
 
     /// What the directory takes and what is left for it; `None` where the system does not tell, or not in time. The
@@ -37,12 +37,12 @@ impl Disk {
         &self,
         measure: impl FnOnce(&Path) -> Option<DiskMetrics> + Send + 'static,
     ) -> Option<DiskMetrics> {
-        let (folder, turn) = (self.folder.clone(), Arc::clone(&self.turn));
+        let (directory, turn) = (self.directory.clone(), Arc::clone(&self.turn));
         let told = async {
             let turn = turn.acquire_owned().await.ok()?;
             let measuring = spawn_blocking(move || {
                 let _turn = turn;
-                measure(&folder)
+                measure(&directory)
             });
             measuring.await.ok()?
         };
@@ -50,14 +50,14 @@ impl Disk {
     }
 }
 
-fn measured(folder: &Path) -> Option<DiskMetrics> {
-    let Space { free_bytes, size_bytes } = read_space(folder)?;
-    Some(DiskMetrics { data_bytes: size_of(folder), free_bytes, size_bytes })
+fn measured(directory: &Path) -> Option<DiskMetrics> {
+    let Space { free_bytes, size_bytes } = read_space(directory)?;
+    Some(DiskMetrics { data_bytes: size_of(directory), free_bytes, size_bytes })
 }
 
 /// The files of a directory and of those in it. What goes away meanwhile does not count.
-fn size_of(folder: &Path) -> u64 {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+fn size_of(directory: &Path) -> u64 {
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let size = |entry: fs::DirEntry| match entry.metadata() {
         Ok(data) if data.is_dir() => size_of(&entry.path()),
         Ok(data) => data.len(),
@@ -74,20 +74,20 @@ mod tests {
 
     #[test]
     fn files_of_all_folders_count() {
-        let folder = tempfile::tempdir().expect("a folder");
-        fs::create_dir(folder.path().join("inside")).expect("a folder");
-        fs::write(folder.path().join("a"), [0; 10]).expect("a file");
-        fs::write(folder.path().join("inside/b"), [0; 5]).expect("a file");
-        let disk = measured(folder.path()).expect("a disk");
+        let directory = tempfile::tempdir().expect("a folder");
+        fs::create_dir(directory.path().join("inside")).expect("a folder");
+        fs::write(directory.path().join("a"), [0; 10]).expect("a file");
+        fs::write(directory.path().join("inside/b"), [0; 5]).expect("a file");
+        let disk = measured(directory.path()).expect("a disk");
         assert_eq!(disk.data_bytes, 15);
         assert!(disk.free_bytes <= disk.size_bytes && disk.size_bytes > 0);
-        assert_eq!(measured(&folder.path().join("none")), None);
+        assert_eq!(measured(&directory.path().join("none")), None);
     }
 
     #[actix_rt::test]
     async fn a_disk_that_does_not_answer_keeps_one_thread_and_nobody_who_asks() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let mut disk = Disk { wait_max: Duration::ZERO, ..Disk::under(folder.path()) };
+        let directory = tempfile::tempdir().expect("a folder");
+        let mut disk = Disk { wait_max: Duration::ZERO, ..Disk::under(directory.path()) };
         let (answer, answered) = channel::<()>();
         let silent = move |_: &Path| {
             // Until the test lets go of the other end.
@@ -96,7 +96,7 @@ mod tests {
         };
         assert_eq!(disk.told_by(silent).await, None);
         let (ask, asked) = channel();
-        assert_eq!(disk.told_by(move |folder| ask.send(()).ok().and(measured(folder))).await, None);
+        assert_eq!(disk.told_by(move |directory| ask.send(()).ok().and(measured(directory))).await, None);
         assert!(asked.recv().is_err(), "another thread waits for the disk");
         drop(answer);
         disk.wait_max = Duration::from_secs(60);

@@ -19,7 +19,7 @@ const FRESH_STEPS: u64 = 10;
 
 /// What masters tell each other before, and beside, Raft's own messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum FormationMessage {
+pub enum BootstrapMessage {
     /// I have no data.
     Empty {
         /// My id, drawn for this data directory.
@@ -35,7 +35,6 @@ pub enum FormationMessage {
     },
     /// The cluster is founded, and you are a part of it.
     Found {
-        /// Its id.
         cluster: ClusterId,
         /// Everybody, in order.
         voters: Vec<NamedMember>,
@@ -53,7 +52,7 @@ pub enum FormationMessage {
 #[error("invalid bootstrap message")]
 pub struct FormationMalformed(#[from] rmp_serde::decode::Error);
 
-impl FormationMessage {
+impl BootstrapMessage {
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         rmp_serde::to_vec(self).expect("writing to memory does not fail")
@@ -70,7 +69,7 @@ impl FormationMessage {
 
 /// What a master without data is told at the start.
 #[derive(Clone, Debug)]
-pub struct FormationConfig {
+pub struct BootstrapConfig {
     /// Its configured name.
     pub name: Arc<str>,
     /// Its id, drawn for this data directory and written to it.
@@ -83,16 +82,15 @@ pub struct FormationConfig {
 
 /// What must be executed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum FormationOutput {
+pub enum BootstrapOutput {
     /// To be sent; it may be lost.
     Send {
         /// To whom, by name.
         to: Arc<str>,
-        message: FormationMessage,
+        message: BootstrapMessage,
     },
     /// This master founds the cluster, or is part of its founding: write it, then start with the founding log.
     Founded {
-        /// Its id.
         cluster: ClusterId,
         /// Everybody, in order.
         voters: Vec<NamedMember>,
@@ -119,7 +117,6 @@ pub enum WaitReason {
     /// Everybody is there; the first master founds the cluster.
     #[error("waiting for {0} to bootstrap the cluster")]
     Founder(Arc<str>),
-    /// There is a cluster.
     #[error(
         "cluster {cluster} exists ({master} belongs to it) but this data directory is empty: if this master lost its \
          disk, run `akrida cluster replace {name}`; if it is new, run `akrida cluster add {name} HOST`; if most \
@@ -139,8 +136,8 @@ pub enum WaitReason {
 
 /// A master without data.
 #[derive(Debug)]
-pub struct Formation {
-    config: FormationConfig,
+pub struct Bootstrap {
+    config: BootstrapConfig,
     step: u64,
     said: BTreeMap<Arc<str>, (u64, PeerState)>,
     is_done: bool,
@@ -154,51 +151,51 @@ enum PeerState {
     OtherMasters,
 }
 
-impl Formation {
+impl Bootstrap {
     /// Nobody has said anything.
     #[must_use]
-    pub fn new(config: FormationConfig) -> Self {
+    pub fn new(config: BootstrapConfig) -> Self {
         Self { config, step: 0, said: BTreeMap::new(), is_done: false }
     }
 
     /// Called now and then, several times a second: asks the others again.
-    pub fn step(&mut self) -> Vec<FormationOutput> {
+    pub fn step(&mut self) -> Vec<BootstrapOutput> {
         if self.is_done {
             return Vec::new();
         }
         self.step += 1;
-        let message = FormationMessage::Empty { id: self.config.id, masters: self.config.masters.clone() };
-        let ask = |to: &Arc<str>| FormationOutput::Send { to: to.clone(), message: message.clone() };
-        let mut due: Vec<FormationOutput> = self.others().map(ask).collect();
+        let message = BootstrapMessage::Empty { id: self.config.id, masters: self.config.masters.clone() };
+        let ask = |to: &Arc<str>| BootstrapOutput::Send { to: to.clone(), message: message.clone() };
+        let mut due: Vec<BootstrapOutput> = self.others().map(ask).collect();
         due.extend(self.found());
         due
     }
 
     /// Another master says something. Links are authenticated: `from` is who it is.
-    pub fn receive(&mut self, from: &str, message: FormationMessage) -> Vec<FormationOutput> {
+    pub fn receive(&mut self, from: &str, message: BootstrapMessage) -> Vec<BootstrapOutput> {
         let Some(from) = self.others().find(|name| ***name == *from).cloned() else { return Vec::new() };
         if self.is_done {
             return Vec::new();
         }
         match message {
-            FormationMessage::Empty { id, masters } => {
+            BootstrapMessage::Empty { id, masters } => {
                 let said = if masters == self.config.masters { PeerState::Empty(id) } else { PeerState::OtherMasters };
                 self.said.insert(from, (self.step, said));
                 self.found()
             }
-            FormationMessage::Member { cluster, .. } => {
+            BootstrapMessage::Member { cluster, .. } => {
                 self.said.insert(from, (self.step, PeerState::Member(cluster)));
                 Vec::new()
             }
-            FormationMessage::Found { cluster, voters } if self.is_founding(&from, &voters) => {
+            BootstrapMessage::Found { cluster, voters } if self.is_founding(&from, &voters) => {
                 self.is_done = true;
-                vec![FormationOutput::Founded { cluster, voters }]
+                vec![BootstrapOutput::Founded { cluster, voters }]
             }
-            FormationMessage::Join { cluster, id } if id == self.config.id => {
+            BootstrapMessage::Join { cluster, id } if id == self.config.id => {
                 self.is_done = true;
-                vec![FormationOutput::Joined { cluster }]
+                vec![BootstrapOutput::Joined { cluster }]
             }
-            FormationMessage::Found { .. } | FormationMessage::Join { .. } => Vec::new(),
+            BootstrapMessage::Found { .. } | BootstrapMessage::Join { .. } => Vec::new(),
         }
     }
 
@@ -222,7 +219,7 @@ impl Formation {
         }
     }
 
-    fn found(&mut self) -> Vec<FormationOutput> {
+    fn found(&mut self) -> Vec<BootstrapOutput> {
         if self.config.masters.first() != Some(&self.config.name) {
             return Vec::new();
         }
@@ -237,9 +234,9 @@ impl Formation {
         }
         self.is_done = true;
         let cluster = self.config.cluster;
-        let message = FormationMessage::Found { cluster, voters: voters.clone() };
-        let mut due = vec![FormationOutput::Founded { cluster, voters }];
-        due.extend(self.others().map(|to| FormationOutput::Send { to: to.clone(), message: message.clone() }));
+        let message = BootstrapMessage::Found { cluster, voters: voters.clone() };
+        let mut due = vec![BootstrapOutput::Founded { cluster, voters }];
+        due.extend(self.others().map(|to| BootstrapOutput::Send { to: to.clone(), message: message.clone() }));
         due
     }
 
@@ -264,6 +261,6 @@ impl Formation {
 
 /// What a member of a cluster tells a master without data.
 #[must_use]
-pub fn answer(cluster: ClusterId, own: RaftId, asks: RaftId, is_member: bool) -> FormationMessage {
-    if is_member { FormationMessage::Join { cluster, id: asks } } else { FormationMessage::Member { cluster, id: own } }
+pub fn answer(cluster: ClusterId, own: RaftId, asks: RaftId, is_member: bool) -> BootstrapMessage {
+    if is_member { BootstrapMessage::Join { cluster, id: asks } } else { BootstrapMessage::Member { cluster, id: own } }
 }

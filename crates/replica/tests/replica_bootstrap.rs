@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use akrida_model::ids::{ClusterId, RaftId};
-use akrida_replica::formation::{Formation, FormationConfig, FormationMessage, FormationOutput, WaitReason, answer};
+use akrida_replica::bootstrap::{Bootstrap, BootstrapConfig, BootstrapMessage, BootstrapOutput, WaitReason, answer};
 use akrida_replica::stored::NamedMember;
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
@@ -13,8 +13,8 @@ fn names(names: &[&str]) -> Vec<Arc<str>> {
     names.iter().map(|name| Arc::from(*name)).collect()
 }
 
-fn formation(name: &str, id: u64, masters: &[&str]) -> Formation {
-    Formation::new(FormationConfig {
+fn bootstrap(name: &str, id: u64, masters: &[&str]) -> Bootstrap {
+    Bootstrap::new(BootstrapConfig {
         name: name.into(),
         id: RaftId(id),
         masters: names(masters),
@@ -24,13 +24,13 @@ fn formation(name: &str, id: u64, masters: &[&str]) -> Formation {
 
 /// Masters without data, and a network that loses what `loses` says.
 struct World {
-    nodes: BTreeMap<Arc<str>, Formation>,
-    ends: BTreeMap<Arc<str>, FormationOutput>,
+    nodes: BTreeMap<Arc<str>, Bootstrap>,
+    ends: BTreeMap<Arc<str>, BootstrapOutput>,
 }
 
 impl World {
     fn new(ids: &[(&str, u64)]) -> Self {
-        let nodes = ids.iter().map(|(name, id)| ((*name).into(), formation(name, *id, &NAMES))).collect();
+        let nodes = ids.iter().map(|(name, id)| ((*name).into(), bootstrap(name, *id, &NAMES))).collect();
         Self { nodes, ends: BTreeMap::new() }
     }
 
@@ -55,12 +55,12 @@ impl World {
     fn carry_out(
         &mut self,
         name: &Arc<str>,
-        due: Vec<FormationOutput>,
-        flying: &mut VecDeque<(Arc<str>, Arc<str>, FormationMessage)>,
+        due: Vec<BootstrapOutput>,
+        flying: &mut VecDeque<(Arc<str>, Arc<str>, BootstrapMessage)>,
     ) {
         for output in due {
             match output {
-                FormationOutput::Send { to, message } => flying.push_back((name.clone(), to, message)),
+                BootstrapOutput::Send { to, message } => flying.push_back((name.clone(), to, message)),
                 end => {
                     let before = self.ends.insert(name.clone(), end);
                     assert_eq!(before, None, "{name} founded or joined twice");
@@ -74,9 +74,9 @@ fn all_three() -> World {
     World::new(&[("a", 11), ("b", 22), ("c", 33)])
 }
 
-fn founded(voters: &[(u64, &str)]) -> FormationOutput {
+fn founded(voters: &[(u64, &str)]) -> BootstrapOutput {
     let named = |(id, name): &(u64, &str)| NamedMember { id: RaftId(*id), name: (*name).into() };
-    FormationOutput::Founded { cluster: ClusterId(1_011), voters: voters.iter().map(named).collect() }
+    BootstrapOutput::Founded { cluster: ClusterId(1_011), voters: voters.iter().map(named).collect() }
 }
 
 #[test]
@@ -102,37 +102,37 @@ fn no_cluster_is_founded_while_one_does_not_answer() {
 
 #[test]
 fn a_master_alone_founds_a_cluster_at_once() {
-    let mut alone = formation("a", 11, &["a"]);
+    let mut alone = bootstrap("a", 11, &["a"]);
     assert_eq!(alone.step(), [founded(&[(11, "a")])]);
     assert_eq!(alone.step(), []);
 }
 
 #[test]
 fn an_answer_of_long_ago_does_not_count() {
-    let mut founder = formation("a", 11, &NAMES);
+    let mut founder = bootstrap("a", 11, &NAMES);
     founder.step();
-    founder.receive("b", FormationMessage::Empty { id: RaftId(22), masters: names(&NAMES) });
+    founder.receive("b", BootstrapMessage::Empty { id: RaftId(22), masters: names(&NAMES) });
     for _ in 0..20 {
         founder.step();
     }
-    let due = founder.receive("c", FormationMessage::Empty { id: RaftId(33), masters: names(&NAMES) });
+    let due = founder.receive("c", BootstrapMessage::Empty { id: RaftId(33), masters: names(&NAMES) });
     assert_eq!(due, [], "b may be gone, or have drawn another id");
 }
 
 #[test]
 fn a_lost_disk_waits_for_the_operator_and_founds_nothing() {
     // The first of all masters lost its disk; the other two have data.
-    let mut lost = formation("a", 99, &NAMES);
+    let mut lost = bootstrap("a", 99, &NAMES);
     lost.step();
     let member = answer(ClusterId(7), RaftId(22), RaftId(99), false);
     lost.receive("b", member);
-    lost.receive("c", FormationMessage::Empty { id: RaftId(34), masters: names(&NAMES) });
+    lost.receive("c", BootstrapMessage::Empty { id: RaftId(34), masters: names(&NAMES) });
     assert_eq!(lost.step().len(), 2, "only the two questions");
     let waiting = lost.waiting();
     assert!(waiting.to_string().contains("akrida cluster replace a"), "{waiting}");
     // After the operator's word its new id is a member.
     let join = answer(ClusterId(7), RaftId(22), RaftId(99), true);
-    assert_eq!(lost.receive("b", join), [FormationOutput::Joined { cluster: ClusterId(7) }]);
+    assert_eq!(lost.receive("b", join), [BootstrapOutput::Joined { cluster: ClusterId(7) }]);
     assert_eq!(lost.step(), []);
 }
 
@@ -141,22 +141,22 @@ fn only_the_founder_is_believed_and_only_about_the_configured_masters() {
     let voters =
         |ids: [(u64, &str); 3]| ids.map(|(id, name)| NamedMember { id: RaftId(id), name: name.into() }).to_vec();
     let good = voters([(11, "a"), (22, "b"), (33, "c")]);
-    let mut master = formation("b", 22, &NAMES);
-    let found = |voters| FormationMessage::Found { cluster: ClusterId(5), voters };
+    let mut master = bootstrap("b", 22, &NAMES);
+    let found = |voters| BootstrapMessage::Found { cluster: ClusterId(5), voters };
     assert_eq!(master.receive("c", found(good.clone())), [], "c is not the first");
     assert_eq!(master.receive("stranger", found(good.clone())), []);
     assert_eq!(master.receive("a", found(voters([(11, "a"), (23, "b"), (33, "c")]))), [], "an id of an earlier life");
     assert_eq!(master.receive("a", found(voters([(11, "a"), (22, "b"), (33, "d")]))), [], "other masters");
-    assert_eq!(master.receive("a", FormationMessage::Join { cluster: ClusterId(5), id: RaftId(23) }), []);
+    assert_eq!(master.receive("a", BootstrapMessage::Join { cluster: ClusterId(5), id: RaftId(23) }), []);
     assert_eq!(master.receive("a", found(good)).len(), 1);
 }
 
 #[test]
 fn masters_that_are_configured_differently_found_nothing() {
-    let mut founder = formation("a", 11, &NAMES);
+    let mut founder = bootstrap("a", 11, &NAMES);
     founder.step();
-    founder.receive("b", FormationMessage::Empty { id: RaftId(22), masters: names(&["b", "a", "c"]) });
-    founder.receive("c", FormationMessage::Empty { id: RaftId(33), masters: names(&NAMES) });
+    founder.receive("b", BootstrapMessage::Empty { id: RaftId(22), masters: names(&["b", "a", "c"]) });
+    founder.receive("c", BootstrapMessage::Empty { id: RaftId(33), masters: names(&NAMES) });
     assert_eq!(founder.step().len(), 2);
     assert_eq!(founder.waiting(), WaitReason::OtherMasters("b".into()));
 }
@@ -178,13 +178,13 @@ fn however_messages_are_lost_there_is_one_cluster() {
 #[test]
 fn garbage_is_no_message() {
     let mut random = fastrand::Rng::with_seed(1);
-    let good = FormationMessage::Empty { id: RaftId(7), masters: names(&NAMES) }.to_bytes();
-    assert!(FormationMessage::from_bytes(&good).is_ok());
+    let good = BootstrapMessage::Empty { id: RaftId(7), masters: names(&NAMES) }.to_bytes();
+    assert!(BootstrapMessage::from_bytes(&good).is_ok());
     for _ in 0..2_000 {
         let mut bytes = good.clone();
         let place = random.usize(..bytes.len());
         bytes[place] = random.u8(..);
         bytes.truncate(random.usize(..=bytes.len()));
-        let _ = FormationMessage::from_bytes(&bytes);
+        let _ = BootstrapMessage::from_bytes(&bytes);
     }
 }
