@@ -102,7 +102,7 @@ pub struct TurnArgs {
     /// Exit with 3 if the measurement is INVALID
     #[arg(long)]
     pub fail_on_invalid: bool,
-    /// Fail on every warning of the verdict; implies --fail-on-invalid
+    /// Fail unless all accounts of the verdict are closed; implies --fail-on-invalid
     #[arg(long)]
     pub strict: bool,
 }

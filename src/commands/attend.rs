@@ -37,8 +37,14 @@ pub(super) async fn attend(
     }
     tracing::info!(%run, "started on the cluster");
     let TurnArgs { only_summary, fail_on_invalid, strict, .. } = turn;
-    let arguments =
-        FollowArgs { run: run.to_string(), only_summary, exit_code_on_error: None, fail_on_invalid, strict };
+    let arguments = FollowArgs {
+        run: run.to_string(),
+        only_summary,
+        exit_code_on_error: None,
+        fail_on_invalid,
+        strict,
+        accept_gap: Vec::new(),
+    };
     let mut following = pin!(follow(client, run, &arguments));
     if !is_unwanted {
         tokio::select! {

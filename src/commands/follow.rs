@@ -52,6 +52,7 @@ fn override_gate(view: &RunView, arguments: &FollowArgs) -> Gate {
         exit_code_on_error: arguments.exit_code_on_error.unwrap_or(gate.exit_code_on_error),
         fail_on_invalid: arguments.fail_on_invalid || gate.fail_on_invalid,
         is_strict: arguments.strict || gate.is_strict,
+        accept_gaps: [&gate.accept_gaps[..], &arguments.accept_gap].concat(),
         ..gate
     }
 }

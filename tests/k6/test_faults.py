@@ -54,6 +54,30 @@ def test_k6_dies_with_its_worker_and_no_spare_repeats_its_segment(cluster):
     assert (summary["verdict"]["exit_code"], summary["validity"]["verdict"].lower()) == (105, "invalid")
 
 
+def test_a_worker_that_shuts_down_gracefully_leaves_its_segment_incomplete(cluster):
+    cluster.start()
+    workers = cluster.add_workers(2)
+    run = cluster.submit(cluster.script(LOOP, vus=2, duration="6s"), "--strict")
+    cluster.wait_for_load("/load")
+    cluster.processes[workers[0]].terminate()
+    verdict = cluster.ended(run)["verdict"]
+    assert verdict["exit_code"] == 3 and "segment_incomplete" in verdict["accounts"][0]["text"], verdict
+
+
+@pytest.mark.parametrize(("hangs", "gaps"), [(False, []), (True, ["iterations_interrupted"])])
+def test_one_vu_that_hangs_is_a_gap(shared, hangs, gaps):
+    scenario = {"executor": "constant-vus", "vus": 2, "duration": "6s", "gracefulStop": "0s"}
+    text = "export default () => { get('/load'); sleep(__VU == 1 && __ITER == 2 && %s ? 99 : 0.3); }"
+    done = shared.run("local", shared.script(text % str(hangs).lower(), scenarios={"all": scenario}))
+    assert [check["code"] for check in done.summary["verdict"]["checks"] if check["status"] == "gap"] == gaps
+
+
+def test_the_time_of_a_setup_counts_in_rates_as_in_k6(shared):
+    text = f"export function setup() {{ for (let n = 0; n < 20; n++) get('/setup'); sleep(4); }}\n{LOOP}"
+    file = shared.script(text, duration="1s", thresholds={"http_reqs": ["rate>15"]})
+    assert [shared.run(way, file).returncode for way in ("k6", "local")] == [99, 99]
+
+
 def test_a_worker_that_is_lost_after_its_segment_leaves_no_load_missing(cluster):
     cluster.start(worker_timeout_s=5)
     workers = cluster.add_workers(2)

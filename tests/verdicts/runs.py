@@ -14,8 +14,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 AKRIDA = Path(os.environ["AKRIDA"]).resolve()
-LOCUST = Path(__file__).resolve().parents[2] / "target/tools/locust/bin"
-ENVIRONMENT = {"PATH": f"{LOCUST}:{os.environ['PATH']}"}
+TOOLS = Path(__file__).resolve().parents[2] / "target/tools"
+ENVIRONMENT = {"PATH": f"{TOOLS}/locust/bin:{TOOLS}/k6/bin:{os.environ['PATH']}"}
 REPORTS = ["--summary-json", "summary.json", "--junit", "junit.xml", "--html", "report.html"]
 WAIT_S = 120
 
@@ -62,7 +62,7 @@ def assert_reports(verdict, directory):
     assert (junit.find(".//testcase").find("failure") is None) == verdict["passed"]
     page = html.unescape((directory / "report.html").read_text().partition("<body")[2])
     assert re.search("Passed|Failed|VALID|DEGRADED", page)[0] == ("Passed" if verdict["passed"] else "Failed")
-    for text in verdict["reasons"] + verdict["warnings"]:
+    for text in verdict["reasons"] + verdict["warnings"] + [account["text"] for account in verdict.get("accounts", [])]:
         assert text in page and text in "".join(junit.getroot().itertext())
 
 
@@ -100,9 +100,9 @@ class WebhookHandler(http.server.BaseHTTPRequestHandler):
 
 
 class Cluster(OneProcess):
-    """Three masters and two workers."""
+    """Three masters and two workers, in this order. `settings` are further keys of `master`."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, nodes_to_start=5, **settings):
         self.receiver = http.server.ThreadingHTTPServer(("127.0.0.1", 0), WebhookHandler)
         self.receiver.events = {}
         threading.Thread(target=self.receiver.serve_forever, daemon=True).start()
@@ -123,6 +123,7 @@ class Cluster(OneProcess):
             "web": {"host": "127.0.0.1"},
             "data_dir": "data",
             "webhooks": [webhook],
+            **settings,
         }
         (directory / "masters.yml").write_text(json.dumps({"master_cluster": {"nodes": nodes}, "master": master}))
         commands = [["--config", "masters.yml", "--node", node["name"]] for node in nodes]
@@ -142,8 +143,12 @@ class Cluster(OneProcess):
             ]
             for at in range(2)
         ]
-        with open(directory / "cluster.log", "w") as log:
-            self.processes = [start(directory, *command, output=log) for command in commands]
+        self.directory, self.commands = directory, commands
+        self.processes = [self.start_node(at) for at in range(nodes_to_start)]
+
+    def start_node(self, at):
+        with open(self.directory / "cluster.log", "a") as log:
+            return start(self.directory, *self.commands[at], output=log)
 
     def close(self):
         for process in self.processes:
@@ -158,7 +163,7 @@ class Cluster(OneProcess):
 
     def get(self, path, master=0):
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-            f"http://{self.masters.split(',')[master]}{path}"
+            f"http://{self.masters.split(',')[master]}{path}", timeout=WAIT_S
         ) as reply:
             return reply.read().decode()
 
@@ -167,16 +172,21 @@ class Cluster(OneProcess):
 
     def run(self, directory, *arguments, **options):
         summary = super().run(directory, *arguments, **options)
+        self.assert_agrees(directory, summary)
+        return summary
+
+    def assert_agrees(self, directory, summary, masters=(0, 1, 2)):
         run, verdict, exported = summary["run"]["id"], summary["verdict"], directory / "exported"
         assert_exit(verdict, *self.ask(directory, "follow", run))
         exported.mkdir(exist_ok=True)
         assert self.ask(exported, "export", run, *REPORTS)[0] == 0
         assert_reports(verdict, exported)
-        assert [line["verdict"] for line in json.loads(self.get("/api/v1/runs")) if line["id"] == run] == [verdict]
+        listed = json.loads(self.get("/api/v1/runs", masters[0]))
+        brief = {key: value for key, value in verdict.items() if key not in ("accounts", "checks")}
+        assert [line["verdict"] for line in listed if line["id"] == run] == [brief]
         assert re.search(f"{run}.* {'PASSED' if verdict['passed'] else 'FAILED'}", self.ask(directory, "list")[1])
-        metrics = "".join(self.get("/metrics", master) for master in range(3))
+        metrics = "".join(self.get("/metrics", master) for master in masters)
         shown = re.findall(r'^locust_run_verdict\{.*verdict="(\w+)".*} 1$', metrics, re.MULTILINE)
         assert set(shown) == {"PASSED" if verdict["passed"] else "FAILED"}
         event = wait_for("the webhook", lambda: self.receiver.events.get(run))
         assert (event["verdict"], event["passed"]) == (verdict, verdict["passed"])
-        return summary

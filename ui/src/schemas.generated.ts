@@ -261,6 +261,7 @@ export type RunVerdict = {
 export type SaveScenario = {
   "bundle"?: object | null;
   "load"?: {
+    "accept_gaps"?: Array<string>;
     "arrival_rate_per_s"?: number | null;
     "baseline"?: string | null;
     "baseline_estimates"?: string | null;
@@ -352,6 +353,7 @@ export type SessionListed = {
 };
 
 export type StartRun = {
+  "accept_gaps"?: Array<string>;
   "arrival_rate_per_s"?: number | null;
   "baseline"?: string | null;
   "baseline_estimates"?: string | null;
@@ -395,6 +397,7 @@ export type StartRun = {
 };
 
 export type StartScenario = {
+  "accept_gaps"?: Array<string>;
   "arrival_rate_per_s"?: number | null;
   "baseline"?: string | null;
   "baseline_estimates"?: string | null;
@@ -699,6 +702,20 @@ export type RunSummary = {
     "exit_code": number;
     "reasons": Array<string>;
     "warnings": Array<string>;
+    "accounts"?: Array<{
+      "name": string;
+      "status": "closed" | "open" | "failed";
+      "text": string;
+    }>;
+    "checks"?: Array<{
+      "code": string;
+      "account": string;
+      "status": "passed" | "note" | "degraded" | "invalid" | "warning" | "accepted" | "gap" | "failed";
+      "subject": string | null;
+      "expected": number | null;
+      "actual": number | null;
+      "message": string;
+    }>;
   } | null;
   "findings"?: Array<Finding>;
   "comparison"?: Comparison;
@@ -789,6 +806,7 @@ export type RunSummary = {
     "first_byte_us": Distribution;
     "http_exchanges": number;
     "interrupted": number;
+    "unsent"?: number;
     "sent_before_reset"?: number;
     "rounded_latencies": number;
   };

@@ -14,14 +14,14 @@ use akrida_model::observe::{ObserveSpec, ServerAccess};
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::{MetricKind, MetricValues};
-use akrida_model::stats::observed::TEXT_CHARS_MAX;
+use akrida_model::stats::observed::{Freshness, TEXT_CHARS_MAX};
 use akrida_tls::client::TlsOptions;
 use akrida_users::clock::PlanClock;
 use futures_util::future::join_all;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
-use self::prometheus::{QueryError, Server, TIMEOUT, Vector};
+use self::prometheus::{Answer, QueryError, Server, TIMEOUT};
 
 /// What a process contributes to queries.
 #[derive(Clone, Debug, Default)]
@@ -85,10 +85,10 @@ impl Observer {
     /// The first one that the server rejects. A server that is down is no error.
     pub async fn check(&self) -> Result<(), String> {
         let Shared { spec, server, .. } = &*self.shared;
-        let results = join_all(spec.queries.values().map(|query| server.query(query))).await;
+        let results = join_all(spec.queries.values().map(|query| server.query(query, None))).await;
         spec.queries.keys().zip(results).try_for_each(|(name, result)| match result {
             Err(QueryError::Invalid(reason)) => Err(format!("invalid query `{name}`: {reason:.TEXT_CHARS_MAX$}")),
-            Ok(_) | Err(QueryError::Unavailable(_)) => Ok(()),
+            _ => Ok(()),
         })
     }
 
@@ -118,36 +118,58 @@ impl Shared {
         let every = Duration::from_secs(self.spec.every_s.max(1));
         let (mut ticks, mut last_us) = (interval(every), clock.now_us());
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        let mut freshness = Freshness::Unknown;
         loop {
             ticks.tick().await;
             if self.has_first_slot.get() {
-                let (result, at_us) = (self.server.query(&query).await, clock.now_us());
+                let (result, at_us) = (self.server.query(&query, None).await, clock.now_us());
+                let is_to_probe = result.is_ok() && freshness != Freshness::Fresh;
                 self.record(
                     &name,
                     result,
                     at_us,
                     at_us.saturating_sub(last_us).min((every + TIMEOUT).as_micros() as u64),
                 );
+                last_us = at_us;
+                if is_to_probe {
+                    freshness = self.probe_freshness(&query, Duration::from_micros(at_us)).await;
+                    let observed = &mut self.measured.borrow_mut().observed;
+                    observed.query_mut(&name).freshness = freshness;
+                }
+            } else {
+                last_us = clock.now_us();
             }
-            last_us = clock.now_us();
         }
     }
 
-    fn record(&self, name: &Arc<str>, result: Result<Vector, QueryError>, at_us: u64, covered_us: u64) {
+    /// An answer has the time of the query, not that of its samples. Without a sample since the start of the run, a lookback
+    /// to that instant leaves the result empty.
+    async fn probe_freshness(&self, query: &str, since_start: Duration) -> Freshness {
+        match self.server.query(query, Some(since_start)).await {
+            Ok(_) => Freshness::Fresh,
+            Err(QueryError::Empty) => Freshness::Stale,
+            Err(_) => Freshness::Unknown,
+        }
+    }
+
+    fn record(&self, name: &Arc<str>, result: Result<Answer, QueryError>, at_us: u64, covered_us: u64) {
         let Measurements { observed, metrics, .. } = &mut *self.measured.borrow_mut();
-        let results = observed.query_mut(name);
+        let (results, cut) = (observed.query_mut(name), |text: &str| Arc::from(format!("{text:.TEXT_CHARS_MAX$}")));
         match result {
-            Ok(vector) => {
+            Ok(Answer { values, warning }) => {
                 results.covered_us += covered_us;
+                results.incomplete = warning.as_deref().map(cut).or(results.incomplete.take());
                 let metric = metrics.0.entry(Arc::clone(name)).or_insert_with(|| MetricValues::new(MetricKind::Trend));
-                for (labels, value) in vector {
+                for (labels, value) in values {
                     results.record(&labels, at_us, value);
                     metric.record(value, at_us);
                 }
             }
-            Err(QueryError::Invalid(reason) | QueryError::Unavailable(reason)) => {
-                results.error = Some((at_us, format!("{reason:.TEXT_CHARS_MAX$}").into()))
+            Err(QueryError::Invalid(reason) | QueryError::Refused(reason)) => {
+                (results.error, results.incomplete) = (Some((at_us, cut(&reason))), Some(cut(&reason)));
             }
+            Err(QueryError::Unavailable(reason)) => results.error = Some((at_us, cut(&reason))),
+            Err(QueryError::Empty) => results.error = Some((at_us, "its result is empty".into())),
         }
     }
 }

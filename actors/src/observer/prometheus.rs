@@ -20,11 +20,21 @@ const BODY_BYTES_MAX: usize = 256 * 1024;
 pub(super) type Vector = Vec<(Arc<str>, Fixed)>;
 
 #[derive(Debug, PartialEq, Eq)]
+pub(super) struct Answer {
+    pub(super) values: Vector,
+    /// Why series may be missing.
+    pub(super) warning: Option<String>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
 pub(super) enum QueryError {
     /// The query itself is wrong.
     Invalid(String),
+    /// It has values that cannot be had or used, which may be just those of a peak.
+    Refused(String),
     /// It may work later.
     Unavailable(String),
+    Empty,
 }
 
 #[derive(Debug)]
@@ -40,11 +50,13 @@ impl Server {
         Ok(Self { destination: Destination::new(url, tls)?.with_body_limit(BODY_BYTES_MAX), access })
     }
 
-    pub(super) async fn query(&self, query: &str) -> Result<Vector, QueryError> {
-        // Older servers ignore the limit.
+    /// With `lookback`, the server takes no older sample for the present value of a series.
+    pub(super) async fn query(&self, query: &str, lookback: Option<Duration>) -> Result<Answer, QueryError> {
+        // Older servers ignore the limit and the lookback.
         let form = Serializer::new(String::new())
             .append_pair("query", query)
             .append_pair("limit", &(SERIES_MAX + 1).to_string())
+            .extend_pairs(lookback.map(|span| ("lookback_delta", format!("{}ms", span.as_millis().max(1)))))
             .finish();
         let mut headers = vec![("content-type", "application/x-www-form-urlencoded")];
         headers.extend(self.access.headers.iter().map(|(name, value)| (name.as_str(), value.as_str())));
@@ -61,12 +73,12 @@ fn too_many_series() -> QueryError {
     QueryError::Invalid(format!("it has more than {SERIES_MAX} series; aggregate them, as with sum by (…)"))
 }
 
-fn parse(status: u16, body: &[u8]) -> Result<Vector, QueryError> {
+fn parse(status: u16, body: &[u8]) -> Result<Answer, QueryError> {
     let answer: Value = serde_json::from_slice(body).unwrap_or_default();
     let result = &answer["data"]["result"];
     let series: Vec<_> = match (answer["data"]["resultType"].as_str(), result.as_array(), answer["error"].as_str()) {
         (_, _, Some(error)) if status == 400 => return Err(QueryError::Invalid(error.to_owned())),
-        (_, _, Some(error)) if status == 422 => return Err(QueryError::Unavailable(error.to_owned())),
+        (_, _, Some(error)) if status == 422 => return Err(QueryError::Refused(error.to_owned())),
         _ if status != 200 => return Err(QueryError::Unavailable(format!("the server answered with status {status}"))),
         (Some("vector"), Some(all), _) if all.len() > SERIES_MAX => return Err(too_many_series()),
         (Some("vector"), Some(all), _) => {
@@ -95,11 +107,19 @@ fn parse(status: u16, body: &[u8]) -> Result<Vector, QueryError> {
             labels,
             value
                 .and_then(Fixed::within_range)
-                .map_err(|reason| QueryError::Unavailable(format!("its value {text:?} {reason}")))?,
+                .map_err(|reason| QueryError::Refused(format!("its value {text:?} {reason}")))?,
         ))
     });
     let values: Vector = values.collect::<Result<_, _>>()?;
-    if values.is_empty() { Err(QueryError::Unavailable("its result is empty".to_owned())) } else { Ok(values) }
+    // Those of PromQL are advice on the query, which has been answered in full.
+    let mut warnings = answer["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let warning =
+        warnings.find(|text| !text.starts_with("PromQL info")).map(|text| format!("the server warns: {text}"));
+    match (values.is_empty(), warning) {
+        (true, None) => Err(QueryError::Empty),
+        (true, Some(warning)) => Err(QueryError::Refused(warning)),
+        (false, warning) => Ok(Answer { values, warning }),
+    }
 }
 
 /// As Prometheus shows a series. Each value is cut, so that a long one does not hide those after it.
@@ -125,7 +145,17 @@ mod tests {
         let scalar = |value| {
             parse(200, format!(r#"{{"data": {{"resultType": "scalar", "result": [1, "{value}"]}}}}"#).as_bytes())
         };
-        assert_eq!(scalar("+Inf"), Ok(vec![("".into(), Fixed::whole(METRIC_VALUE_MAX))]));
-        assert_eq!(scalar("NaN"), Err(QueryError::Unavailable("its result is empty".to_owned())));
+        assert_eq!(scalar("+Inf").map(|answer| answer.values), Ok(vec![("".into(), Fixed::whole(METRIC_VALUE_MAX))]));
+        assert_eq!(scalar("NaN"), Err(QueryError::Empty));
+    }
+
+    #[test]
+    fn a_warning_marks_an_answer_as_partial_unless_it_is_advice() {
+        let warning = |text| {
+            let body = format!(r#"{{"data": {{"resultType": "scalar", "result": [1, "1"]}}, "warnings": ["{text}"]}}"#);
+            parse(200, body.as_bytes()).unwrap().warning
+        };
+        assert_eq!(warning("store down").as_deref(), Some("the server warns: store down"));
+        assert_eq!(warning("PromQL info: metric might not be a counter"), None);
     }
 }

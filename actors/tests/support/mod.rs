@@ -317,6 +317,7 @@ pub fn assignment() -> Assignment {
         segment: 0,
         stop_timeout_ms: 0,
         shares_rows: false,
+        keeps_unsent_apart: false,
         processes: None,
         has_hooks: false,
         max_names: None,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use akrida_model::scenario_name::is_same_scenario;
 use akrida_model::stats::metrics::StreamMetric;
 
 use crate::comparison::Rules;
@@ -75,7 +76,7 @@ pub(crate) fn find_notes(base: &Estimates, new: &Estimates, rules: &Rules) -> Ve
         notes.push("one baseline cannot show how much runs differ from each other".to_owned());
     }
     let scenarios: BTreeSet<_> = runs().map(|run| &*run.scenario).collect();
-    if scenarios.len() > 1 {
+    if scenarios.iter().zip(scenarios.iter().skip(1)).any(|(one, next)| !is_same_scenario(one, next)) {
         notes.push(format!("the runs are of different scenarios: {}", Vec::from_iter(scenarios).join(", ")));
     }
     let is_unknown = |name: &&String| !base.subjects.iter().chain(&new.subjects).any(|subject| subject.is_named(name));

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use akrida_analysis::comparison::Rules;
 use akrida_analysis::estimates::Estimates;
+use akrida_criteria::accepted_gap::{ACCEPTED_GAPS_MAX, AcceptedGap};
 use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::observe::{ObserveSpec, ServerAccess};
@@ -76,6 +77,9 @@ pub struct RunParams {
     /// Whether gaps in its checks fail the run. It implies `fail_on_invalid`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub strict: bool,
+    /// Gaps that do not fail a strict run, in addition to the scenario's: texts such as `name_never_succeeded=/login`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub accept_gaps: Vec<String>,
     /// Whether anyone may stop the run before its time without failing it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_stopped: bool,
@@ -126,6 +130,7 @@ impl Default for RunParams {
             exit_code_on_error: None,
             fail_on_invalid: false,
             strict: false,
+            accept_gaps: Vec::new(),
             may_be_stopped: false,
             seed: None,
             baseline: None,
@@ -146,7 +151,7 @@ impl RunParams {
     /// The `baseline` of a run that is not compared.
     pub const NO_BASELINE: &str = "none";
 
-    /// How the run is judged, without what its scenario adds.
+    /// How the run is judged, without what its scenario adds. [`Self::parse_accepted_gaps`] rejects invalid ones.
     #[must_use]
     pub fn to_gate(&self) -> Gate {
         Gate {
@@ -154,6 +159,7 @@ impl RunParams {
             fail_on_invalid: self.fail_on_invalid,
             is_strict: self.strict,
             may_be_stopped: self.may_be_stopped,
+            accept_gaps: self.parse_accepted_gaps().unwrap_or_default(),
             ..Gate::default()
         }
     }
@@ -179,6 +185,7 @@ impl RunParams {
             (&mut self.higher_is_better, &process.higher_is_better),
             (&mut self.ignore, &process.ignore),
             (&mut self.observe, &process.observe),
+            (&mut self.accept_gaps, &process.accept_gaps),
         ] {
             if own.is_empty() {
                 own.clone_from(inherited);
@@ -250,6 +257,17 @@ impl RunParams {
             trace_sampled_ppm: self.trace_context.then(|| (share * f64::from(PPM)).round() as u32),
             trace_url: self.trace_url.as_deref().map(Into::into),
         })
+    }
+
+    /// Parses the accepted gaps.
+    ///
+    /// # Errors
+    /// The first invalid one, with the reason.
+    pub fn parse_accepted_gaps(&self) -> Result<Vec<AcceptedGap>, String> {
+        if self.accept_gaps.len() > ACCEPTED_GAPS_MAX {
+            return Err(format!("accept_gaps: a run accepts at most {ACCEPTED_GAPS_MAX} gaps"));
+        }
+        self.accept_gaps.iter().map(|text| text.parse().map_err(|reason| format!("accept_gaps: {reason}"))).collect()
     }
 
     /// Parses the thresholds.

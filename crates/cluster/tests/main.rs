@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+mod account_formats;
 mod class_load_formats;
 mod client_path_formats;
 mod comparison_formats;

@@ -169,6 +169,7 @@ impl Draw {
             segment: 1,
             stop_timeout_ms: self.numbers[3],
             shares_rows: false,
+            keeps_unsent_apart: false,
             processes: None,
             has_hooks: false,
             max_names: None,

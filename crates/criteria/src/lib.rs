@@ -1,6 +1,8 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
-//! Thresholds and the capacity search.
+//! Thresholds, the capacity search, and the codes of a verdict's checks.
 
+pub mod accepted_gap;
+pub mod check_code;
 pub mod search;
 pub mod threshold;

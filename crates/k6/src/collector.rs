@@ -8,16 +8,20 @@ use akrida_model::hooks::HookValues;
 use akrida_model::one_line::one_line;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::metrics::builtin::SCRIPT_PAUSED_S;
 use akrida_model::stats::metrics::{Fixed, MetricId, MetricKind};
 use akrida_model::stats::recorder::{EndpointId, Phases, Recorder, Sample};
 use akrida_model::stats::script::{CHECK_PREFIX, ScriptReport};
 use akrida_samples::mask::Masker;
 use akrida_users::clock::PlanClock;
+use jiff::Timestamp;
 
-use crate::limits::{HELD_BYTES_MAX, TAG_CACHE_BYTES_MAX};
+use crate::interruptions::Interruptions;
+use crate::limits::{HELD_BYTES_MAX, SCENARIOS_MAX, TAG_CACHE_BYTES_MAX};
 use crate::log::{LogLine, MARKED_AS_FAILED};
 use crate::outline::{Outline, strip_tags};
 use crate::output::OutputLine;
+use crate::pauses::Pauses;
 use crate::setup_secrets;
 
 /// Gauges of one process, whose values cannot be merged.
@@ -43,6 +47,9 @@ pub(crate) struct Collector {
     judged: BTreeSet<Arc<str>>,
     metrics: HashMap<Vec<u8>, Metric>,
     tags: TagCache,
+    pauses: Pauses,
+    /// By the tag `scenario`.
+    scenarios: Vec<(Option<String>, Interruptions)>,
     /// An HTTP request whose last line has not come yet.
     request: Option<Request>,
     held: Option<HeldLines>,
@@ -89,6 +96,7 @@ struct TagSet {
     request: Option<(EndpointId, Option<Arc<str>>)>,
     check: Option<MetricId>,
     group: Option<EndpointId>,
+    scenario: Option<usize>,
 }
 
 impl Collector {
@@ -125,7 +133,12 @@ impl Collector {
     fn add_output(&mut self, line: &[u8]) {
         let added = match OutputLine::parse(line) {
             Some(OutputLine::Metric { name, kind, is_time }) => return self.declare(&name, kind, is_time),
-            Some(OutputLine::Point { metric, value, tags }) => self.add_point(&metric, value, &tags),
+            Some(OutputLine::Point { metric, time, value, tags, vu }) => {
+                if self.clock.is_some() {
+                    self.pauses.add_sample(&metric, &time);
+                }
+                self.add_point(&metric, value, &tags, vu)
+            }
             // Extensions may print.
             None if memchr::memmem::find(line, br#""metric":"#).is_none() => return self.add_log(line),
             None => None,
@@ -180,7 +193,16 @@ impl Collector {
         self.report.exits.entry(error.exit_code).or_insert_with(|| one_line(&error.message));
     }
 
-    /// All samples of the segment with this number have been added.
+    /// The process has exited, and all of its samples have been added.
+    pub(crate) fn finish(&mut self) {
+        self.vus = 0;
+        if let Some(paused_s) = self.clock.and_then(|clock| self.pauses.count_s(Timestamp::now(), clock.now_us())) {
+            self.recorder.add(&SCRIPT_PAUSED_S, paused_s);
+        }
+        self.scenarios.iter_mut().for_each(|(_, scenario)| scenario.finish(&mut self.recorder));
+    }
+
+    /// The segment with this number has run to the end of its script.
     pub(crate) fn end_segment(&mut self, number: usize) {
         self.report.ended_segments.extend(u16::try_from(number));
     }
@@ -207,23 +229,28 @@ impl Collector {
         self.report.times.extend(is_time.then(|| name.into()));
     }
 
-    fn add_point(&mut self, name: &[u8], value: f64, tags: &[u8]) -> Option<()> {
+    fn add_point(&mut self, name: &[u8], value: f64, tags: &[u8], vu: Option<u64>) -> Option<()> {
         if name == b"vus" {
             self.vus = value as u64;
         }
         if PROCESS_GAUGES.iter().any(|gauge| gauge.as_bytes() == name) && !(self.is_alone && self.clock.is_some()) {
             return Some(());
         }
-        let Self { recorder, masker, request, clock, is_teardown, report, .. } = self;
-        let now_us = || clock.map_or(0, |clock| clock.now_us());
+        let Self { recorder, masker, request, clock, is_teardown, report, scenarios, .. } = self;
+        let now_us = clock.map_or(0, |clock| clock.now_us());
         let (metric, set) = (self.metrics.get(name)?, self.tags.find(tags)?);
+        // A hook runs no iterations.
+        if let Some(vu) = vu.filter(|_| clock.is_some()) {
+            let position = set.find_scenario(scenarios);
+            scenarios[position].1.add_sample(vu, name, now_us, recorder);
+        }
         let number = match metric.kind {
             MetricKind::Rate => Fixed::whole((value != 0.0).into()),
             _ => to_fixed(value),
         };
         let at_us = match metric.kind {
             MetricKind::Gauge if *is_teardown => u64::MAX,
-            MetricKind::Gauge => now_us(),
+            MetricKind::Gauge => now_us,
             _ => 0,
         };
         let matching = metric
@@ -247,7 +274,7 @@ impl Collector {
             content_bytes: 0,
             phases: Phases::default(),
             lag_us: None,
-            ended_us: now_us(),
+            ended_us: now_us,
         };
         let phase_us = Some(time_us).filter(|us| *us > 0);
         match (name, &mut *request) {
@@ -308,6 +335,18 @@ impl TagCache {
 impl TagSet {
     fn get(&self, key: &str) -> Option<&str> {
         self.tags.get(key).map(String::as_str)
+    }
+
+    fn find_scenario(&mut self, known: &mut Vec<(Option<String>, Interruptions)>) -> usize {
+        *self.scenario.get_or_insert_with(|| {
+            let name = self.tags.get("scenario");
+            // A script may overwrite the tag with any number of values, which share the last entry.
+            let position = known.iter().position(|(other, _)| other.as_ref() == name);
+            if position.is_none() && known.len() < SCENARIOS_MAX {
+                known.push((name.cloned(), Interruptions::default()));
+            }
+            position.unwrap_or(known.len() - 1)
+        })
     }
 
     fn name_check(&self) -> String {

@@ -1,5 +1,7 @@
 //! `setup()` and `teardown()`, each in a process that stays paused.
 
+use std::time::Instant;
+
 use akrida_actors::engine::user_pool::Acknowledgement;
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::assignment::ProcessNumbers;
@@ -31,10 +33,12 @@ pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut canc
         process.control.put_setup_data(&values).await?;
         process.control.run_hook(hook, runner.script.outline.hooks.timeout(hook).unwrap_or_default()).await
     };
+    let began = Instant::now();
     let result = tokio::select! {
         result = call => Some(result),
         () = cancelled => None,
     };
+    let took_us = began.elapsed().as_micros() as u64;
     if let Some(Ok(returned)) = &result {
         process.collector.lock().add_setup_secrets(returned);
     }
@@ -51,6 +55,7 @@ pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut canc
         }
     };
     let mut measurements = collector.drain();
+    measurements.script.hooks_us = took_us;
     mask_measurements(&mut measurements, |text| collector.masker.mask_values(text));
     HookOutcome { measurements: Some(measurements.into()), ..outcome }
 }

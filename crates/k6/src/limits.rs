@@ -31,3 +31,6 @@ pub(crate) const OVERRUN_MAX: Duration = Duration::from_secs(60);
 
 /// The samples and log lines of a setup that wait for its result, which may hold secrets that they show.
 pub(crate) const HELD_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// Scenarios of a script whose interrupted iterations are told apart.
+pub(crate) const SCENARIOS_MAX: usize = 1_000;

@@ -63,9 +63,9 @@ impl Runner {
         options["executionSegment"] = format!("{first}/{total}:{}/{total}", first + 1).into();
         options["executionSegmentSequence"] =
             Vec::from_iter((0..=total).map(|at| format!("{at}/{total}"))).join(",").into();
-        // It tells which requests have failed.
+        // They tell which requests have failed, and whose iterations were interrupted.
         if let Some(tags) = options["systemTags"].as_array_mut() {
-            tags.push("expected_response".into());
+            tags.extend(["expected_response", "vu"].map(Into::into));
         }
         let Self { script, is_insecure, .. } = self.clone();
         let command = tokio::task::spawn_blocking(move || {

@@ -32,6 +32,12 @@ enum SegmentCommand {
     LeaseExpired,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SegmentEnd {
+    Complete,
+    Stopped,
+}
+
 /// k6 starts and stops its VUs itself, so orders about single users do nothing.
 pub(crate) struct Segment {
     /// Closes when the process is gone.
@@ -67,7 +73,7 @@ impl Segment {
             process.collector.lock().clock = Some(clock);
             let end = match given {
                 Ok(()) => supervise(&mut process, duration_max, &mut orders).await,
-                failed => failed,
+                Err(error) => Err(error),
             };
             ended.tell(conclude(end, number, &process.collector));
         });
@@ -92,13 +98,15 @@ async fn supervise(
     process: &mut Process,
     duration_max: Duration,
     orders: &mut mpsc::Receiver<SegmentCommand>,
-) -> Result<(), RuntimeError> {
+) -> Result<SegmentEnd, RuntimeError> {
     process.control.resume().await?;
     let hung = |_| {
         RuntimeError::from_cause(format_args!("k6 still ran {OVERRUN_MAX:?} after the end of its plan, and was killed"))
     };
     let order = tokio::select! {
-        end = timeout(duration_max.saturating_add(OVERRUN_MAX), process.wait()) => return end.map_err(hung)?,
+        end = timeout(duration_max.saturating_add(OVERRUN_MAX), process.wait()) => {
+            return end.map_err(hung)?.map(|()| SegmentEnd::Complete);
+        }
         order = orders.recv() => order,
     };
     process.stop().await?;
@@ -106,15 +114,15 @@ async fn supervise(
         Some(SegmentCommand::LeaseExpired) => {
             Err(RuntimeError::from_cause("a worker lost contact with the masters, and stopped its segment"))
         }
-        _ => Ok(()),
+        _ => Ok(SegmentEnd::Stopped),
     }
 }
 
 /// Records how the process ended, and returns whether the other segments go on.
-fn conclude(end: Result<(), RuntimeError>, number: usize, collector: &SharedCollector) -> StopReason {
+fn conclude(end: Result<SegmentEnd, RuntimeError>, number: usize, collector: &SharedCollector) -> StopReason {
     let mut collector = collector.lock();
-    collector.vus = 0;
-    if end.as_ref().err().is_none_or(|error| error.exit_code == MARKED_AS_FAILED) {
+    collector.finish();
+    if end.as_ref().map_or_else(|error| error.exit_code == MARKED_AS_FAILED, |end| *end == SegmentEnd::Complete) {
         collector.end_segment(number);
     }
     let Err(error) = end else { return StopReason::Iterations };

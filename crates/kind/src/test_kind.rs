@@ -22,6 +22,8 @@ pub struct Features {
     pub is_requested: bool,
     /// The load shape that its run follows.
     pub shape: Option<String>,
+    /// Whether the run time ends the run before that shape is over.
+    pub is_shape_cut_off: bool,
     /// Whether the load that is asked for makes a difference to that shape.
     pub heeds_load: bool,
     /// The user classes that cannot serve arrivals, each with the reason.

@@ -6,7 +6,7 @@ use akrida_model::limits::{LATENCY_DIGITS, OTHER, PHASE_DIGITS};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::measurements::Measurements;
-use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, SCHEDULE_LAG};
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, POOL_WAIT, SCHEDULE_LAG};
 use akrida_model::stats::unanswered::RequestState;
 
 use crate::limits::{GENERATOR_ERROR_CHARS_MAX, GENERATOR_ERROR_KINDS_MAX};
@@ -21,13 +21,20 @@ pub(crate) fn add(report: &Report, measured: &mut Measurements) {
         row.ages_mut(RequestState::Pending).merge(&histogram(LATENCY_DIGITS, ages));
     }
     measured.add_times(&SCHEDULE_LAG, &histogram(PHASE_DIGITS, &report.schedule_lag));
+    measured.add_times(&POOL_WAIT, &histogram(PHASE_DIGITS, &report.pool_waits));
     for EndpointPhases(name, method, phases) in &report.phases {
-        let endpoint = measured.endpoints.get_mut(&EndpointKey::request(method, name).bounded());
+        let key = EndpointKey::request(method, name).bounded();
+        let endpoint = measured.endpoints.get_mut(&key);
         let Some(endpoint) = endpoint.filter(|endpoint| endpoint.requests() > 0) else { continue };
         endpoint.connect.merge(&histogram(PHASE_DIGITS, &phases.connect));
         endpoint.tls.merge(&histogram(PHASE_DIGITS, &phases.tls));
         endpoint.first_byte.merge(&histogram(PHASE_DIGITS, &phases.first_byte));
         endpoint.corrected.merge(&histogram(LATENCY_DIGITS, &phases.corrected));
+        if !phases.with_waits.0.is_empty() {
+            let row = measured.omissions.row_mut(&key);
+            row.without_waits.merge(&histogram(LATENCY_DIGITS, &phases.without_waits));
+            row.with_waits.merge(&histogram(LATENCY_DIGITS, &phases.with_waits));
+        }
     }
     for PathCount(path, reason, requests) in &report.client_paths {
         measured.client_paths.add(*path, reason, *requests);

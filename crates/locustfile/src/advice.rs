@@ -26,16 +26,7 @@ pub(crate) fn for_run(outline: &Outline, scenario: &Scenario) -> anyhow::Result<
     if let Some(class) = outline.classes.iter().find(|class| class.needs_host && has_no_host(&class.name)) {
         bail!("{name}: the user class {} has no host; -H names one", class.name);
     }
-    Ok(of_cut_shape(outline, name).into_iter().chain(of_report_settings(outline, name)).collect())
-}
-
-/// Locust follows a load shape to its end, whatever the run time.
-fn of_cut_shape(outline: &Outline, name: &str) -> Option<String> {
-    let shape = outline.shapes.first().filter(|shape| shape.is_cut_by_unread_run_time())?;
-    Some(format!(
-        "{name}: --run-time ends the run before its load shape {} is over; Locust would follow it to its end",
-        shape.name
-    ))
+    Ok(Vec::from_iter(of_report_settings(outline, name)))
 }
 
 fn of_report_settings(outline: &Outline, name: &str) -> Option<String> {
@@ -73,7 +64,7 @@ pub(crate) fn for_form(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<V
 mod tests {
     use std::collections::BTreeMap;
 
-    use akrida_locust::python::load_shape::{Shape, ShapeStage};
+    use akrida_locust::python::load_shape::Shape;
     use akrida_locust::python::outline::Task;
     use akrida_model::bundle::{BundleKind, BundleSelection};
 
@@ -105,19 +96,6 @@ mod tests {
         assert!(all.len() == 1 && all[0].contains("the user class Idle has no tasks"), "{all:?}");
         bundle.selection.classes = vec!["A".to_owned()];
         assert_eq!(warnings(&bundle), Vec::<String>::new());
-    }
-
-    #[test]
-    fn a_run_time_that_ends_a_load_shape_is_told_of() {
-        let stages = vec![ShapeStage { users: 1, spawn_rate: 1.0, seconds: Some(60), ..ShapeStage::default() }];
-        let warnings = |is_cut| {
-            let shape = Shape { name: "Steps".to_owned(), stages: stages.clone(), is_cut, ..Shape::default() };
-            let bundle = bundle_of(Outline { shapes: vec![shape], ..Outline::default() });
-            for_cluster(&bundle, &bundled(&bundle).expect("a scenario")).expect("it can run")
-        };
-        assert_eq!(warnings(false), Vec::<String>::new());
-        let cut = warnings(true);
-        assert!(cut.len() == 1 && cut[0].contains("--run-time ends the run before its load shape Steps"), "{cut:?}");
     }
 
     #[test]

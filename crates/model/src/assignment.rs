@@ -56,6 +56,9 @@ pub struct Assignment {
     /// The numbers of this worker's processes, if the masters know how many it has.
     #[serde(default)]
     pub processes: Option<ProcessNumbers>,
+    /// Whether the masters count requests that cannot be built apart from the others.
+    #[serde(default)]
+    pub keeps_unsent_apart: bool,
 }
 
 /// Where a worker's processes are among those of all participants.
@@ -73,6 +76,8 @@ layout!(Assignment {
     is_hosted, has_hooks, max_names, capture
 } since 6 {
     shares_rows, settings, processes
+} since 7 {
+    keeps_unsent_apart
 });
 
 impl Assignment {

@@ -45,6 +45,7 @@ pub mod plan;
 pub mod receiver;
 pub mod rows;
 pub mod samples;
+pub mod scenario_name;
 pub mod script_rules;
 mod secret_forms;
 pub mod secret_names;

@@ -24,6 +24,7 @@
 //! Figures that do not exist (a percentile of nothing) are shown as zero, `N/A` or `null`, as the format has it; no
 //! output ever holds NaN or infinity.
 
+mod accounts;
 mod client_paths;
 pub mod compare;
 pub mod console;

@@ -11,7 +11,7 @@ use crate::compare;
 /// The first line. A pipeline finds its earlier comment by it.
 pub const MARKER: &str = "<!-- akrida -->";
 
-/// Of each list and table. A run has seven, so the whole stays below 60 000; GitHub takes 65 536 characters.
+/// Of each list and table. A run has seven and its short accounts, so the whole stays below 60 000; GitHub takes 65 536 characters.
 const SECTION_BYTES_MAX: usize = 7_000;
 
 const SECTION_LINES_MAX: usize = 25;
@@ -36,6 +36,7 @@ pub fn of_run(view: &RunView) -> String {
         validity.reasons.iter().map(|(weight, reason)| format!("{}: {reason}", crate::validity_text::label(*weight)));
     let capacity = view.search.iter().map(|search| format!("Capacity: {}", search.conclusion()));
     text += &list("", verdict.reasons.iter().cloned().chain(capacity).chain(warnings).chain(doubts));
+    text += &list("### Accounts\n\n", crate::accounts::lines(view));
     text += &list("### Findings\n\n", view.findings().iter().map(|finding| finding.text.clone()));
     text.extend(view.comparison().map(|comparison| format!("#{}{}", conclusion(comparison), changes(comparison))));
     let mut thresholds: Vec<_> = view.thresholds.iter().collect();

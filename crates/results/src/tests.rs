@@ -1,5 +1,6 @@
 //! Commands, and the results that follow from them.
 
+mod accounts;
 mod breakdown;
 mod delivery;
 mod hooks;

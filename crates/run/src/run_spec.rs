@@ -2,7 +2,6 @@
 //! of a cluster.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use akrida_api::{RunParams, StartRun};
 use akrida_criteria::search::spec::SearchSpec;
@@ -19,7 +18,7 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::settings::{ENCRYPTED_FILES, OBSERVE, SEGMENTED};
 use akrida_model::stats::metrics::{MetricKind, MetricKinds, is_metric_name};
 use akrida_model::url_credentials::without_login;
-use akrida_results::verdict::gaps;
+use akrida_results::verdict::gaps::Prediction;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
 use akrida_scenario::limits::THRESHOLDS_MAX;
 use akrida_scenario::model::Scenario;
@@ -36,13 +35,25 @@ use crate::{kinds, open_model, recipe};
 /// for.
 pub fn create(scenario: &Scenario, features: &Features, params: &RunParams) -> anyhow::Result<RunSpec> {
     open_model::check_features(scenario, features, params)?;
+    params.parse_accepted_gaps().map_err(anyhow::Error::msg)?;
     let mut spec = build(scenario, params)?;
-    spec.gate.iter_mut().for_each(|gate| gate.has_shape = features.shape.is_some());
-    if spec.gate.as_ref().is_some_and(|gate| gate.is_strict) {
-        let gaps = gaps::predict(&spec);
-        ensure!(gaps.is_empty(), "a strict run would fail: {}", gaps.join("; "));
+    if let Some((gate, shape)) = spec.gate.as_mut().zip(features.shape.as_ref()) {
+        gate.has_shape = true;
+        let gap = format!(
+            "{}: --run-time ends the run before its load shape {shape} is over; Locust would follow it to its end",
+            scenario.name
+        );
+        gate.scenario_gaps.extend(features.is_shape_cut_off.then(|| gap.into()));
     }
-    Ok(spec)
+    reject_certain_gaps(spec)
+}
+
+fn reject_certain_gaps(spec: RunSpec) -> anyhow::Result<RunSpec> {
+    let is_strict = spec.gate.as_ref().is_some_and(|gate| gate.is_strict);
+    match is_strict.then(|| Prediction::new(&spec).to_rejection()).flatten() {
+        Some(reason) => Err(anyhow!(reason)),
+        None => Ok(spec),
+    }
 }
 
 /// How a run is judged.
@@ -51,7 +62,10 @@ pub fn gate(scenario: &Scenario, params: &RunParams) -> Gate {
     let unseen = scenario.hooks.first_record.iter().map(|path| {
         format!("{}: {path}: no threshold sees what a setup or teardown records; use a `check`", scenario.name).into()
     });
-    Gate { is_strict: params.strict || scenario.is_strict, scenario_gaps: unseen.collect(), ..params.to_gate() }
+    let mut gate =
+        Gate { is_strict: params.strict || scenario.is_strict, scenario_gaps: unseen.collect(), ..params.to_gate() };
+    gate.accept_gaps.extend(scenario.accepted_gaps.iter().cloned());
+    gate
 }
 
 fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
@@ -170,12 +184,8 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, features: &Features) 
     } else if !scenario.takes_users() && !features.heeds_load && !options.load_flags.is_empty() {
         let flags = options.load_flags.join(" and ");
         warnings.push(format!("{flags} ignored: the scenario defines its own load"));
-    } else if scenario.takes_users() {
-        let users = most.map_or(params.users, |most| most.min(params.users));
-        warnings.extend(too_slow_start(users, params.spawn_rate_per_s, params.run_time));
     }
-
-    warnings.extend(create(scenario, features, params).iter().flat_map(gaps::predict));
+    warnings.extend(create(scenario, features, params).iter().flat_map(|spec| Prediction::new(spec).to_warnings()));
     if let Some(runtime) = params.seed.and(features.runtime) {
         warnings.push(format!("--seed does not seed {runtime}'s random numbers"));
     }
@@ -192,15 +202,6 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, features: &Features) 
 pub fn warnings_for_cluster(bundle: &Bundle, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<Vec<String>> {
     let kind = kinds::for_bundle(bundle);
     Ok([kind.advise_run(bundle, scenario)?, warnings(scenario, options, &kind.features(bundle))].concat())
-}
-
-/// Says that a run ends before all of its users have started. Other tools start them all at once unless told otherwise.
-fn too_slow_start(users: u64, rate_per_s: f64, run_time: Option<Duration>) -> Option<String> {
-    let last_moment_us = u64::try_from(run_time?.as_micros()).unwrap_or(u64::MAX).saturating_sub(1);
-    let started = SpawnRate::per_second(rate_per_s)?.steps_by(last_moment_us);
-    (started < users).then(|| {
-        format!("only {started} of {users} users will start before the run ends: --spawn-rate is {rate_per_s} a second")
-    })
 }
 
 /// The run that a client asks for, with its scenario read from the bundle; `defaults` is how the masters are configured
@@ -255,11 +256,10 @@ pub fn from_request(
     if let Some(gate) = spec.gate.as_mut().filter(|_| is_unhosted) {
         let gap = "no process runs the file's master-side code, so it cannot fail the run; use 'akrida run', or start the \
                    masters with the file";
-        ensure!(!gate.is_strict, "a strict run would fail: {gap}");
         gate.scenario_gaps.push(gap.into());
     }
     recipe::record_basis(&mut spec, start);
-    Ok(spec)
+    reject_certain_gaps(spec)
 }
 
 /// Checks what the parsers of the flags check for the command line.
@@ -329,12 +329,16 @@ mod tests {
     }
 
     #[test]
-    fn a_run_that_ends_before_all_users_have_started_is_told() {
-        let said = |users, rate, seconds| too_slow_start(users, rate, Some(Duration::from_secs(seconds)));
-        let expected = "only 30 of 100 users will start before the run ends: --spawn-rate is 1 a second";
-        assert_eq!(said(100, 1.0, 30).as_deref(), Some(expected));
-        assert_eq!(said(100, 10.0, 10), None, "the last one starts a tenth of a second before the end");
-        assert_eq!(too_slow_start(100, 1.0, None), None);
+    fn a_run_time_that_cuts_off_a_load_shape_is_a_gap() {
+        let text = "host: http://a\nusers: { A: { tasks: { t: / } } }".to_owned();
+        let scenario = ScenarioText { name: "a.yml".to_owned(), format: Format::Yaml, text };
+        let scenario = scenario.compile(&|_| Ok(Vec::new())).unwrap();
+        let rejection = |is_shape_cut_off| {
+            let features = Features { shape: Some("Steps".to_owned()), is_shape_cut_off, ..Features::default() };
+            create(&scenario, &features, &RunParams { strict: true, ..RunParams::default() }).err()
+        };
+        assert!(rejection(false).is_none());
+        assert!(rejection(true).is_some_and(|error| error.to_string().contains("before its load shape Steps is over")));
     }
 
     #[test]

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
 use akrida_model::bundle::FileContent;
 use akrida_model::http::connection::ConnectionRules;
@@ -50,6 +51,8 @@ pub struct Scenario {
     pub validity: ValidityLimits,
     /// Whether gaps in its checks fail a run.
     pub is_strict: bool,
+    /// The gaps that do not fail it then.
+    pub accepted_gaps: Vec<AcceptedGap>,
     /// The queries that observe its target.
     pub observe: Observe,
     /// Its setup, refresh and teardown.

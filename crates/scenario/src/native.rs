@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
 use akrida_model::class_change::weight_milli;
 use akrida_model::document;
@@ -48,6 +49,8 @@ pub struct Settings {
     pub validity: ValidityLimits,
     /// Whether gaps in its checks fail a run.
     pub is_strict: bool,
+    /// The gaps that do not fail it then.
+    pub accepted_gaps: Vec<AcceptedGap>,
     /// The queries that observe its target.
     pub observe: Observe,
     /// Which data columns are secret.
@@ -142,6 +145,7 @@ pub fn scenario(
         thresholds: settings.thresholds,
         validity: settings.validity,
         is_strict: settings.is_strict,
+        accepted_gaps: settings.accepted_gaps,
         observe: settings.observe.clone(),
         hooks: Hooks::default(),
         secrets: settings.secrets,

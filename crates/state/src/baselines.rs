@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use akrida_model::ids::RunId;
+use akrida_model::scenario_name::is_same_scenario;
 
+use crate::cluster_version::RELEASE_0_4;
 use crate::command::{Refusal, RunSpec};
 use crate::packed_size::packed_size;
 use crate::run::Run;
@@ -24,7 +26,7 @@ impl RunSpec {
         // Runs from before cluster version 6 have no gate.
         let goes_by_name = |spec: &Self| spec.scenario_name().is_some() || spec.gate.is_none();
         let is_same_test = self.version() == other.version() && self.host == other.host;
-        self.scenario == other.scenario
+        is_same_scenario(&self.scenario, &other.scenario)
             && (goes_by_name(self) || goes_by_name(other) || self.has_owner_of(other) || is_same_test)
     }
 
@@ -38,8 +40,11 @@ impl ClusterState {
     /// The baseline that a run is compared with.
     #[must_use]
     pub fn baseline_for(&self, spec: &RunSpec) -> Option<RunId> {
-        let comparable = self.baselines().filter(|run| run.spec.is_comparable_to(spec));
-        comparable.min_by_key(|run| !run.spec.has_owner_of(spec)).map(|run| run.id)
+        // Pinning replaces this run, and earlier masters replace only one of the same spelling.
+        let is_respelt = |run: &Run| run.spec.scenario != spec.scenario;
+        let is_allowed = |run: &Run| self.cluster_version >= RELEASE_0_4 || !is_respelt(run);
+        let comparable = self.baselines().filter(|run| run.spec.is_comparable_to(spec) && is_allowed(run));
+        comparable.min_by_key(|run| (!run.spec.has_owner_of(spec), is_respelt(run))).map(|run| run.id)
     }
 
     /// The baseline of a named scenario.

@@ -23,7 +23,10 @@ impl ClusterState {
         let safe = batch.parts.iter().map(|part| (part.worker.clone(), part.last)).collect();
         let mut effects = vec![Effect::Acknowledge { run: batch.run, safe }];
         let version = self.cluster_version;
+        let mut workers = batch.parts.iter().filter_map(|part| self.workers.get(&part.worker));
+        let has_older_worker = workers.any(|worker| worker.profile.is_before_accounts());
         let run = self.active_run(batch.run)?;
+        run.extension.has_older_worker |= has_older_worker && run.keeps_accounts();
         effects.extend(run.merge(&batch.intervals, version));
         for (position, part) in positions.into_iter().zip(&batch.parts) {
             run.participants[position].exchanges = part.exchanges_so_far;

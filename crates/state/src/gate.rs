@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use akrida_criteria::accepted_gap::AcceptedGap;
+use akrida_model::layout;
+use serde::Deserialize;
 
 /// The exit code of a run whose locustfile was to choose one, and could not.
 pub const NOT_JUDGED: u8 = 2;
 
 /// How a run is judged, beside its thresholds.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Gate {
     /// The exit code of a failed run; 0 lets it pass.
     pub exit_code_on_error: u8,
@@ -21,9 +23,19 @@ pub struct Gate {
     /// The gaps that its scenario shows.
     pub scenario_gaps: Vec<Arc<str>>,
     /// Whether a load shape ends it, so that any stop is before its time.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default)]
     pub has_shape: bool,
+    #[serde(default)]
+    pub accept_gaps: Vec<AcceptedGap>,
 }
+
+layout!(Gate {
+    exit_code_on_error, fail_on_invalid, is_strict, may_be_stopped, scenario_gaps
+} optional {
+    has_shape
+} since 7 {
+    accept_gaps
+});
 
 /// That of a run which has stored none.
 impl Default for Gate {
@@ -35,6 +47,7 @@ impl Default for Gate {
             may_be_stopped: true,
             scenario_gaps: Vec::new(),
             has_shape: false,
+            accept_gaps: Vec::new(),
         }
     }
 }

@@ -7,6 +7,7 @@
 //! no clock and no randomness here: the time of a command is part of it.
 
 pub mod access;
+mod accounts;
 mod admission;
 mod archive;
 pub mod audit;
@@ -23,6 +24,7 @@ mod demand;
 mod departures;
 pub mod derived;
 pub mod drill;
+pub mod earlier_names;
 mod effect;
 pub mod elections;
 pub mod format;

@@ -11,8 +11,14 @@ impl Run {
     /// Up to when it was measured, in plan time: rates of the whole run are over the time until then. After the end of its
     /// plan, that is when the last request ended. Users that hang until they are cut off would otherwise make every rate
     /// seem lower: half as high if the stop timeout is as long as the run.
+    ///
+    /// The setup and the teardown of a script add their time, since they add their samples.
     #[must_use]
     pub fn measured_until_us(&self) -> u64 {
+        self.load_until_us().saturating_add(self.stats().total.script.hooks_us)
+    }
+
+    fn load_until_us(&self) -> u64 {
         let stats = self.stats();
         let Some(plan_end_us) = self.plan().ends_at_us().filter(|end_us| *end_us < stats.until_us) else {
             return stats.until_us;

@@ -19,6 +19,7 @@ use crate::command::RunSpec;
 use crate::delivery::Delivery;
 use crate::derived::DerivedSlot;
 use crate::drill::DrillNote;
+use crate::earlier_names::EarlierNames;
 use crate::hooks::HookState;
 use crate::limits;
 use crate::loads::LoadState;
@@ -109,6 +110,15 @@ pub(super) struct Extension {
     /// How many workers it started with, if it has requirements.
     #[serde(default)]
     pub(super) placed_workers: u64,
+    /// From version 7 on.
+    #[serde(default)]
+    pub(super) keeps_accounts: bool,
+    /// Whether it keeps accounts, and a worker of a release without them has reported.
+    #[serde(default)]
+    pub(super) has_older_worker: bool,
+    /// If it keeps accounts.
+    #[serde(default)]
+    pub(super) earlier_names: EarlierNames,
 }
 
 layout!(Extension {
@@ -117,6 +127,8 @@ layout!(Extension {
     delivery, search, hooks, loads, archive_number, breakdown, is_baseline
 } since 6 {
     row_sharing, is_concurrent, placed_workers
+} since 7 {
+    keeps_accounts, has_older_worker, earlier_names
 });
 
 impl Extension {

@@ -77,6 +77,9 @@ impl Run {
             delivery.reset(at_us);
         }
         self.extension.loads.iter_mut().for_each(|load| load.delivery.reset(at_us));
+        if self.keeps_accounts() {
+            self.extension.earlier_names.add(&self.stats.total);
+        }
         self.reset_breakdown(next, keep_series);
         if keep_series {
             self.stats.reset_totals(next, at_us)
@@ -111,6 +114,10 @@ impl Run {
         self.add_load(intervals);
         self.add_iterations(intervals);
         self.stats.merge(intervals);
+        if self.keeps_accounts() {
+            let late = intervals.seconds.range(..(self.stats.segment, 0));
+            late.for_each(|(_, interval)| self.extension.earlier_names.add(&interval.measurements));
+        }
         if self.spec.gate.is_some() && self.stats.segment == 0 {
             // Workers that launch late have missed the first arrivals, and have reset nothing.
             self.stats.since_us = 0;

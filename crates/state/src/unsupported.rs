@@ -90,6 +90,7 @@ impl RunSpec {
             .next()
             .filter(|_| version < RELEASE_0_3)
             .or_else(|| self.find_newer(version))
+            .or_else(|| self.gate.as_ref()?.find_newer(version))
             .or_else(|| self.plan.find_newer(version))
             .or_else(|| self.distribution.find_newer(version))
             .or_else(|| self.search?.find_newer(version))

@@ -81,6 +81,10 @@ layout!(WorkerProfile {
 });
 
 impl WorkerProfile {
+    pub(crate) fn is_before_accounts(&self) -> bool {
+        ["0.2.", "0.3."].iter().any(|release| self.version.starts_with(release))
+    }
+
     #[must_use]
     pub fn has_tags(&self, tags: &[Arc<str>]) -> bool {
         tags.iter().all(|tag| self.tags.contains(tag))

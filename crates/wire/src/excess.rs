@@ -55,14 +55,15 @@ fn is_short(profile: &WorkerProfile) -> bool {
 }
 
 fn check_interval(interval: &Interval) -> Result<(), Excess> {
-    let Measurements { endpoints, errors, exceptions, generator_errors, unanswered, sources, .. } =
+    let Measurements { endpoints, errors, exceptions, generator_errors, unanswered, sources, omissions, .. } =
         &interval.measurements;
     let holds = |is_so: bool, what| if is_so { Ok(()) } else { Err(Excess(what)) };
     holds(interval.users.len() <= USER_CLASSES_TOLD_MAX, "the users of its classes")?;
     holds(interval.measurements.resolution.interval_s <= INTERVAL_WIDTH_MAX_S, "the width of its interval")?;
     let has_few = |report: &LoadReport| report.loads.len().max(report.iterations.len()) <= limits::LOADS_MAX;
     holds(interval.load.as_ref().is_none_or(has_few), "its loads")?;
-    let mut names = endpoints.keys().chain(unanswered.0.keys()).chain(sources.endpoints.keys());
+    let mut names =
+        endpoints.keys().chain(unanswered.0.keys()).chain(sources.endpoints.keys()).chain(omissions.0.keys());
     holds(names.all(is_short_name), "the name of a request")?;
     holds(interval.measurements.unfinished_timings.0.keys().all(is_short_name), "the name of a group")?;
     let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
@@ -74,7 +75,8 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
         interval.measurements.observed.texts().all(|text| fits(text, observed::TEXT_CHARS_MAX)),
         "an observed series",
     )?;
-    holds(errors.keys().all(is_short_error), "the text of a failure")?;
+    let has_short_reasons = omissions.0.values().all(|row| fits(&row.unsent_reason, limits::ERROR_TEXT_CHARS_MAX));
+    holds(has_short_reasons && errors.keys().all(is_short_error), "the text of a failure")?;
     // The leader says on which worker an exception happened.
     let is_short = exceptions.iter().all(|(key, count)| is_short_exception(key) && count.nodes.is_empty());
     holds(is_short, "an exception")?;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use akrida_api::RunParams;
+use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
 
 use crate::cli::duration;
@@ -60,9 +61,12 @@ pub struct LoadFlags {
     /// Exit with 3 if the measurement is INVALID
     #[arg(long)]
     pub fail_on_invalid: bool,
-    /// Fail on every warning of the verdict; implies --fail-on-invalid
+    /// Fail unless all accounts of the verdict are closed; implies --fail-on-invalid
     #[arg(long)]
     pub strict: bool,
+    /// Gap that does not fail a strict run, such as name_never_succeeded=/login; may be repeated
+    #[arg(long, value_name = "CODE[=NAME]")]
+    pub accept_gap: Vec<AcceptedGap>,
     /// Seed of the users' random values, to repeat those of an earlier run [default: a new one]
     #[arg(long, value_name = "N", value_parser = values::seed, allow_negative_numbers = true)]
     pub seed: Option<u64>,
@@ -86,6 +90,7 @@ impl LoadFlags {
             exit_code_on_error: self.exit_code_on_error,
             fail_on_invalid: self.fail_on_invalid,
             strict: self.strict,
+            accept_gaps: self.accept_gap.iter().map(ToString::to_string).collect(),
             seed: self.seed,
             ..defaults
         }

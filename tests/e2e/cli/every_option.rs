@@ -32,6 +32,7 @@ fn sample(option: &OptionSpec) -> &'static str {
         "threshold" => "p95 < 300ms",
         "allow-host" => "[a.test, b.test:8080]",
         "baseline" => "pinned",
+        "accept-gap" => "name_never_succeeded=/login",
         "observe" => "cpu=sum by (pod,zone) (up)",
         "higher-is-better" | "ignore" | "csv" | "json-file" | "profile" => "name",
         "html" | "summary-json" | "junit" | "markdown" | "logfile" => "file.out",

@@ -72,6 +72,7 @@ function standingOf({ run, totals, search, failure_reasons: reasons }: Run): Par
 function Headline({ run: whole }: { run: Run }) {
   const { run, verdict, validity, search, failure_reasons: reasons = [] } = whole;
   const standing = standingOf(whole);
+  const accounts = verdict?.accounts ?? [];
   const facts = [
     `Started ${dateTime(run.started_unix_ms)}${run.owner ? ` by ${run.owner}` : ""}`,
     run.version && `version ${shortVersion(run.version)}`,
@@ -90,7 +91,17 @@ function Headline({ run: whole }: { run: Run }) {
           <p key={warning}>Warning: {warning}</p>
         ))}
         {!verdict && validity.verdict !== "VALID" && <p>{validity.reasons.map(({ reason }) => reason).join("; ")}</p>}
-        <p class="muted">{facts.filter(Boolean).join(" · ")}</p>
+        <p class="muted">
+          {facts.filter(Boolean).join(" · ")}
+          {accounts.length > 0 && (
+            <>
+              {" · "}
+              <a href={linkTo("statistics")} title={accounts.map(({ text }) => text).join("\n")}>
+                {accounts.filter(({ status }) => status === "closed").length} of {accounts.length} accounts closed
+              </a>
+            </>
+          )}
+        </p>
       </div>
       <BaselineLink run={whole} />
       <a href={linkTo("statistics")} title={validity.reasons.map(({ reason }) => reason).join("\n")}>

@@ -33,13 +33,24 @@ export function ResultBadge({ result }: { result: Comparison["result"] }) {
   return <Badge word={result.replace("_", " ")} tone={RESULT_TONES[result]} />;
 }
 
-/** Whether a run has passed, and why not. */
+const ACCOUNT_TONES = { closed: "good", open: "warning", failed: "bad" } as const;
+
+/** Whether a run has passed, and why. */
 export function VerdictView({ verdict }: { verdict: Verdict }) {
   const lines = [...verdict.reasons, ...verdict.warnings.map((warning) => `Warning: ${warning}`)];
   return (
     <div>
       <VerdictBadge verdict={verdict} /> <span class="muted">exit code {verdict.exit_code}</span>
       <LongList kind="reasons" lines={lines.map((line) => <li key={line}>{line}</li>)} />
+      {verdict.accounts && verdict.accounts.length > 0 && (
+        <ul class="thresholds" aria-label="Accounts">
+          {verdict.accounts.map(({ name, status, text }) => (
+            <li key={name}>
+              <Badge word={status} tone={ACCOUNT_TONES[status]} /> {text}
+            </li>
+          ))}
+        </ul>
+      )}
     </div>
   );
 }

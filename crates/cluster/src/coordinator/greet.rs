@@ -219,6 +219,8 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         stop_timeout_ms: spec.stop_timeout_ms,
         is_hosted: run.master_side().is_some(),
         shares_rows: run.shares_rows(),
+        // The step of a search that could not build its requests has failed.
+        keeps_unsent_apart: run.keeps_accounts() && run.search().is_none(),
         has_hooks: run.hooks().is_some(),
         max_names: spec.max_names,
         capture: CaptureSettings { trace_url: None, ..spec.capture.clone() },

@@ -31,7 +31,7 @@ impl Coordinator {
 
                 if state.cluster_version() < cluster_version::RELEASE_0_3 {
                     // Its client judges it. A strict run is refused, since it must not pass unchecked.
-                    spec.gate.take_if(|gate| !gate.is_strict);
+                    spec.gate.take_if(|gate| !gate.is_strict && gate.accept_gaps.is_empty());
                     spec.storage_warning = None;
                 }
                 Ok(Command::StartRun { run, spec })

@@ -113,6 +113,7 @@ impl Outbox {
             nothing_failed
                 && measured.endpoints.is_empty()
                 && measured.generator_errors.is_empty()
+                && measured.omissions.0.is_empty()
                 && (measured.count(&HTTP_EXCHANGES), measured.count(&INTERRUPTED)) == (0, 0)
         };
         self.deltas.iter().filter(|delta| !is_empty(delta)).count()

@@ -53,9 +53,12 @@ pub(super) struct Sample {
     latency: Histogram,
     #[serde(default)]
     values: Option<MetricValues>,
+    /// Requests that could not be built: failures, but no throughput.
+    #[serde(default)]
+    unsent: u64,
 }
 
-akrida_model::layout!(Sample { requests, failures, latency } optional { values });
+akrida_model::layout!(Sample { requests, failures, latency } optional { values } since 7 { unsent });
 
 impl Fraction {
     /// Nothing when the denominator is 0.
@@ -189,12 +192,38 @@ impl Threshold {
         Some((figure, ages.count()))
     }
 
+    /// Whether it limits a latency, and the waits that are left out of the latencies would break that limit.
+    #[must_use]
+    pub fn is_broken_by_waits(&self, stats: &RunStats) -> bool {
+        let rows = || stats.total.omissions.0.iter().filter(|(key, _)| self.applies_to(key)).map(|(_, row)| row);
+        let with_waits = Histogram::sum_of(LATENCY_DIGITS, rows().map(|row| &row.with_waits));
+        let limit_us = self.latency_limit_us().filter(|_| !with_waits.is_empty());
+        let Some((limit_us, sample)) =
+            limit_us.and_then(|limit_us| Some((limit_us, self.sample(stats, &stats.total)?)))
+        else {
+            return false;
+        };
+        let without_waits = Histogram::sum_of(LATENCY_DIGITS, rows().map(|row| &row.without_waits));
+        let replace = |of: &dyn Fn(&Histogram) -> u64| {
+            u128::from(of(&sample.latency).saturating_sub(of(&without_waits))) + u128::from(of(&with_waits))
+        };
+        let over = replace(&|all| all.buckets().filter(|(us, ..)| *us > limit_us).map(|(.., count)| count).sum());
+        let count = u128::from(sample.latency.count());
+        match self.metric {
+            Metric::Percentile(thousandths) => over * 100_000 > count * u128::from(100_000 - thousandths.min(100_000)),
+            Metric::Mean => replace(&Histogram::sum_us) > count * u128::from(limit_us),
+            Metric::Max => over > 0,
+            _ => over >= count,
+        }
+    }
+
     /// What was measured at those of some endpoints that the target names: at all requests without a target, at transactions
     /// only where no request has the name; and of the custom metric of that name. `None` if the name has not occurred since the
     /// start of the statistics, and need not be that of a metric.
     pub(super) fn sample(&self, stats: &RunStats, measured: &Measurements) -> Option<Sample> {
         let is_named = |key: &EndpointKey| self.applies_to(key);
-        let occurs = |kind: &EndpointKind| stats.total.endpoints.keys().any(|key| key.kind == *kind && is_named(key));
+        let names = || stats.total.endpoints.keys().chain(stats.total.omissions.0.keys());
+        let occurs = |kind: &EndpointKind| names().any(|key| key.kind == *kind && is_named(key));
         let kind = match self.target {
             None => Some(EndpointKind::Request),
             Some(_) => [EndpointKind::Request, EndpointKind::Group].into_iter().find(occurs),
@@ -203,7 +232,8 @@ impl Threshold {
         if kind.is_none() && !self.is_custom() && stats.total.find_metric(name).is_none() {
             return None;
         }
-        let mut sample = Sample { values: measured.find_metric(name), ..Sample::default() };
+        let unsent = measured.omissions.count_unsent(|key| Some(key.kind) == kind && is_named(key));
+        let mut sample = Sample { values: measured.find_metric(name), unsent, ..Sample::default() };
         let mut latencies = Vec::new();
         for (_, measured) in measured.endpoints.iter().filter(|(key, _)| Some(key.kind) == kind && is_named(key)) {
             sample.requests = sample.requests.saturating_add(measured.requests());
@@ -217,14 +247,15 @@ impl Threshold {
 
 impl Default for Sample {
     fn default() -> Self {
-        Self { requests: 0, failures: 0, latency: Histogram::new(LATENCY_DIGITS), values: None }
+        Self { requests: 0, failures: 0, latency: Histogram::new(LATENCY_DIGITS), values: None, unsent: 0 }
     }
 }
 
 impl Sample {
     /// Takes out the counts of one of so many seconds.
     pub(super) fn take_counts(&mut self, seconds: u64) -> Self {
-        let share = Self { requests: self.requests / seconds, failures: self.failures / seconds, ..Self::default() };
+        let [requests, failures, unsent] = [self.requests, self.failures, self.unsent].map(|count| count / seconds);
+        let share = Self { requests, failures, unsent, ..Self::default() };
         self.count_less(&share);
         share
     }
@@ -233,6 +264,7 @@ impl Sample {
     pub(super) fn merge(&mut self, other: &Self) {
         self.requests = self.requests.saturating_add(other.requests);
         self.failures = self.failures.saturating_add(other.failures);
+        self.unsent = self.unsent.saturating_add(other.unsent);
         self.latency.merge(&other.latency);
         if let Some(values) = &other.values {
             self.values.get_or_insert_with(|| MetricValues::new(values.kind())).merge(values);
@@ -243,6 +275,7 @@ impl Sample {
     fn count_less(&mut self, other: &Self) {
         self.requests = self.requests.saturating_sub(other.requests);
         self.failures = self.failures.saturating_sub(other.failures);
+        self.unsent = self.unsent.saturating_sub(other.unsent);
         if let (Some(values), Some(other)) = (&mut self.values, &other.values) {
             values.subtract_sum(other);
         }
@@ -260,7 +293,7 @@ impl Sample {
         if threshold.is_custom() || (values.is_some() && self.requests == 0) {
             return threshold.custom_figure(values, width_us);
         }
-        let latency = &self.latency;
+        let (latency, failures) = (&self.latency, self.failures.saturating_add(self.unsent));
         let per_s = |count| Fraction::from_share(count, 1_000_000_000_000, width_us);
         match threshold.metric {
             Metric::Percentile(thousandths) => {
@@ -269,11 +302,11 @@ impl Sample {
             Metric::Mean => Fraction::from_share(latency.sum_us(), 1, latency.count()),
             Metric::Min => latency.min_us().map(Fraction::whole),
             Metric::Max => latency.max_us().map(Fraction::whole),
-            Metric::FailRatio => Fraction::from_share(self.failures, 1_000_000, self.requests),
+            Metric::FailRatio => Fraction::from_share(failures, 1_000_000, self.requests.saturating_add(self.unsent)),
             Metric::Rps => per_s(self.requests),
-            Metric::FailuresPerS => per_s(self.failures),
+            Metric::FailuresPerS => per_s(failures),
             Metric::Requests => Some(Fraction::whole(self.requests)),
-            Metric::Failures => Some(Fraction::whole(self.failures)),
+            Metric::Failures => Some(Fraction::whole(failures)),
             Metric::MissedArrivals | Metric::Count | Metric::Sum | Metric::Value | Metric::Rate | Metric::Script(_) => {
                 None
             }

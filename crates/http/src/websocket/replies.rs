@@ -4,10 +4,13 @@
 //! before it, unless the conversation is declared as pipelined.
 
 use std::collections::VecDeque;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use crate::error::HttpError;
 use crate::limits::WEBSOCKET_PENDING_REPLIES_MAX;
+
+/// Messages that are closer together were sent at once.
+const OVERLAP_MIN: Duration = Duration::from_millis(10);
 
 /// What the next replies may answer.
 #[derive(Debug, Default)]
@@ -18,6 +21,10 @@ pub struct PendingReplies {
     /// The first HTTP request since the last reply.
     request: Option<Instant>,
     is_after_reply: bool,
+    /// Messages for which no reply has come, also those of earlier rounds.
+    unanswered: u64,
+    /// Replies that were measured from a later message than the oldest of those.
+    doubtful: u64,
 }
 
 impl PendingReplies {
@@ -40,6 +47,7 @@ impl PendingReplies {
             self.sent.pop_front();
         }
         self.sent.push_back(at);
+        self.unanswered += 1;
         Ok(())
     }
 
@@ -57,11 +65,18 @@ impl PendingReplies {
         self.sent.get(index).copied().or(self.request)
     }
 
-    /// The expected reply has come.
-    pub fn on_reply(&mut self) {
+    /// The expected reply has come. Returns how many latencies have now turned out too low: a message may have no reply, so
+    /// they overlapped only if each has got one in the end.
+    pub fn on_reply(&mut self, arrival: Instant) -> u64 {
+        if let Some((oldest, start)) = self.sent.front().zip(self.latency_start(arrival)) {
+            let left_out = start.saturating_duration_since(*oldest);
+            self.doubtful += u64::from(left_out > OVERLAP_MIN.max(arrival.saturating_duration_since(start) / 10));
+        }
+        self.unanswered = self.unanswered.saturating_sub(1);
         self.sent.pop_front();
         self.request = None;
         self.is_after_reply = true;
+        if self.unanswered == 0 { std::mem::take(&mut self.doubtful) } else { 0 }
     }
 
     /// Messages that have no reply must not shift those of later rounds.
@@ -74,12 +89,15 @@ impl PendingReplies {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
-    /// The start of each reply. A step is a send, an HTTP request or a reply, with its second.
     fn starts(is_pipelined: bool, steps: &str) -> Vec<Option<u64>> {
+        converse(is_pipelined, steps).0
+    }
+
+    /// The start of each reply, and how many are too low. A step is a send, an HTTP request or a reply, with its second.
+    fn converse(is_pipelined: bool, steps: &str) -> (Vec<Option<u64>>, u64) {
+        let mut too_low = 0;
         let (mut pending, mut starts, zero) = (PendingReplies::new(is_pipelined), Vec::new(), Instant::now());
         for (kind, second) in steps.split(' ').map(|step| step.split_at(1)) {
             let at = zero + Duration::from_secs(second.parse().expect("a number"));
@@ -88,11 +106,19 @@ mod tests {
                 "h" => pending.on_request(at),
                 _ => {
                     starts.push(pending.latency_start(at).map(|start| (start - zero).as_secs()));
-                    pending.on_reply();
+                    too_low += pending.on_reply(at);
                 }
             }
         }
-        starts
+        (starts, too_low)
+    }
+
+    #[test]
+    fn replies_overlap_only_if_each_message_has_one() {
+        let too_low = |steps| converse(false, steps).1;
+        assert_eq!(["s1 s3 r4 r6", "s1 s2 r3 s4 r5 r6"].map(too_low), [1, 1]);
+        assert_eq!(["s1 r2 s3 r4", "s1 s1 r5 r5", "s1 s4 r5 s6 r7", "s1 r2 r3 r4"].map(too_low), [0; 4]);
+        assert_eq!(converse(true, "s1 s3 r4 r6").1, 0);
     }
 
     #[test]

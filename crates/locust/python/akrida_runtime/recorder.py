@@ -220,6 +220,8 @@ class Recorder:
                 pending = self.samples.get(self.environment.stats.entries.get((name, request_type)))
             if phases is not None and pending is not None:
                 pending.add_phases(*phases)
+                if is_plain and (in_python_us := attributes.get("akrida_in_python_us")):
+                    pending.add_wait(round(response_time * 1000), in_python_us)
             offer(request_type, name, response_time, response_length, exception, response, url)
 
         handlers[position] = on_request

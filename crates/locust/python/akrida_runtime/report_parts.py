@@ -52,6 +52,8 @@ class Samples:
         "may_fail",
         "times",
         "tls_us",
+        "with_waits_us",
+        "without_waits_us",
     )
 
     def __init__(self) -> None:
@@ -63,6 +65,9 @@ class Samples:
         self.first_byte_us: list[int] = []
         # In the open model: from when each request was due.
         self.corrected_us: list[int] = []
+        # Of requests that also waited in Python: their response times, and what Locust would have measured.
+        self.without_waits_us: list[int] = []
+        self.with_waits_us: list[int] = []
         self.failures = 0
         self.content_length: Any = 0
         # Locust logs a failure right after its request.
@@ -78,11 +83,21 @@ class Samples:
         if tls_us:
             self.tls_us.append(tls_us)
 
+    def add_wait(self, response_time_us: int, wait_us: int) -> None:
+        self.without_waits_us.append(response_time_us)
+        self.with_waits_us.append(response_time_us + wait_us)
+
 
 def phases_of(pending: Samples) -> dict[str, dict[int, int]]:
-    names = ("connect", "tls", "first_byte", "corrected")
-    columns = (pending.connect_us, pending.tls_us, pending.first_byte_us, pending.corrected_us)
-    return {name: count_rounded_us(column) for name, column in zip(names, columns) if column}
+    columns = {
+        "connect": pending.connect_us,
+        "tls": pending.tls_us,
+        "first_byte": pending.first_byte_us,
+        "corrected": pending.corrected_us,
+        "without_waits": pending.without_waits_us,
+        "with_waits": pending.with_waits_us,
+    }
+    return {name: count_rounded_us(column) for name, column in columns.items() if column}
 
 
 def take_tally() -> dict[str, Any]:
@@ -90,6 +105,7 @@ def take_tally() -> dict[str, Any]:
     taken = {
         "akrida_client_paths": [["fast", "", tally.fast], *paths] if tally.fast else paths,
         "akrida_schedule_lag": count_rounded_us(tally.lags_us),
+        "akrida_pool_waits": count_rounded_us(tally.pool_waits_us),
         "akrida_interrupted": tally.interrupted,
         "akrida_unanswered": [[*key, count_rounded_us(ages_us)] for key, ages_us in tally.unanswered_us.items()],
         "akrida_generator_errors": dict(tally.generator_errors),

@@ -107,6 +107,9 @@ pub struct Report {
     /// How late planned work started.
     #[serde(rename = "akrida_schedule_lag", deserialize_with = "or_default")]
     pub schedule_lag: TimesUs,
+    /// How long requests waited for a pooled connection.
+    #[serde(rename = "akrida_pool_waits", deserialize_with = "or_default")]
+    pub pool_waits: TimesUs,
     /// Requests in flight that were cut off.
     #[serde(rename = "akrida_interrupted", deserialize_with = "or_default")]
     pub interrupted: u64,
@@ -146,6 +149,10 @@ pub struct PhaseTimes {
     pub first_byte: TimesUs,
     /// In an open model: response times from when the requests were due.
     pub corrected: TimesUs,
+    /// The response times of those that also waited in Python.
+    pub without_waits: TimesUs,
+    /// The same with those waits.
+    pub with_waits: TimesUs,
 }
 
 /// A path, the reason for it, and the requests that took it.

@@ -202,7 +202,8 @@ impl ArrivalPlan {
     }
 
     /// When each stage starts, in plan time; none counts any more once a rate was set by hand.
-    pub(super) fn stage_starts(&self) -> Vec<u64> {
+    #[must_use]
+    pub fn stage_starts(&self) -> Vec<u64> {
         let stages = if self.held.is_empty() { &self.stages[..] } else { &[] };
         let start = |next_us: &mut u64, stage: &RateStage| {
             let start_us = *next_us;

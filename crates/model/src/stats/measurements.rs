@@ -11,6 +11,7 @@ use super::errors::{ErrorCount, ErrorKey, FailureClass};
 use super::histogram::Histogram;
 use super::metrics::Metrics;
 use super::observed::Observed;
+use super::omissions::Omissions;
 use super::resolution::{NameQuota, Resolution};
 use super::script::ScriptReport;
 use super::sources::Sources;
@@ -60,6 +61,7 @@ pub struct Measurements {
     pub observed: Observed,
     /// Of a script that drives its own load.
     pub script: ScriptReport,
+    pub omissions: Omissions,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -283,6 +285,7 @@ impl Measurements {
         self.unfinished_timings.merge(&other.unfinished_timings);
         self.observed.merge(&other.observed);
         self.script.merge(&other.script);
+        self.omissions.merge(&other.omissions);
     }
 
     /// Says on which worker the exceptions happened.

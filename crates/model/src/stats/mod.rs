@@ -17,6 +17,7 @@ pub mod load_report;
 pub mod measurements;
 pub mod metrics;
 pub mod observed;
+pub mod omissions;
 pub mod packed_histogram;
 pub mod recorder;
 pub mod recording;

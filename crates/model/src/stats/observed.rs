@@ -19,7 +19,7 @@ pub const TEXT_CHARS_MAX: usize = 400;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Observed(pub BTreeMap<Arc<str>, Arc<QueryResults>>);
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct QueryResults {
     /// The time for which it had values.
     pub covered_us: u64,
@@ -29,6 +29,23 @@ pub struct QueryResults {
     doublings: u8,
     /// By labels, and by the first second of a point: the sum and the number of values.
     series: BTreeMap<Arc<str>, BTreeMap<u64, (Fixed, u64)>>,
+    /// Why an answer was refused or partial, if one was.
+    #[serde(default)]
+    pub incomplete: Option<Arc<str>>,
+    #[serde(default)]
+    pub freshness: Freshness,
+}
+
+crate::layout!(QueryResults { covered_us, error, doublings, series } since 7 { incomplete, freshness });
+
+/// Whether the values of a query were sampled during the run. The later variant wins.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Freshness {
+    #[default]
+    Unknown,
+    /// The server has repeated samples from before it.
+    Stale,
+    Fresh,
 }
 
 impl Observed {
@@ -48,8 +65,8 @@ impl Observed {
 
     /// All names, labels and errors.
     pub fn texts(&self) -> impl Iterator<Item = &Arc<str>> {
-        let of_results =
-            self.0.values().flat_map(|one| one.series.keys().chain(one.error.iter().map(|(_, text)| text)));
+        let errors = self.0.values().flat_map(|one| one.error.iter().map(|(_, text)| text).chain(&one.incomplete));
+        let of_results = self.0.values().flat_map(|one| one.series.keys()).chain(errors);
         self.0.keys().chain(of_results)
     }
 }
@@ -77,6 +94,8 @@ impl QueryResults {
     fn merge(&mut self, other: &Self) {
         self.covered_us = self.covered_us.saturating_add(other.covered_us);
         self.error = self.error.take().max(other.error.clone());
+        self.incomplete = self.incomplete.take().max(other.incomplete.clone());
+        self.freshness = self.freshness.max(other.freshness);
         self.add_all(&other.series);
         while self.series.values().any(|points| points.len() > COLUMNS_MAX) {
             self.doublings += 1;

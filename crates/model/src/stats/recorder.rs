@@ -66,6 +66,8 @@ pub struct Recorder {
     pub metrics: MetricRecorder,
     /// The limit of names of each kind; `limits::ENDPOINTS_DEFAULT` if `None`.
     pub max_names: Option<u32>,
+    /// Whether requests that cannot be built are kept out of the statistics of their name.
+    pub keeps_unsent_apart: bool,
     /// The load whose users record here, if the run has several; otherwise none.
     pub load: LoadSet,
     /// When the statistics were last reset, in plan time.
@@ -176,9 +178,17 @@ impl Recorder {
         }
     }
 
-    /// Records the failure of a request that was never sent. It has no latency, which would lower the percentiles.
+    /// Records a request that could not be built. Masters before 0.4.0 need it as a failure, without a latency.
     pub fn record_unsent(&mut self, endpoint: EndpointId, failure: &str, at_us: u64) {
         let Some(slot) = self.endpoints.get_mut(endpoint.index()) else { return };
+        if self.keeps_unsent_apart {
+            let row = self.open.rest.omissions.row_mut(&slot.key);
+            if row.unsent == 0 {
+                row.unsent_reason = error_text(failure);
+            }
+            (row.unsent, row.last_unsent_us) = (row.unsent + 1, at_us);
+            return;
+        }
         slot.timers.get_or_insert_default().untimed.failed += 1;
         self.record_error(endpoint, failure, FailureClass::Other, at_us);
     }
@@ -186,6 +196,11 @@ impl Recorder {
     /// Records a value of a built-in metric.
     pub fn record_builtin(&mut self, metric: &Builtin, value: Fixed) {
         self.open.rest.record(metric, value);
+    }
+
+    /// Adds to a built-in counter.
+    pub fn add(&mut self, counter: &Builtin, count: u64) {
+        self.open.rest.add(counter, count);
     }
 
     /// Counts requests that were written to the wire in full and are over.

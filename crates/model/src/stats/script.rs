@@ -29,15 +29,25 @@ pub struct ScriptReport {
     /// Failed checks that at least one threshold on `checks` counts.
     #[serde(default)]
     pub covered_checks: u64,
+    /// How long its setup and teardown ran. Their samples are among the totals, so rates are over this time too.
+    #[serde(default)]
+    pub hooks_us: u64,
 }
 
-crate::layout!(ScriptReport { exits, times } since 6 { covered_failures, ended_segments, covered_checks });
+crate::layout!(ScriptReport {
+    exits, times
+} since 6 {
+    covered_failures, ended_segments, covered_checks
+} since 7 {
+    hooks_us
+});
 
 impl ScriptReport {
     /// Adds another report. The order makes no difference to the exits.
     pub fn merge(&mut self, other: &Self) {
         self.covered_failures = self.covered_failures.saturating_add(other.covered_failures);
         self.covered_checks = self.covered_checks.saturating_add(other.covered_checks);
+        self.hooks_us = self.hooks_us.saturating_add(other.hooks_us);
         self.ended_segments.extend(&other.ended_segments);
         for (code, reason) in &other.exits {
             let known = self.exits.entry(*code).or_default();

@@ -20,6 +20,7 @@ use super::metrics::builtin::{
     ROUNDED_LATENCIES, SCHEDULE_LAG, UNFINISHED_TASKS,
 };
 use super::observed::Observed;
+use super::omissions::Omissions;
 use super::resolution::Resolution;
 use super::script::ScriptReport;
 use super::sources::Sources;
@@ -77,6 +78,8 @@ pub(super) struct StoredMeasurements<'a> {
     observed: Cow<'a, Observed>,
     #[serde(default)]
     script: Cow<'a, ScriptReport>,
+    #[serde(default)]
+    omissions: Cow<'a, Omissions>,
 }
 
 crate::layout!(StoredMeasurements<'_> {
@@ -85,6 +88,8 @@ crate::layout!(StoredMeasurements<'_> {
     rounded_latencies, client_paths, unfinished_tasks, metrics, resolution, samples
 } since 6 {
     unanswered, builtins, sources, unfinished_timings, observed, script
+} since 7 {
+    omissions
 });
 
 /// The schedule lag with the digits that it is recorded with, as the released formats have it. The table keeps each of its
@@ -120,6 +125,7 @@ impl<'a> From<&'a Measurements> for StoredMeasurements<'a> {
             unfinished_timings: Cow::Borrowed(&measured.unfinished_timings),
             observed: Cow::Borrowed(&measured.observed),
             script: Cow::Borrowed(&measured.script),
+            omissions: Cow::Borrowed(&measured.omissions),
         }
     }
 }
@@ -141,6 +147,7 @@ impl From<StoredMeasurements<'_>> for Measurements {
             unfinished_timings: stored.unfinished_timings.into_owned(),
             observed: stored.observed.into_owned(),
             script: stored.script.into_owned(),
+            omissions: stored.omissions.into_owned(),
         };
         stored.schedule_lag.iter().for_each(|lag| measured.add_times(&SCHEDULE_LAG, lag));
         measured
@@ -161,11 +168,15 @@ impl Serialize for Measurements {
 impl Versioned for Measurements {
     fn find_newer(&self, version: u32) -> Option<&'static str> {
         let of_errors = || self.errors.values().find_map(|count| count.find_newer(version));
-        StoredMeasurements::from(self).find_newer(version).or_else(of_errors)
+        let of_queries = || self.observed.0.values().find_map(|results| results.find_newer(version));
+        let of_parts = || of_errors().or_else(of_queries).or_else(|| self.script.find_newer(version));
+        StoredMeasurements::from(self).find_newer(version).or_else(of_parts)
     }
 
     fn downgrade(&mut self, version: u32) {
         self.errors.values_mut().for_each(|count| count.downgrade(version));
+        self.observed.0.values_mut().for_each(|results| Arc::make_mut(results).downgrade(version));
+        self.script.downgrade(version);
         let mut stored = StoredMeasurements::from(&*self);
         if stored.find_newer(version).is_some() {
             stored.downgrade(version);

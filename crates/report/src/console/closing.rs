@@ -65,6 +65,9 @@ fn labelled_lines(view: &RunView) -> String {
     text += &line("Verdict", view.verdict.as_str());
     text.extend(view.verdict.reasons.iter().map(|reason| line("", &printable(reason))));
     text.extend(view.verdict.warnings.iter().map(|warning| line("", &format!("Warning: {}", printable(warning)))));
+    for (at, account) in crate::accounts::lines(view).iter().enumerate() {
+        text += &line(if at == 0 { "Accounts" } else { "" }, &printable(account));
+    }
     let verdict = view.validity.verdict;
     text += &line("Validity", &format!("{}: {}", verdict.as_str(), validity_text::meaning(verdict)));
     for (verdict, reason) in &view.validity.reasons {

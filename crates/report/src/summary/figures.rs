@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::stats::histogram::Histogram;
-use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
+use akrida_model::stats::metrics::builtin::{SENT_BEFORE_RESET, UNSENT};
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_results::view::{EndpointView, ErrorView, ExceptionView, HistoryPoint, RunView};
 use schemars::JsonSchema;
@@ -22,6 +22,9 @@ pub(super) struct Totals {
     http_exchanges: u64,
     /// Requests in flight that were cut off because the run stopped; not among the requests.
     interrupted: u64,
+    /// Requests that could not be built; not among the requests. The verdict has their names and reasons.
+    #[schemars(extend("optional" = true))]
+    unsent: u64,
     /// Requests that were sent during the warm-up or before a reset, and ended after it; not among the requests.
     #[schemars(extend("optional" = true))]
     sent_before_reset: u64,
@@ -36,6 +39,7 @@ impl Totals {
             figures: Figures::new(&view.total),
             http_exchanges: view.http_exchanges,
             interrupted: view.interrupted,
+            unsent: UNSENT.count_in(&view.builtins),
             sent_before_reset: SENT_BEFORE_RESET.count_in(&view.builtins),
             rounded_latencies: view.rounded_latencies,
         }

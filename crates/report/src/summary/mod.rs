@@ -3,6 +3,7 @@
 //! `docs/summary.schema.json` is generated from these types, with their comments as descriptions. A key that earlier
 //! versions did not write is marked `optional`, so that their summaries stay valid.
 
+mod accounts;
 mod figures;
 mod incidents;
 mod results;
@@ -93,7 +94,7 @@ pub(super) struct Overview<'v> {
     akrida_version: &'static str,
     /// Whether the run has passed; null until that is final.
     #[schemars(extend("optional" = true))]
-    verdict: Option<RunVerdict>,
+    verdict: Option<RunVerdict<'v>>,
     /// At most five; absent until the run has ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Vec<Finding>")]

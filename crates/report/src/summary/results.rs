@@ -14,10 +14,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Number;
 
+use super::accounts::{Account, Check};
 use crate::search;
 
 #[derive(Serialize, JsonSchema)]
-pub(super) struct RunVerdict {
+pub(super) struct RunVerdict<'v> {
     /// Whether the exit code is 0.
     passed: bool,
     /// The exit code of the run.
@@ -26,15 +27,23 @@ pub(super) struct RunVerdict {
     reasons: Vec<String>,
     /// What would fail it under a stricter gate.
     warnings: Vec<String>,
+    /// The five accounts; none for a run that started before all masters had version 0.4.0.
+    #[schemars(extend("optional" = true))]
+    accounts: Vec<Account>,
+    /// What was checked: at most 20 of one code and status.
+    #[schemars(extend("optional" = true))]
+    checks: Vec<Check<'v>>,
 }
 
-impl RunVerdict {
-    pub(super) fn new(verdict: &verdict::Verdict, exit_code: u8) -> Self {
+impl<'v> RunVerdict<'v> {
+    pub(super) fn new(verdict: &'v verdict::Verdict, exit_code: u8) -> Self {
         Self {
             passed: verdict.has_passed(),
             exit_code,
             reasons: verdict.reasons.clone(),
             warnings: verdict.warnings.clone(),
+            accounts: verdict.accounts.iter().map(Account::new).collect(),
+            checks: verdict.checks.iter().map(Check::new).collect(),
         }
     }
 }

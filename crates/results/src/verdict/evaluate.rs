@@ -1,33 +1,32 @@
 //! Judges a run by its view and its gate.
 
+use akrida_criteria::check_code::{Account, Code};
 use akrida_state::gate::{Gate, NOT_JUDGED};
-use akrida_state::run::{Run, RunPhase};
 
-use super::{Defects, INVALID, Verdict, comparison, flaws, gaps, list, script, stalls};
+use super::account::{AccountResult, check_evidence};
+use super::{INVALID, Verdict, comparison, flaws, gaps, script};
+use crate::check::{Check, Evidence, Status, describe, list};
 use crate::validity;
 use crate::view::RunView;
 use crate::view::silence::Silence;
 
+/// Checks of one code and status that a verdict lists. A run may have thousands of names.
+const CHECKS_PER_CODE_MAX: usize = 20;
+
 /// The exit code of a run in which listeners of a locustfile raised exceptions and nothing else failed, as Locust has it.
 const LISTENER_RAISED: u8 = 2;
 
-impl Defects {
-    /// None before the end: requests may still be answered. A search judges each of its steps instead.
-    pub(crate) fn from_run(run: &Run) -> Self {
-        if run.phase() != RunPhase::Ended || run.search().is_some() {
-            return Self::default();
-        }
-        let mut defects = stalls::find(run);
-        defects.gaps.extend(gaps::find(run).chain(script::find_uncovered(run)));
-        defects.stalls.extend(script::find_overflow(run));
-        defects
-    }
-
-    /// What can be told from the view of a master before 0.3.0.
+impl Evidence {
+    /// What can be told from the view of a master before 0.4.0.
     fn from_older_view(view: &RunView, gate: &Gate) -> Self {
-        let unchecked = gate.is_strict.then(|| "--strict needs masters of version 0.3.0 or later".to_owned());
-        let silence = Silence::from_view(view).filter(|_| view.search.is_none());
-        Self { stalls: silence.iter().map(ToString::to_string).collect(), gaps: unchecked.into_iter().collect() }
+        let (stalls, gaps) = view.defects.clone().map(|defects| (defects.stalls, defects.gaps)).unwrap_or_else(|| {
+            let unchecked = gate.is_strict.then(|| "--strict needs masters of version 0.3.0 or later".to_owned());
+            let silence = Silence::from_view(view).filter(|_| view.search.is_none());
+            (silence.iter().map(ToString::to_string).collect(), unchecked.into_iter().collect())
+        });
+        let stalls = stalls.into_iter().map(|text| Check::new(Code::Other, Status::Failed, text));
+        let gaps = gaps.into_iter().map(|text| Check::new(Code::Other, Status::Gap, text));
+        Self { checks: stalls.chain(gaps).collect(), keeps_accounts: false }
     }
 }
 
@@ -54,24 +53,42 @@ impl RunView {
 /// Judges a run that has ended.
 #[must_use]
 pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Verdict {
-    if let Some(message) = flaws::fatal_failure(view) {
-        return Verdict {
-            exit_code: Some(script::find_process_code(view).unwrap_or(1)),
-            reasons: vec![message.clone()],
-            warnings: Vec::new(),
-            message,
-        };
+    let Evidence { mut checks, keeps_accounts } =
+        view.evidence.clone().unwrap_or_else(|| Evidence::from_older_view(view, gate));
+    if keeps_accounts {
+        checks.extend(check_evidence(&checks));
     }
-    let Defects { stalls, gaps } = view.defects.clone().unwrap_or_else(|| Defects::from_older_view(view, gate));
-    let mut flaws = [flaws::at_the_end(view, gate, locustfile_code.is_some()), stalls].concat();
-    let mut warnings = [gaps::in_view(view, gate), gaps, script::find_gaps(view)].concat();
-    let compared = comparison::judge(view);
-    flaws.extend(compared.flaw);
-    warnings.extend(compared.gap.into_iter().chain(find_outages(view, true)));
+    let verdict = if let Some(message) = flaws::fatal_failure(view) {
+        checks.push(Check::new(Code::RunAborted, Status::Failed, &message));
+        let exit_code = Some(script::find_process_code(view).unwrap_or(1));
+        Verdict { exit_code, reasons: vec![message.clone()], message, ..Verdict::default() }
+    } else {
+        let has_missing_baseline = checks.iter().any(|check| check.code == Code::BaselineMissing);
+        checks.extend(comparison::check(view).filter(|_| !has_missing_baseline));
+        checks.extend(flaws::at_the_end(view, gate, locustfile_code.is_some()));
+        checks.extend(gaps::in_view(view, gate));
+        checks.iter_mut().for_each(|check| check.accept(&gate.accept_gaps));
+        checks.sort_by_key(|check| check.code);
+        decide(view, gate, locustfile_code, &mut checks)
+    };
+    checks.sort_by_key(|check| (check.code, check.status as u8));
+    let accounts = Account::ALL.iter().filter(|_| keeps_accounts).map(|account| AccountResult::new(*account, &checks));
+    let alike = checks.chunk_by(|one, next| (one.code, one.status) == (next.code, next.status));
+    let listed = alike.flat_map(|alike| alike.iter().take(CHECKS_PER_CODE_MAX).cloned());
+    Verdict { accounts: accounts.collect(), checks: listed.collect(), ..verdict }
+}
+
+/// Applies the gate to all checks, and adds that of the locustfile's own exit code.
+fn decide(view: &RunView, gate: &Gate, locustfile_code: Option<u8>, checks: &mut Vec<Check>) -> Verdict {
+    let (inconclusive, others): (Vec<_>, Vec<_>) =
+        checks.iter().partition(|check| (check.code, check.status) == (Code::ComparisonInconclusive, Status::Gap));
+    let texts = |status| describe(others.iter().copied(), status);
+    let (mut flaws, mut warnings) = (texts(Status::Failed), texts(Status::Gap));
     if gate.is_strict {
         flaws.extend(warnings.drain(..).map(|gap| format!("strict: {gap}")));
     }
-    warnings.extend(compared.warning.into_iter().chain(find_outages(view, false)));
+    warnings.extend(texts(Status::Accepted).into_iter().map(|gap| format!("accepted: {gap}")));
+    warnings.extend(texts(Status::Warning));
     let by_locustfile = judge_by_locustfile(view, locustfile_code, !flaws.is_empty());
 
     // In the order of their precedence for the exit code.
@@ -80,7 +97,7 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
         Some(invalid) if gate.fail_on_invalid || gate.is_strict => causes.push((INVALID, invalid)),
         invalid => warnings.extend(invalid),
     }
-    causes.extend(by_locustfile);
+    causes.extend(by_locustfile.clone());
     match gate.exit_code_on_error {
         0 => warnings.extend(flaws.iter().map(|flaw| format!("allowed by --exit-code-on-error 0: {flaw}"))),
         code => {
@@ -88,24 +105,22 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
             causes.extend(flaws.into_iter().map(|flaw| (code, flaw)));
         }
     }
-    match compared.inconclusive {
+    match describe(inconclusive, Status::Gap).pop() {
         Some(open) if gate.is_strict => causes.push((INVALID, open)),
         open => warnings.extend(open),
     }
+    checks.extend(
+        by_locustfile.map(|(code, text)| {
+            Check::new(Code::LocustfileExitCode, Status::Failed, text).with_values(0.0, code.into())
+        }),
+    );
     let exit_code = causes.first().map_or(0, |(code, _)| *code);
     let reasons: Vec<_> = causes.into_iter().map(|(_, reason)| reason).collect();
     let message = match exit_code {
         0 => "the run has passed".to_owned(),
         code => format!("the run has failed (exit code {code}): {}", reasons.join("; ")),
     };
-    Verdict { exit_code: Some(exit_code), reasons, warnings, message }
-}
-
-fn find_outages(view: &RunView, with_threshold: bool) -> impl Iterator<Item = String> {
-    view.observed
-        .iter()
-        .filter(move |query| query.has_threshold == with_threshold)
-        .filter_map(|query| query.outage.clone())
+    Verdict { exit_code: Some(exit_code), reasons, warnings, message, ..Verdict::default() }
 }
 
 fn judge_by_locustfile(view: &RunView, code: Option<u8>, has_flaws: bool) -> Option<(u8, String)> {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use akrida_criteria::check_code::Code;
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_criteria::threshold::result::ThresholdResult;
 use akrida_model::excerpt::summary;
@@ -9,23 +10,30 @@ use akrida_model::ids::WorkerId;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::gate::Gate;
 
-use super::{is_of_listener, list, script};
+use super::{is_of_listener, script};
+use crate::check::{Check, Status, describe};
 use crate::view::RunView;
 use crate::view::search::{Outcome, SearchView};
 
 /// Those of a run that has ended. Code that judges it has seen its failures and exceptions, and decides about them.
-pub(crate) fn at_the_end(view: &RunView, gate: &Gate, is_judged_by_code: bool) -> Vec<String> {
-    let of_teardown = view.hooks.teardown_failure().map(str::to_owned);
+pub(super) fn at_the_end(view: &RunView, gate: &Gate, is_judged_by_code: bool) -> Vec<Check> {
+    let flaw = |code, text: String| Check::new(code, Status::Failed, text);
+    let mut checks = Vec::from_iter(view.hooks.teardown_failure().map(|text| flaw(Code::TeardownFailed, text.into())));
     if let Some(search) = &view.search {
-        return search_flaw(view, search, gate.may_be_stopped).into_iter().chain(of_teardown).collect();
+        checks.extend(search_flaw(view, search, gate.may_be_stopped).map(|text| flaw(Code::SearchResult, text)));
+        return checks;
     }
+    checks.extend(thresholds(view));
     if view.script.is_some() {
-        return script::find_flaws(view).chain(thresholds(view)).chain(of_teardown).collect();
+        checks.extend(script::find_flaws(view));
+        return checks;
     }
     let stopped = time_until_stop(view).filter(|_| !gate.may_be_stopped);
-    let of_run = [stopped.map(|time| format!("another client stopped it after {time}")), thresholds(view)];
-    let of_users = if is_judged_by_code { [None, None] } else { [failures(view), exceptions(view)] };
-    of_run.into_iter().chain(of_users).chain([of_teardown]).flatten().collect()
+    checks.extend(stopped.map(|time| flaw(Code::StoppedEarly, format!("another client stopped it after {time}"))));
+    if !is_judged_by_code {
+        checks.extend(failures(view).into_iter().chain(exceptions(view)));
+    }
+    checks
 }
 
 /// Why an active run is failing. A threshold without data and an unfinished search count only at the end.
@@ -37,13 +45,14 @@ pub(crate) fn so_far(view: &RunView) -> Vec<String> {
         return Vec::new();
     }
     let has_failed = view.thresholds.iter().any(|result| !result.verdict.is_kept() && result.observed.is_some());
+    let mut checks: Vec<_> = script::find_flaws(view).chain(thresholds(view).filter(|_| has_failed)).collect();
     if view.script.is_some() {
-        return script::find_flaws(view).chain(thresholds(view).filter(|_| has_failed)).collect();
+        return describe(&checks, Status::Failed);
     }
-    [thresholds(view).filter(|_| has_failed), failures(view), exceptions(view), listeners(view)]
-        .into_iter()
-        .flatten()
-        .collect()
+    checks.extend(failures(view).into_iter().chain(exceptions(view)));
+    let of_accounts = view.evidence.iter().flat_map(|evidence| &evidence.checks);
+    let unsent = of_accounts.filter(|check| check.code == Code::RequestsUnsent);
+    describe(checks.iter().chain(unsent), Status::Failed).into_iter().chain(listeners(view)).collect()
 }
 
 /// Why a run could not start or go on, whatever its figures, and what became of its teardown then.
@@ -99,14 +108,16 @@ pub(crate) fn time_until_stop(view: &RunView) -> Option<String> {
     }
 }
 
-fn thresholds(view: &RunView) -> Option<String> {
+fn thresholds(view: &RunView) -> impl Iterator<Item = Check> {
     let missed = view.thresholds.iter().filter(|result| !result.verdict.is_kept());
-    let texts = list(missed.clone().map(|result| result.text.to_string()))?;
-    Some(format!("thresholds missed: {} of {} ({texts})", missed.count(), view.thresholds.len()))
+    let before = format!("thresholds missed: {} of {} (", missed.clone().count(), view.thresholds.len());
+    missed.map(move |ThresholdResult { text, .. }| {
+        Check::listed(Code::ThresholdMissed, Status::Failed, text, [&before, text, ")"])
+    })
 }
 
 /// Failed requests, unless a threshold says how many there may be: a target that is down answers quickly.
-fn failures(view: &RunView) -> Option<String> {
+fn failures(view: &RunView) -> Option<Check> {
     let is_of_failures = |result: &ThresholdResult| {
         parse(&result.text, Options::default()).is_ok_and(|threshold| threshold.metric.is_of_failures())
     };
@@ -114,13 +125,16 @@ fn failures(view: &RunView) -> Option<String> {
         return None;
     }
     let hint = if view.thresholds.is_empty() { "" } else { " (a threshold such as 'fail_ratio < 1%' allows some)" };
-    Some(format!("requests failed: {} of {}{hint}", view.total.failures, view.total.requests))
+    let text = format!("requests failed: {} of {}{hint}", view.total.failures, view.total.requests);
+    Some(Check::new(Code::RequestsFailed, Status::Failed, text).with_counts(0, view.total.failures))
 }
 
-pub(crate) fn exceptions(view: &RunView) -> Option<String> {
+pub(crate) fn exceptions(view: &RunView) -> Option<Check> {
     let of_users = view.exceptions.iter().filter(|exception| !is_of_listener(&exception.traceback));
     let count = of_users.map(|exception| exception.count).fold(0, u64::saturating_add);
-    (count > 0).then(|| format!("exceptions of users: {count}"))
+    (count > 0).then(|| {
+        Check::new(Code::Exceptions, Status::Failed, format!("exceptions of users: {count}")).with_counts(0, count)
+    })
 }
 
 pub(crate) fn listeners(view: &RunView) -> Option<String> {

@@ -1,17 +1,20 @@
 //! Whether a run has passed, and why not. Every input is stored with the run, and every output shows `RunView::verdict`.
 
+pub mod account;
 mod comparison;
 mod evaluate;
 mod flaws;
 pub mod gaps;
 mod script;
-pub(crate) mod stalls;
 #[cfg(test)]
 mod tests;
 
+use akrida_state::gate::Gate;
 use serde::{Deserialize, Serialize};
 
+use self::account::AccountResult;
 pub use self::evaluate::evaluate;
+use crate::check::{Check, Evidence, Status, describe};
 
 /// How the traceback of an exception ends that a listener of a locustfile has raised: `listeners.py` has the same.
 pub const OF_LISTENER: &str = "raised by a listener of the locustfile";
@@ -19,10 +22,7 @@ pub const OF_LISTENER: &str = "raised by a listener of the locustfile";
 /// The exit code of an INVALID run, or an inconclusive comparison, that is to fail.
 pub const INVALID: u8 = 3;
 
-/// Names that one reason lists.
-const LISTED_MAX: usize = 5;
-
-/// What a verdict needs of a run beyond the figures of its view.
+/// The evidence of a run as release 0.3.0 sends and reads it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Defects {
     /// The target, or endpoints, that had stopped answering at the end.
@@ -31,8 +31,16 @@ pub struct Defects {
     pub gaps: Vec<String>,
 }
 
+impl Defects {
+    pub(crate) fn new(evidence: &Evidence, gate: Option<&Gate>) -> Self {
+        let mut checks = evidence.checks.clone();
+        checks.iter_mut().for_each(|check| check.accept(gate.map_or(&[], |gate| &gate.accept_gaps)));
+        Self { stalls: describe(&checks, Status::Failed), gaps: describe(&checks, Status::Gap) }
+    }
+}
+
 /// How a run came out, or how an active one stands so far.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Verdict {
     /// `None` until the run has ended and its locustfile has had its say.
     pub exit_code: Option<u8>,
@@ -42,6 +50,12 @@ pub struct Verdict {
     pub warnings: Vec<String>,
     /// All but the warnings, in one line.
     pub message: String,
+    /// All that was checked, once it is final.
+    #[serde(default)]
+    pub checks: Vec<Check>,
+    /// None for a run from before cluster version 7.
+    #[serde(default)]
+    pub accounts: Vec<AccountResult>,
 }
 
 impl Verdict {
@@ -64,17 +78,6 @@ impl Verdict {
     pub(crate) fn pending(reasons: Vec<String>) -> Self {
         Self { reasons, message: "the run has not ended yet".to_owned(), ..Self::default() }
     }
-}
-
-/// The first few items in one line; `None` without any.
-fn list(items: impl IntoIterator<Item = String>) -> Option<String> {
-    let mut items = items.into_iter();
-    let first: Vec<_> = items.by_ref().take(LISTED_MAX).collect();
-    let more = match items.count() {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
-    (!first.is_empty()).then(|| first.join(", ") + &more)
 }
 
 /// Whether an exception of a run comes from a listener of a locustfile, and from no user. Only processes that we start tell.

@@ -15,7 +15,7 @@ use akrida_state::run::Run;
 use serde::{Deserialize, Serialize};
 
 use super::{EndpointView, RunView, Status};
-use crate::verdict::stalls::count_overdue;
+use crate::accounts::stalls::count_overdue;
 
 /// What is derived from the final figures of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -74,6 +74,7 @@ impl RunView {
             analysis: None,
             observed: Vec::new(),
             script: None,
+            evidence: None,
             defects: None,
             verdict: crate::verdict::Verdict::pending(Vec::new()),
         }

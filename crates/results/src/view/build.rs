@@ -26,7 +26,8 @@ use super::shortfall::Shortfall;
 use super::{
     Audit, EndpointView, ErrorView, ExceptionView, Incidents, LostWorkerView, RunInfo, RunView, Status, history, loads,
 };
-use crate::validity::assess::validity;
+use crate::check::Evidence;
+use crate::validity::Validity;
 use crate::verdict::Defects;
 
 impl RunView {
@@ -64,7 +65,6 @@ impl RunView {
             http_exchanges: stats.total.count(&HTTP_EXCHANGES),
             interrupted: stats.total.count(&INTERRUPTED),
             schedule_lag: to_released_lag(&stats.total),
-            arrivals: arrivals(run),
             history: history::points(run),
             heat: stats.heat.clone(),
             breakdown: BreakdownView::from_run(run),
@@ -93,7 +93,8 @@ impl RunView {
         let (stats, incidents, empty) = (run.stats(), incidents(run), Self::before_the_first());
         let failures =
             requests_of(&stats.total.endpoints).map(EndpointMeasurements::failures).fold(0, u64::saturating_add);
-        Self {
+        let view = Self {
+            arrivals: arrivals(run),
             observed: QueryView::from_run(run),
             run: info(run),
             status: status(run),
@@ -101,17 +102,19 @@ impl RunView {
             total: EndpointView { requests: stats.total.requests(), failures, ..empty.total },
             exceptions: exceptions(stats),
             thresholds: run.threshold_results(),
-            validity: validity(run, &incidents),
             incidents,
             master_side: run.master_side().map(MasterSideView::from_side),
             hooks: HooksView::from_run(run),
             loads: loads::build_views(run),
             search: SearchView::from_run(run),
             gate: run.spec().gate.clone(),
-            defects: Some(Defects::from_run(run)),
             script: run.spec().is_segmented().then(|| stats.total.script.clone()),
             ..empty
-        }
+        };
+        let evidence = Evidence::collect(run, &view);
+        let (validity, defects) =
+            (Validity::from_checks(&evidence.checks), Defects::new(&evidence, view.gate.as_ref()));
+        Self { validity, defects: Some(defects), evidence: Some(evidence), ..view }
     }
 }
 

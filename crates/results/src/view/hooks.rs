@@ -6,8 +6,6 @@ use akrida_state::hooks::HookState;
 use akrida_state::run::Run;
 use serde::{Deserialize, Serialize};
 
-use crate::validity::Verdict;
-
 /// The hooks of a run. Each is `None` if the run does not have it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HooksView {
@@ -99,12 +97,6 @@ impl HooksView {
     #[must_use]
     pub fn teardown_failure(&self) -> Option<&str> {
         self.teardown.as_ref()?.failure.as_deref()
-    }
-
-    /// What the hooks add to the validity. A failed teardown fails the run, but leaves its figures as they are.
-    pub(crate) fn reasons(&self) -> Vec<(Verdict, String)> {
-        let failures = [(Verdict::Invalid, self.setup_failure()), (Verdict::Valid, self.teardown_failure())];
-        failures.into_iter().filter_map(|(weight, failure)| Some((weight, failure?.to_owned()))).collect()
     }
 }
 

@@ -9,7 +9,6 @@ use akrida_state::run::{Run, RunPhase};
 use serde::{Deserialize, Serialize};
 
 use super::shortfall::Shortfall;
-use crate::validity::Verdict;
 
 /// One load of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -97,30 +96,4 @@ fn iterations(run: &Run, load: &ClassLoad, state: &LoadState) -> Option<Iteratio
 
 pub(crate) fn worst_shortfall(run: &Run) -> Option<Shortfall> {
     build_views(run).into_iter().filter_map(|load| load.shortfall).max_by_key(|shortfall| shortfall.verdict)
-}
-
-/// What the loads of a run mean for its validity.
-pub(crate) fn reasons(run: &Run) -> Vec<(Verdict, String)> {
-    let is_over = run.phase() == RunPhase::Ended && run.was_launched();
-    let mut reasons = Vec::new();
-    for load in build_views(run) {
-        let mut add = |verdict, text: String| reasons.push((verdict, format!("{}: {text}", load.classes.join(", "))));
-        if let Some((verdict, text)) = load.shortfall.as_ref().and_then(Shortfall::reason) {
-            add(verdict, text);
-        }
-        let end_s = run.plan().ends_at_us().map_or(f64::MAX, |end_us| end_us as f64 / 1e6);
-        if is_over && load.from_s.is_none_or(|from_s| from_s > 0.0 && from_s >= end_s) {
-            add(Verdict::Valid, "the run ended before this load began".to_owned());
-            continue;
-        }
-        let Some(iterations @ IterationsView { planned, unaccounted, .. }) = load.iterations else { continue };
-        if unaccounted > 0 {
-            let verdict = if run.spec().validity.accepted.worker_losses { Verdict::Valid } else { Verdict::Degraded };
-            add(verdict, format!("{unaccounted} of {planned} iterations are unaccounted for: lost workers held them"));
-        }
-        if is_over && iterations.remaining() > 0 {
-            add(Verdict::Valid, format!("{} of {planned} iterations were not started", iterations.remaining()));
-        }
-    }
-    reasons
 }

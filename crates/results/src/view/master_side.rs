@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use akrida_criteria::check_code::Code;
 use akrida_state::limits;
 use akrida_state::master_side::{Finished, HostFailure, HostId, HostKind, HostLoss, MasterSide};
 use akrida_state::run::Run;
 use akrida_state::warning::Warning;
 use serde::{Deserialize, Serialize};
 
-use crate::validity::Verdict;
+use crate::check::{Check, Status};
 
 /// The master side of a hosted run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,20 +57,22 @@ pub(crate) fn lost_hosts(run: &Run) -> Vec<LostHostView> {
     run.master_side().iter().flat_map(|side| &side.losses).filter_map(view).collect()
 }
 
-/// What the master side and the warnings add to the validity of a run.
-pub(crate) fn reasons(run: &Run) -> Vec<(Verdict, String)> {
-    let mut reasons = Vec::new();
+/// What happened to its hosts, and the warnings of the run.
+pub(crate) fn check(run: &Run) -> Vec<Check> {
+    let mut checks = Vec::new();
     if let Some(side) = run.master_side() {
-        reasons.extend(side.failure.as_ref().map(|failure| (Verdict::Invalid, failure_text(failure))));
-        reasons.extend(side.losses.iter().map(loss_reason));
+        checks.extend(
+            side.failure.iter().map(|failure| Check::new(Code::HostLost, Status::Invalid, failure_text(failure))),
+        );
+        checks.extend(side.losses.iter().map(check_loss));
     }
-    reasons.extend(run.spec().storage_warning.as_ref().map(|text| (Verdict::Valid, text.to_string())));
-    reasons.extend(run.warnings().iter().map(|warning| (Verdict::Valid, warning_text(warning))));
-    if run.warnings().len() >= limits::WARNINGS_MAX {
-        let text = format!("only the first {} warnings are kept", limits::WARNINGS_MAX);
-        reasons.push((Verdict::Valid, text));
-    }
-    reasons
+    let is_full = run.warnings().len() >= limits::WARNINGS_MAX;
+    let stored = run.spec().storage_warning.iter().map(ToString::to_string);
+    let warnings = stored.chain(run.warnings().iter().map(warning_text));
+    let warnings =
+        warnings.chain(is_full.then(|| format!("only the first {} warnings are kept", limits::WARNINGS_MAX)));
+    checks.extend(warnings.map(|text| Check::new(Code::RunWarning, Status::Note, text)));
+    checks
 }
 
 fn warning_text(Warning { worker, text }: &Warning) -> String {
@@ -89,17 +92,21 @@ fn failure_text(failure: &HostFailure) -> String {
     }
 }
 
-fn loss_reason(loss: &HostLoss) -> (Verdict, String) {
+fn check_loss(loss: &HostLoss) -> Check {
     let lost = format!("the host of the master-side code, {}, was lost", describe(&loss.host));
     let Some(at_us) = loss.at_us else {
-        return (Verdict::Valid, format!("{lost} after the run had ended; its last listeners may not have run"));
+        return Check::new(
+            Code::HostLost,
+            Status::Note,
+            format!("{lost} after the run had ended; its last listeners may not have run"),
+        );
     };
     let takeover = loss.successor.as_ref().map_or_else(
         || "no other host took over".to_owned(),
         |(host, us)| format!("{} took over at {:.1} s", describe(host), seconds(at_us.max(*us))),
     );
     let cost = "its state and the messages in flight were lost, so items that it handed out may repeat";
-    (Verdict::Degraded, format!("{lost} at {:.1} s, and {takeover}; {cost}", seconds(at_us)))
+    Check::new(Code::HostLost, Status::Degraded, format!("{lost} at {:.1} s, and {takeover}; {cost}", seconds(at_us)))
 }
 
 fn describe(host: &HostId) -> String {

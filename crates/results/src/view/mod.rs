@@ -45,6 +45,7 @@ use serde::{Deserialize, Serialize};
 use self::hooks::HooksView;
 use self::master_side::{LostHostView, MasterSideView};
 use self::shortfall::Shortfall;
+use crate::check::Evidence;
 use crate::validity::Validity;
 use crate::verdict::{Defects, Verdict};
 
@@ -135,7 +136,10 @@ pub struct RunView {
     /// How it is judged; `None` before cluster version 6.
     #[serde(default)]
     pub gate: Option<Gate>,
-    /// What the verdict has found in it; `None` from masters before 0.3.0.
+    /// The checks of its accounts; `None` from masters before 0.4.0.
+    #[serde(default)]
+    pub evidence: Option<Evidence>,
+    /// The same for clients of 0.3.0; `None` from masters before that.
     #[serde(default)]
     pub defects: Option<Defects>,
     /// Its estimates, findings and comparison, once it is over; `None` from masters before 0.3.0.

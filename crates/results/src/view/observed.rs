@@ -9,6 +9,7 @@ use akrida_state::run::Run;
 use serde::{Deserialize, Serialize};
 
 use super::progress::elapsed_s;
+use crate::check::Status;
 
 /// A query that covers less of a run has not checked it.
 const COVERED_SHARE_MIN: f64 = 0.8;
@@ -31,12 +32,18 @@ pub struct QueryView {
 }
 
 impl QueryView {
+    /// What it means if its data is not whole.
+    pub(crate) fn gap_status(&self) -> Status {
+        if self.has_threshold { Status::Gap } else { Status::Warning }
+    }
+
     pub(crate) fn from_run(run: &Run) -> Vec<Self> {
         let (ObserveSpec { every_s, queries, .. }, total) =
             (run.spec().settings.get(OBSERVE).unwrap_or_default(), &run.stats().total);
         let views = queries.into_iter().map(|(name, query)| {
             let results = total.observed.0.get(&name).cloned().unwrap_or_default();
-            let (covered_s, elapsed_s) = (results.covered_us as f64 / 1e6, elapsed_s(run));
+            let (covered_s, elapsed_s) =
+                (results.covered_us as f64 / 1e6, elapsed_s(run) - total.script.hooks_us as f64 / 1e6);
             // The last value stands until the next one is due.
             let is_covered =
                 total.metrics.0.contains_key(&name) && covered_s + every_s as f64 >= COVERED_SHARE_MIN * elapsed_s;

@@ -1,16 +1,12 @@
-//! The view of a capacity search: its result, the causes in words, and what they mean for the validity of the run.
+//! The view of a capacity search: its result, and the causes in words.
 
 use akrida_criteria::search::bracket::{ATTEMPTS_MAX, Bracket};
 use akrida_criteria::search::spec::SearchSpec;
 use akrida_criteria::search::step::{Disturbance, GeneratorLimit, Step, StepVerdict, TargetLimit};
 use akrida_criteria::search::{Activity, Ending};
 use akrida_model::stop_reason::StopReason;
-use akrida_model::validity_limits::Accepted;
 use akrida_state::run::Run;
 use serde::{Deserialize, Serialize};
-
-use super::{Incidents, shortfall};
-use crate::validity::{Validity, Verdict};
 
 /// A capacity search as users see it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,27 +107,6 @@ impl SearchView {
             }
             Outcome::Stopped => format!("{at_least}; incomplete: the run ended before the search"),
         }
-    }
-
-    /// The validity of the result. Overload is intended, and disturbed steps are retried, so neither counts.
-    pub(crate) fn validity(&self, run: &Run, stop_reason: Option<StopReason>, incidents: &Incidents) -> Validity {
-        let is_disturbed = |step: &&Step| matches!(step.verdict, StepVerdict::Disturbed(_));
-        let note =
-            |step: &Step| format!("the step at {} was discarded: {}", step.rate, cause(step).unwrap_or_default());
-        let mut reasons: Vec<_> =
-            self.steps.iter().filter(is_disturbed).map(|step| (Verdict::Valid, note(step))).collect();
-        if matches!(self.outcome, Outcome::GeneratorLimited | Outcome::Disturbed) {
-            let weight = if self.bracket().held.is_some() { Verdict::Degraded } else { Verdict::Invalid };
-            reasons.push((weight, format!("the search did not reach the limit of the target: {}", self.conclusion())));
-        }
-        let accepted = Accepted { elections: true, worker_losses: true, ..Accepted::default() };
-        Validity { verdict: Verdict::Valid, reasons: Vec::new() }
-            .with_reasons(reasons)
-            .with_reasons(shortfall::out_of_rows_notes(&incidents.users_out_of_rows))
-            .with_reasons(crate::validity::stranded_rows::reasons(run, &incidents.users_out_of_rows))
-            .without_figures_of(run.missing())
-            .of_run_that_stopped(stop_reason, incidents)
-            .after(incidents, run.plan().users_max(), accepted, None)
     }
 }
 

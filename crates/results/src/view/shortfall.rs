@@ -1,5 +1,6 @@
 //! The planned load that workers did not deliver, and what that means for the validity of a run.
 
+use akrida_criteria::check_code::Code;
 use akrida_model::plan::Plan;
 use akrida_model::stats::load_report::{UsersOutOfRows, scale};
 use akrida_state::delivery::{Delivery, Gap};
@@ -7,7 +8,8 @@ use akrida_state::limits;
 use akrida_state::run::Run;
 use serde::{Deserialize, Serialize};
 
-use crate::validity::{Verdict, format_interval};
+use crate::check::{Check, format_interval};
+use crate::validity::Verdict;
 
 /// Planned load that was not delivered, since the start of the statistics.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -65,8 +67,7 @@ impl Shortfall {
         })
     }
 
-    /// Its line among the reasons of the validity.
-    pub(crate) fn reason(&self) -> Option<(Verdict, String)> {
+    pub(crate) fn to_check(&self) -> Option<Check> {
         let Self { planned, missing, .. } = self;
         let ShortfallInterval { from_s, to_s, .. } =
             self.intervals.iter().max_by(|one, other| one.missing.total_cmp(&other.missing))?;
@@ -80,7 +81,8 @@ impl Shortfall {
         };
         let percent = 100.0 * missing / planned;
         let text = format!("the load was below the plan {when}: {missing:.0} of {planned:.0} {unit} are missing");
-        Some((self.verdict, format!("{text} ({percent:.1} %)")))
+        let check = Check::new(Code::LoadShortfall, self.verdict.into(), format!("{text} ({percent:.1} %)"));
+        Some(check.with_values(*planned, planned - missing))
     }
 }
 
@@ -94,15 +96,6 @@ pub(crate) fn excused_arrivals(run: &Run, out_of_rows: &UsersOutOfRows) -> u64 {
     let users = out_of_rows.0.values().copied().fold(0, u64::saturating_add);
     let missed = if excuses_losses(run) { run.missed_arrivals() } else { 0 };
     users.min(run.stats().total.arrivals().dropped).saturating_sub(run.stranded_rows()).saturating_add(missed)
-}
-
-/// A note for each feeder whose rows ran out.
-pub(crate) fn out_of_rows_notes(users: &UsersOutOfRows) -> Vec<(Verdict, String)> {
-    let note = |(feeder, users): (_, &u64)| {
-        let noun = if *users == 1 { "user" } else { "users" };
-        (Verdict::Valid, format!("{users} {noun} ended because data feeder `{feeder}` had no rows left"))
-    };
-    users.0.iter().map(note).collect()
 }
 
 fn weigh(run: &Run, delivery: &Delivery, unit: LoadUnit) -> Verdict {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
 use akrida_model::class_change::weight_milli;
 use akrida_model::document::node::{Entry, NodeValue};
@@ -31,6 +32,7 @@ pub(super) struct Document {
     pub(super) thresholds: Vec<Threshold>,
     pub(super) validity: ValidityLimits,
     pub(super) is_strict: bool,
+    pub(super) accepted_gaps: Vec<AcceptedGap>,
     pub(super) observe: Observe,
 }
 
@@ -65,6 +67,7 @@ impl<'n> Decoder<'n> {
         self.check_search(&object, load.as_ref(), thresholds.as_ref());
         let validity = self.optional(&object, "validity", Self::validity);
         let is_strict = self.optional(&object, "strict", Self::switch);
+        let accepted_gaps = self.optional(&object, "accept_gaps", Self::accepted_gaps);
         if let Some(sets) = object.get("task_sets") {
             self.task_sets(&sets);
         }
@@ -87,6 +90,7 @@ impl<'n> Decoder<'n> {
             thresholds: thresholds?.unwrap_or_default(),
             validity: validity?.unwrap_or_default(),
             is_strict: is_strict?.unwrap_or_default(),
+            accepted_gaps: accepted_gaps?.unwrap_or_default(),
             observe: observe?.unwrap_or_default(),
         })
     }
@@ -106,6 +110,7 @@ impl<'n> Decoder<'n> {
         self.check_search(&object, load.as_ref(), thresholds.as_ref());
         let validity = self.optional(&object, "validity", Self::validity);
         let is_strict = self.optional(&object, "strict", Self::switch);
+        let accepted_gaps = self.optional(&object, "accept_gaps", Self::accepted_gaps);
         data?;
         Some(Settings {
             host: host?,
@@ -118,6 +123,7 @@ impl<'n> Decoder<'n> {
             thresholds: thresholds?.unwrap_or_default(),
             validity: validity?.unwrap_or_default(),
             is_strict: is_strict?.unwrap_or_default(),
+            accepted_gaps: accepted_gaps?.unwrap_or_default(),
             observe: observe?.unwrap_or_default(),
         })
     }

@@ -25,8 +25,7 @@ tables! {
     SCENARIO = "scenario" [
         "host" "users" "setup" "teardown" "task_sets" "variables" "headers" "auth" "timeout" "redirects"
         "on_start" "on_stop" "on_unauthorized" "connection" "load" "data" "metrics" "thresholds" "strict" "validity"
-        "observe"
-        "include" "secret"
+        "observe" "include" "secret" "accept_gaps"
     ];
     /// The value of `setup` when it is more than steps.
     SETUP = "setup" ["steps" "timeout" "refresh"];
@@ -147,7 +146,19 @@ tables! {
 pub(crate) const SETTINGS: Keys = Keys {
     #[cfg(test)]
     name: "settings",
-    keys: &["host", "connection", "load", "data", "metrics", "thresholds", "strict", "validity", "observe", "users"],
+    keys: &[
+        "host",
+        "connection",
+        "load",
+        "data",
+        "metrics",
+        "thresholds",
+        "strict",
+        "validity",
+        "observe",
+        "users",
+        "accept_gaps",
+    ],
 };
 
 /// An entry of `users` in those settings.

@@ -163,6 +163,7 @@ pub(super) fn decode<'n>(
         thresholds: decoded.thresholds,
         validity: decoded.validity,
         is_strict: decoded.is_strict,
+        accepted_gaps: decoded.accepted_gaps,
         observe: decoded.observe,
         hooks: decoded.hooks,
         secrets,

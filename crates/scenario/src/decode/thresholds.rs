@@ -1,5 +1,6 @@
 //! `thresholds`: texts, or objects that also say when to judge and whether to stop the run.
 
+use akrida_criteria::accepted_gap::{ACCEPTED_GAPS_MAX, AcceptedGap};
 use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::document::node::NodeValue;
@@ -24,6 +25,19 @@ impl<'n> Decoder<'n> {
             return None;
         }
         self.all(items, |decoder, item| decoder.threshold(&item))
+    }
+
+    /// The value of `accept_gaps`: one text or a list of them.
+    pub(super) fn accepted_gaps(&mut self, cursor: &Cursor<'n>) -> Option<Vec<AcceptedGap>> {
+        let items = cursor.items().unwrap_or_else(|| vec![cursor.clone()]);
+        if items.len() > ACCEPTED_GAPS_MAX {
+            self.problem(cursor, format!("found {} gaps, at most {ACCEPTED_GAPS_MAX} are allowed", items.len()));
+            return None;
+        }
+        self.all(items, |decoder, item| {
+            let text = decoder.text(&item, "a text such as `name_never_succeeded=/login`")?;
+            text.parse().map_err(|reason: String| decoder.problem(&item, reason)).ok()
+        })
     }
 
     fn threshold(&mut self, cursor: &Cursor<'n>) -> Option<Threshold> {

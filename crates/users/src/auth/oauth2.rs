@@ -5,10 +5,13 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use akrida_auth::oauth2::{Decision, Grant, Token};
+use akrida_model::stats::metrics::Fixed;
+use akrida_model::stats::metrics::builtin::{REJECTED_REFRESHES, TOKEN_WAIT};
 
 use super::program::TokenProgram;
 use super::state::{HeldToken, TokenSlot};
 use crate::flow::Flow;
+use crate::limits::TOKEN_WAIT_MIN;
 use crate::protocols::exchanges::HttpExchange;
 use crate::protocols::recording::Answer;
 use crate::runner::Runner;
@@ -21,8 +24,9 @@ impl Runner {
         let slot = self.find_slot(program, grant);
         let began = Instant::now();
         let result = self.await_token(program, &slot).await?;
-        // An arrival waits for its token as it waits for a user.
-        self.lag_us = self.lag_us.map(|lag_us| lag_us + began.elapsed().as_micros() as u64);
+        if let Some(waited) = Some(began.elapsed()).filter(|waited| *waited >= TOKEN_WAIT_MIN) {
+            self.context.recorder.borrow_mut().record_builtin(&TOKEN_WAIT, Fixed(waited.as_micros() as i128));
+        }
         let tokens = &mut self.auth_state().tokens;
         tokens.retain(|held| !Arc::ptr_eq(&held.rules, &program.rules));
         tokens.push(HeldToken { rules: Arc::clone(&program.rules), slot, header: result.clone().ok() });
@@ -89,26 +93,27 @@ impl Runner {
             };
             let outcome = self.exchange(program.endpoint, &request).await?;
             let result = match &outcome.result {
-                // Refresh tokens expire too: the grant itself is next.
-                Ok(response) if refresh_token.is_some() && matches!(response.status, 400 | 401 | 403) => {
-                    slot.state().refresh_token = None;
-                    continue;
-                }
-                Ok(response) => Token::parse(response.status, &response.body, program.rules.default_lifetime),
-                Err(error) => Err(error.to_string()),
+                // Refresh tokens expire too, so that is no failure: the grant itself is next.
+                Ok(response) if refresh_token.is_some() && matches!(response.status, 400 | 401 | 403) => None,
+                Ok(response) => Some(Token::parse(response.status, &response.body, program.rules.default_lifetime)),
+                Err(error) => Some(Err(error.to_string())),
             };
             let exchange = HttpExchange::new(&request, &outcome);
-            let result = result.map_err(|reason| {
-                Arc::<str>::from(format!("OAuth 2 token request: {}", self.mask(&reason, Some(&exchange))))
-            });
+            let explain =
+                |reason: String| format!("OAuth 2 token request: {}", self.mask(&reason, Some(&exchange))).into();
+            let result: Option<Result<Token, Arc<str>>> = result.map(|result| result.map_err(explain));
             // The delay of an arrival belongs to the request that needs the token.
             let lag_us = self.take_lag_us();
             self.record_outcome(
                 &Answer { endpoint: program.endpoint, request: Cow::Owned(request), outcome },
-                result.as_ref().err().map(|reason| &**reason),
+                result.as_ref().and_then(|result| result.as_ref().err()).map(|reason| &**reason),
             );
             self.put_lag_back(lag_us);
-            return Ok(result);
+            if let Some(result) = result {
+                return Ok(result);
+            }
+            self.context.recorder.borrow_mut().add(&REJECTED_REFRESHES, 1);
+            slot.state().refresh_token = None;
         }
     }
 }

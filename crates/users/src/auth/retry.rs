@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use akrida_http::observe::Event;
+use akrida_model::stats::metrics::builtin::AUTH_RETRIES;
 
 use crate::flow::Flow;
 use crate::runner::Runner;
@@ -49,6 +50,7 @@ impl Runner {
         self.acquire_token(step.request()).await?;
         let reply = step.send_once(self).await?;
         if step.request().uses_digest() && step.take_challenge(self, &reply).await? {
+            self.count_auth_retry();
             return step.send_once(self).await;
         }
         Ok(reply)
@@ -64,12 +66,20 @@ impl Runner {
         rejected: S::Reply,
     ) -> Result<S::Reply, Flow> {
         match self.authorize().await {
-            Flow::Continue => self.send_with_credentials(step).await,
+            Flow::Continue => {
+                self.count_auth_retry();
+                self.send_with_credentials(step).await
+            }
             flow => {
                 step.record_rejection(self, &rejected);
                 Err(flow)
             }
         }
+    }
+
+    /// Counts an answer that is no sample, since its request is sent again.
+    pub(crate) fn count_auth_retry(&self) {
+        self.context.recorder.borrow_mut().add(&AUTH_RETRIES, 1);
     }
 
     /// Whether there is an `on_unauthorized` that is not running.

@@ -42,9 +42,10 @@ impl Runner {
         self.record_exchange(*endpoint, &outcome.completion(), failure, Some(&HttpExchange::new(request, outcome)));
     }
 
-    /// Records a request that could not be made: a failure without a latency.
+    /// Records a request that could not be built.
     pub(crate) fn record_not_sent(&mut self, endpoint: EndpointId, reason: &str) {
         self.note_outcome(Duration::ZERO, Some(reason));
+        self.instant_failures = self.instant_failures.saturating_add(1);
         let (failure, ended_us) = (self.mask(reason, None), self.context.clock.now_us());
         self.context.recorder.borrow_mut().record_unsent(endpoint, &failure, ended_us);
         let sample = Sample {

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use akrida_http::client::Client;
 use akrida_http::observe::Event;
+use akrida_model::stats::metrics::builtin::BUSY_LOOP_PAUSES;
 use akrida_scenario::model::WaitTime;
 use tokio::time::Instant;
 
@@ -20,6 +21,7 @@ use self::held_rows::HeldRows;
 use super::native::registry::Living;
 use super::session::Session;
 use crate::flow::Flow;
+use crate::limits;
 use crate::session::stop::{Phase, StopSignal};
 use crate::shared::context::SharedContext;
 use crate::shared::dispatcher::ArrivalDispatcher;
@@ -47,6 +49,8 @@ pub struct UserContext {
     pub(crate) lag_us: Option<u64>,
     /// The polls seen when this user last gave way.
     polls: u64,
+    /// Unsent requests and exceptions since it last waited for anything.
+    pub(crate) instant_failures: u8,
     /// Whether `on_unauthorized` runs, whose own requests do not run it again.
     pub(crate) authorizing: bool,
     /// Whether `on_stop` runs, which a stop no longer cuts short.
@@ -80,6 +84,7 @@ impl Runner {
             task_due,
             lag_us,
             polls,
+            instant_failures: 0,
             authorizing: false,
             ending: false,
             iteration: None,
@@ -157,8 +162,19 @@ impl Runner {
     /// Lets others run if this user has not waited for anything since it last gave way.
     pub(crate) async fn give_way(&mut self) {
         if self.stop.polls() == self.polls {
+            // A load of iterations ends by itself.
+            if self.instant_failures >= limits::BUSY_LOOP_FAILURES && self.context.iterations.is_none() {
+                Box::pin(self.pause_busy_loop()).await;
+            }
             tokio::task::yield_now().await;
+        } else {
+            self.instant_failures = 0;
         }
         self.polls = self.stop.polls();
+    }
+
+    async fn pause_busy_loop(&mut self) {
+        self.context.recorder.borrow_mut().add(&BUSY_LOOP_PAUSES, 1);
+        self.pause(limits::BUSY_LOOP_PAUSE, Phase::Finishing).await;
     }
 }

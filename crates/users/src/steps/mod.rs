@@ -185,6 +185,7 @@ impl Runner {
     /// Records an error of scenario code outside of a request. It ends the task.
     pub(crate) fn exception(&mut self, message: &str) -> Flow {
         self.failures += 1;
+        self.instant_failures = self.instant_failures.saturating_add(1);
         let class = &self.program.classes[self.spec.class].name;
         let user = self.spec.index.0;
         let masked = self.mask(message, None);

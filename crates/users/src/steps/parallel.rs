@@ -37,6 +37,7 @@ impl Batch for StepBatch<'_> {
         if let Some(challenged) = &mut self.challenged
             && runner.accept_challenge(request, &answer.request, &answer.outcome)
         {
+            runner.count_auth_retry();
             return challenged.push(Queued { index, lag_us: runner.lag_us() });
         }
         if let Some(refused) = self.refused.as_mut().filter(|_| runner.is_to_authorize(request, &answer)) {
@@ -75,6 +76,7 @@ impl Runner {
             flow = self.authorize().await;
             if flow == Flow::Continue {
                 let queue: Vec<_> = refused.drain(..).map(|(queued, _)| queued).collect();
+                queue.iter().for_each(|_| self.count_auth_retry());
                 flow = self.send_batch(&queue, *concurrency, &mut batch).await;
             }
         }

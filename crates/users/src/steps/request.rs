@@ -191,7 +191,7 @@ impl Runner {
         None
     }
 
-    /// Records a request that could not be rendered: a failure without a latency.
+    /// Records a request that could not be rendered.
     pub(crate) fn record_unsent(&mut self, request: &RequestProgram, reason: &str) -> Flow {
         let endpoint = match &request.endpoint {
             EndpointSource::Known(endpoint) => *endpoint,

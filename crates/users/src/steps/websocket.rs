@@ -9,6 +9,7 @@ use akrida_http::observe::Event;
 use akrida_http::websocket::replies::PendingReplies;
 use akrida_http::websocket::{Message, MessageKind, WebSocket};
 use akrida_model::http::headers::Headers;
+use akrida_model::stats::metrics::builtin::OVERLAPPING_REPLIES;
 use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::limits::REQUEST_TIMEOUT;
@@ -252,7 +253,8 @@ impl Runner {
             }
         };
         let since = conversation.pending.latency_start(message.at).unwrap_or(began);
-        conversation.pending.on_reply();
+        let too_low = conversation.pending.on_reply(message.at);
+        self.context.recorder.borrow_mut().add(&OVERLAPPING_REPLIES, too_low);
         let latency = message.at.saturating_duration_since(since);
         let view = view_of(&message, latency);
         let failure = self.extract_all(&expected.extracts, &view, &ParsedBody::new(&view));

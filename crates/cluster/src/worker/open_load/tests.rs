@@ -25,6 +25,7 @@ fn assignment(users_max: u64, position: usize, workers: usize) -> Assignment {
         segment: 0,
         stop_timeout_ms: 0,
         shares_rows: false,
+        keeps_unsent_apart: false,
         processes: None,
         has_hooks: false,
         max_names: None,

@@ -46,6 +46,7 @@ fn assignment(plan: Plan, slots: SlotSet) -> Assignment {
         segment: 0,
         stop_timeout_ms: 0,
         shares_rows: false,
+        keeps_unsent_apart: false,
         processes: None,
         has_hooks: false,
         max_names: None,

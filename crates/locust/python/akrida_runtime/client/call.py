@@ -12,6 +12,11 @@ from .link import Connection, Reply, link
 from .pools import Pool, Route
 from .tally import tally
 
+# Less time in Python is the work of the libraries, and no wait.
+WAIT_MIN_US = 20_000
+# The first call of its form may import modules.
+REFERENCE_WAIT_MIN_US = 500_000
+
 
 class UseStock(BaseException):
     """Has a request, which no server has processed, sent on Python's own connection. Libraries do not catch it."""
@@ -92,6 +97,9 @@ class Call:
             tally.paths["transport" if self.reason else "fast", self.reason] += 1
             response.akrida_took_us = self.waited_us
             response.akrida_phases = (self.connect_us or None, self.tls_us or None, self.first_byte_us or None)
+            in_python_us = round((time.perf_counter() - self.began) * 1e6) - self.waited_us
+            if in_python_us >= (REFERENCE_WAIT_MIN_US if self.is_reference else WAIT_MIN_US):
+                response.akrida_in_python_us = in_python_us
         else:
             tally.paths["stock", self.stock_reason or self.reason or "nothing was sent"] += 1
         return response

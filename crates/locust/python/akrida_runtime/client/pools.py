@@ -10,6 +10,7 @@ from typing import Any
 from gevent.event import Event
 
 from .link import NO_TIMEOUT, Connection, Server
+from .tally import tally
 
 ROUTES_MAX = 4096
 
@@ -39,13 +40,15 @@ class Pool:
         self.has_free: Any = None
 
     def await_free(self) -> int:
-        """Returns the microseconds that it took. They are response time, as in Locust: a slow target causes them."""
+        """Returns the microseconds that it took. They are response time, as in Locust, and are also reported apart."""
         began = perf_counter()
         while self.free <= 0:
             self.has_free = self.has_free or Event()
             self.has_free.clear()
             self.has_free.wait()
-        return round((perf_counter() - began) * 1e6)
+        waited_us = round((perf_counter() - began) * 1e6)
+        tally.pool_waits_us.append(waited_us)
+        return waited_us
 
     def acquire(self) -> Connection:
         """Call it while one is free."""

@@ -16,6 +16,7 @@ class Tally:
         "lags_us",
         "listeners",
         "paths",
+        "pool_waits_us",
         "record",
         "startup_ends",
         "unanswered_us",
@@ -38,6 +39,7 @@ class Tally:
         self.generator_errors: Counter[str] = Counter()
         # How long each operation waited for Python, before it was sent and after its reply had come.
         self.lags_us: list[int] = []
+        self.pool_waits_us: list[int] = []
         # The ages of interrupted requests, by name and method.
         self.unanswered_us: dict[tuple[str, str], list[int]] = {}
 

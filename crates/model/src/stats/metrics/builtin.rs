@@ -30,6 +30,26 @@ pub const ARRIVALS_LATE: Builtin = Builtin::counter("akrida.arrivals_late").only
 pub const ARRIVALS_DROPPED: Builtin = Builtin::counter("akrida.arrivals_dropped").only_if(has_arrivals);
 /// Tasks that were queued or running when an interval ended. Counted only in a capacity search.
 pub const UNFINISHED_TASKS: Builtin = Builtin::counter("akrida.unfinished_tasks");
+/// Requests that could not be built.
+pub const UNSENT: Builtin = Builtin::sum("akrida.unsent", |all| all.omissions.count_unsent(|_| true));
+/// Pauses of users that did nothing but fail before any request.
+pub const BUSY_LOOP_PAUSES: Builtin = Builtin::counter("akrida.busy_loop_pauses");
+/// Requests that were sent again after a digest challenge or `on_unauthorized`. Only the second answer is a sample.
+pub const AUTH_RETRIES: Builtin = Builtin::counter("akrida.auth_retries");
+/// OAuth 2 refresh tokens that the provider rejected.
+pub const REJECTED_REFRESHES: Builtin = Builtin::counter("akrida.rejected_refreshes");
+/// How long requests waited for an OAuth 2 token. It is no part of their latency.
+pub const TOKEN_WAIT: Builtin = Builtin::time("akrida.token_wait");
+/// How long requests of a locustfile waited for a pooled connection. It is part of their latency, as in Locust.
+pub const POOL_WAIT: Builtin = Builtin::time("akrida.pool_wait");
+/// WebSocket replies that were measured from a later message than their own.
+pub const OVERLAPPING_REPLIES: Builtin = Builtin::counter("akrida.overlapping_replies");
+/// Iterations of a script that were cut off.
+pub const INTERRUPTED_ITERATIONS: Builtin = Builtin::counter("akrida.interrupted_iterations");
+/// For those among them that seem to have hung: how long their VU had been without any sample.
+pub const ITERATION_STALLS: Builtin = Builtin::time("akrida.iteration_stalls");
+/// Seconds in which the process of a script did not run.
+pub const SCRIPT_PAUSED_S: Builtin = Builtin::counter("akrida.script_paused_s");
 
 const ALL: &[Builtin] = &[
     SENT_BEFORE_RESET,
@@ -41,13 +61,20 @@ const ALL: &[Builtin] = &[
     ARRIVALS_DROPPED,
     Builtin::sum("akrida.generator_errors", |all| all.generator_errors.values().copied().fold(0, u64::saturating_add)),
     ROUNDED_LATENCIES,
+    UNSENT,
+    AUTH_RETRIES,
+    REJECTED_REFRESHES,
+    TOKEN_WAIT,
+    POOL_WAIT,
+    INTERRUPTED_ITERATIONS,
     Builtin::sum("akrida.client_fast", |all| all.client_paths.requests(ClientPath::Fast)).only_if(has_paths),
     Builtin::sum("akrida.client_transport", |all| all.client_paths.requests(ClientPath::Transport)).only_if(has_paths),
     Builtin::sum("akrida.client_stock", |all| all.client_paths.requests(ClientPath::Stock)).only_if(has_paths),
 ];
 
-/// Rows that no output shows, since their sums over a run would mislead.
-const INTERNAL: &[Builtin] = &[ARRIVALS_DUE, UNFINISHED_TASKS];
+/// Rows that only decisions read, and no output lists.
+const INTERNAL: &[Builtin] =
+    &[ARRIVALS_DUE, UNFINISHED_TASKS, BUSY_LOOP_PAUSES, OVERLAPPING_REPLIES, ITERATION_STALLS, SCRIPT_PAUSED_S];
 
 fn has_arrivals(all: &Measurements) -> bool {
     all.arrivals() != Arrivals::default()

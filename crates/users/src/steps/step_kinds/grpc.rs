@@ -174,6 +174,7 @@ impl GrpcProgram {
                 if matches!(found, Err(CallError::Unauthenticated(_))) && user.can_authorize() {
                     match Box::pin(user.authorize()).await {
                         Flow::Continue => {
+                            user.count_auth_retry();
                             *head = self.head(user)?.1;
                             found = user.reflect(head, &self.step.name).await?;
                         }

@@ -1,14 +1,8 @@
 //! Whether the figures of a run describe its target, or the generator has spoiled them.
 
-pub(crate) mod assess;
-pub(crate) mod fixed_parts;
-pub(crate) mod idle;
-mod no_requests;
-mod resolution;
-mod rules;
-pub(crate) mod stranded_rows;
-
 use serde::{Deserialize, Serialize};
+
+use crate::check::{Check, Status, join};
 
 /// The verdict, from good to bad.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -43,17 +37,25 @@ pub struct Validity {
 }
 
 impl Validity {
-    /// The same with further reasons.
-    #[must_use]
-    pub(crate) fn with_reasons(mut self, reasons: impl IntoIterator<Item = (Verdict, String)>) -> Self {
-        self.reasons.extend(reasons);
-        self.verdict = self.reasons.iter().map(|(weight, _)| *weight).fold(self.verdict, Verdict::max);
-        self
+    pub(crate) fn from_checks(checks: &[Check]) -> Self {
+        let weigh = |status| match status {
+            Status::Note => Some(Verdict::Valid),
+            Status::Degraded => Some(Verdict::Degraded),
+            Status::Invalid => Some(Verdict::Invalid),
+            Status::Passed | Status::Warning | Status::Accepted | Status::Gap | Status::Failed => None,
+        };
+        let reasons: Vec<_> =
+            join(checks).into_iter().filter_map(|(status, text)| Some((weigh(status)?, text))).collect();
+        Self { verdict: reasons.iter().map(|(weight, _)| *weight).max().unwrap_or(Verdict::Valid), reasons }
     }
 }
 
-/// "from 10 s to 30 s", with decimals if whole seconds would hide its length.
-pub(crate) fn format_interval(from_s: f64, to_s: f64) -> String {
-    let places = if to_s - from_s <= 1.0 { 2 } else { 0 };
-    format!("from {from_s:.places$} s to {to_s:.places$} s")
+impl From<Verdict> for Status {
+    fn from(weight: Verdict) -> Self {
+        match weight {
+            Verdict::Valid => Self::Note,
+            Verdict::Degraded => Self::Degraded,
+            Verdict::Invalid => Self::Invalid,
+        }
+    }
 }

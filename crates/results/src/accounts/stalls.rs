@@ -4,13 +4,14 @@
 
 use std::collections::BTreeMap;
 
+use akrida_criteria::check_code::Code;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::metrics::StreamMetric;
 use akrida_model::stats::unanswered::{RequestState, UnansweredRequests};
 use akrida_state::limits::{SILENCE_DEGRADED, SILENCE_REQUESTS_MIN};
 use akrida_state::run::Run;
 
-use super::{Defects, list};
+use crate::check::{Check, Status, to_s};
 use crate::view::silence::Silence;
 
 /// No younger request is overdue.
@@ -35,29 +36,28 @@ struct Overdue {
 }
 
 /// Endpoints that have stalled fail the run. Other overdue requests are a gap: no figure has their outcome.
-pub(crate) fn find(run: &Run) -> Defects {
+pub(super) fn check(run: &Run) -> Vec<Check> {
     let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
     let overdue = find_all_overdue(run, measured_us);
     let last_answers_us = find_last_answers_us(run, &overdue);
-    let (stalled, others): (Vec<_>, Vec<_>) =
-        overdue.iter().partition(|(key, overdue)| overdue.is_stall(last_answers_us.get(**key).copied(), measured_us));
-    let [stalled, others] =
-        [stalled, others].map(|names| list(names.iter().map(|(key, overdue)| overdue.describe(key))));
-    let silence = Silence::from_run(run).map(|silence| silence.to_string());
-    Defects {
-        stalls: silence.into_iter().chain(stalled.map(|names| format!("no answer from {names}"))).collect(),
-        gaps: others
-            .map(|names| format!("answers were overdue from {names}"))
-            .into_iter()
-            .chain(find_silent_streams(run))
-            .collect(),
-    }
+    let of_names = overdue.iter().map(|(key, overdue)| {
+        let (code, status, before) = if overdue.is_stall(last_answers_us.get(*key).copied(), measured_us) {
+            (Code::NameStalled, Status::Failed, "no answer from ")
+        } else {
+            (Code::AnswersOverdue, Status::Gap, "answers were overdue from ")
+        };
+        Check::listed(code, status, key, [before, &overdue.describe(key), ""]).with_counts(0, overdue.count)
+    });
+    let of_target = Silence::from_run(run).into_iter().flat_map(|silence| {
+        [Status::Degraded, Status::Failed].map(|status| Check::new(Code::TargetStalled, status, silence.to_string()))
+    });
+    of_target.chain(of_names).chain(check_streams(run)).collect()
 }
 
 /// A dead stream adds one silence to many short gaps, which no percentile sees, and none at all before its first event.
-fn find_silent_streams(run: &Run) -> Option<String> {
+fn check_streams(run: &Run) -> impl Iterator<Item = Check> {
     let total = &run.stats().total;
-    let silent = total.unfinished_timings.0.iter().filter_map(|(key, row)| {
+    total.unfinished_timings.0.iter().filter_map(|(key, row)| {
         let (_, request) = StreamMetric::split(&key.name)?;
         let limits_us = run.spec().thresholds.iter().filter_map(|threshold| {
             StreamMetric::split(threshold.target.as_deref()?).filter(|(_, name)| *name == request)?;
@@ -66,9 +66,12 @@ fn find_silent_streams(run: &Run) -> Option<String> {
         let longest_us = total.metrics.0.get(&key.name)?.times().max_us()?;
         let allowed_us = limits_us.max()?.max(longest_us.saturating_mul(2)).max(OVERDUE_MIN_US);
         let silence_us = row.select(|_| true).max_us().filter(|silence_us| *silence_us > allowed_us)?;
-        Some(format!("{} ({:.1} s)", key.name, silence_us as f64 / 1e6))
-    });
-    Some(format!("streams went silent: {}", list(silent)?))
+        let parts = ["streams went silent: ", &format!("{} ({:.1} s)", key.name, to_s(silence_us)), ""];
+        Some(
+            Check::listed(Code::StreamSilent, Status::Gap, request, parts)
+                .with_values(to_s(allowed_us), to_s(silence_us)),
+        )
+    })
 }
 
 /// A stall lasts as long as the silence of a whole target, or most of a shorter run.

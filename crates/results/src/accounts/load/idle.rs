@@ -1,34 +1,34 @@
 //! Finds the time in mid-run in which no user ran, though the plan had some, where workers did not report their load:
 //! in runs of release 0.1.0, and before the cluster version has risen.
 
+use akrida_criteria::check_code::Code;
 use akrida_model::plan::Plan;
 use akrida_model::stats::series::Point;
 use akrida_state::limits;
 use akrida_state::run::Run;
 
-use super::{Verdict, format_interval};
+use crate::check::{Check, Status, format_interval};
 
 /// A time without any user, in plan time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Idle {
-    /// Its beginning.
-    pub(crate) from_us: u64,
-    /// Its end.
-    pub(crate) to_us: u64,
+pub(super) struct Idle {
+    from_us: u64,
+    to_us: u64,
     /// Users that the plan had at its beginning.
-    pub(crate) users: u64,
+    users: u64,
 }
 
 impl Idle {
     /// No scenario can accept it: there was no load.
-    pub(super) fn reason(self) -> (Verdict, String) {
+    pub(super) fn to_check(self) -> Check {
         let interval = format_interval(self.from_us as f64 / 1e6, self.to_us as f64 / 1e6);
-        (Verdict::Degraded, format!("no users ran {interval}, though {} were requested", self.users))
+        let text = format!("no users ran {interval}, though {} were requested", self.users);
+        Check::new(Code::UsersWithoutWorker, Status::Degraded, text).with_counts(self.users, 0)
     }
 }
 
 /// The longest such time of a run that lost its leader or workers. In others, users have left by themselves.
-pub(crate) fn longest_of(run: &Run) -> Option<Idle> {
+pub(super) fn find_longest(run: &Run) -> Option<Idle> {
     if run.elections_us().is_empty() && run.losses().is_empty() {
         return None;
     }
@@ -83,6 +83,13 @@ mod tests {
     fn a_time_without_users_between_others_with_them_is_found() {
         assert_eq!(idle(&[1, 1, 0, 0, 0, 0, 1], &one_user(), 0), Some((2, 6, 1)));
         assert_eq!(idle(&[1, 1, 0, 0, 0, 0, 1], &one_user(), 3), Some((3, 6, 1)), "the warm-up does not count");
+    }
+
+    #[test]
+    fn it_degrades_a_run() {
+        let check = Idle { from_us: 14_000_000, to_us: 29_000_000, users: 20 }.to_check();
+        let message = "no users ran from 14 s to 29 s, though 20 were requested";
+        assert_eq!((check.status, &*check.message), (Status::Degraded, message));
     }
 
     #[test]

@@ -1,0 +1,130 @@
+//! The account of the criteria: every threshold, baseline and observed query was evaluated on complete data of this run.
+
+use akrida_criteria::check_code::Code;
+use akrida_criteria::threshold::coverage::find_uncovered;
+use akrida_criteria::threshold::{Judged, Threshold};
+use akrida_model::limits::METRICS_MAX;
+use akrida_model::stats::observed::Freshness;
+use akrida_state::baseline_spec::BaselineMode;
+use akrida_state::run::Run;
+
+use super::{Scope, count_of, has_reports};
+use crate::check::{Check, Status, to_s};
+use crate::view::RunView;
+use crate::view::observed::QueryView;
+
+pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
+    // A failed teardown fails the run, but leaves its measurements as they are.
+    let teardown = view.hooks.teardown_failure().map(|text| Check::new(Code::TeardownFailed, Status::Note, text));
+    let mut checks = Vec::from_iter(teardown);
+    if scope >= Scope::Released {
+        checks.extend(check_coverage(run).into_iter().chain(check_undecided(run)).chain(check_script(run)));
+    }
+    if run.keeps_accounts() && run.is_over() {
+        checks.extend(check_baseline(run).into_iter().chain(view.observed.iter().flat_map(check_query)));
+    }
+    checks
+}
+
+/// "3 of 3 thresholds met, a baseline, 2 queries"
+pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
+    let all = view.thresholds.len() as u64;
+    let kept = view.thresholds.iter().filter(|result| result.verdict.is_kept()).count() as u64;
+    let mut text =
+        if all == 0 { "no thresholds".to_owned() } else { format!("{kept} of {} met", count_of(all, "threshold")) };
+    if let Some(baseline) = run.spec().baseline.as_ref().filter(|baseline| baseline.mode != BaselineMode::Off) {
+        text += if baseline.estimates.is_some() { ", a comparison" } else { ", no baseline" };
+    }
+    text.extend(
+        Some(view.observed.len()).filter(|count| *count > 0).map(|count| format!(", observed queries: {count}")),
+    );
+    has_reports(run).then(|| Check::new(Code::CriteriaEvaluated, Status::Passed, text).with_counts(all, kept))
+}
+
+/// Any threshold on failures excuses all of them, also those of names that it does not look at.
+fn check_coverage(run: &Run) -> Vec<Check> {
+    let thresholds = &run.spec().thresholds;
+    if !thresholds.iter().any(|threshold| threshold.metric.is_of_failures()) {
+        return Vec::new();
+    }
+    let checks = find_uncovered(&run.stats().total, thresholds).map(|(key, measured)| {
+        let item = format!("{key} ({} of {})", measured.failures(), measured.requests());
+        let check = Check::listed(
+            Code::FailuresUncovered,
+            Status::Gap,
+            key,
+            ["no threshold covers the failures of ", &item, ""],
+        );
+        check.with_counts(0, measured.failures())
+    });
+    checks.collect()
+}
+
+fn undecided(threshold: &Threshold, after: &str) -> Check {
+    Check::listed(Code::ThresholdUndecided, Status::Gap, threshold, ["", &format!("`{threshold}`"), after])
+}
+
+/// The thresholds that cannot fail between two instants of plan time.
+pub(crate) fn check_too_long(thresholds: &[Threshold], since_us: u64, end_us: u64) -> Vec<Check> {
+    let cannot_fail = |threshold: &&Threshold| match threshold.judged {
+        Judged::Sustained { violated_s } => {
+            threshold.first_judged_s(since_us) + u64::from(violated_s) > end_us / 1_000_000 + 1
+        }
+        Judged::AtEnd | Judged::Continuously => false,
+    };
+    let measured_s = to_s(end_us.saturating_sub(since_us));
+    let after = format!(" cannot fail in a run that measures {measured_s:.0} s: `for` and `after` take longer");
+    thresholds.iter().filter(cannot_fail).map(|threshold| undecided(threshold, &after)).collect()
+}
+
+fn check_undecided(run: &Run) -> Vec<Check> {
+    let end_us = run.plan().ends_at_us().unwrap_or(u64::MAX).min(run.stats().until_us);
+    let mut checks = check_too_long(&run.spec().thresholds, run.stats().since_us, end_us);
+    // With accounts, accepting one must not hide another.
+    if checks.is_empty() || run.keeps_accounts() {
+        let after = " was violated over the whole run and at its end, but not yet for as long as its `for`";
+        let violated: Vec<_> = run.undecided_thresholds().into_iter().map(|one| undecided(one, after)).collect();
+        let known: Vec<_> = checks.iter().map(|check| check.subject.clone()).collect();
+        checks.extend(violated.into_iter().filter(|check| !known.contains(&check.subject)));
+    }
+    checks
+}
+
+fn check_script(run: &Run) -> Vec<Check> {
+    let (spec, total) = (run.spec(), &run.stats().total);
+    let Some(rules) = spec.script_rules() else { return Vec::new() };
+    // A threshold on a metric that was dropped would pass.
+    let overflow = total.metrics.is_full().then(|| {
+        let text = format!("a script must have fewer than {METRICS_MAX} metrics, {}'s own included", rules.program);
+        Check::new(Code::MetricsOverflow, Status::Failed, text)
+    });
+    // The rate of failed requests sees no WebSocket or gRPC, and with tags only some requests.
+    let rest = total.total().failures().saturating_sub(total.script.covered_failures);
+    let uncovered = (rest > 0 && !spec.thresholds.iter().any(|one| one.metric.is_of_failures())).then(|| {
+        let text = format!("no threshold on {} covers {rest} of the failed requests", rules.failures_metric);
+        Check::new(Code::FailuresUncovered, Status::Gap, text).with_counts(0, rest)
+    });
+    overflow.into_iter().chain(uncovered).collect()
+}
+
+/// An empty directory of baselines gives estimates of no run, which is a pipeline's first day and no gap.
+fn check_baseline(run: &Run) -> Option<Check> {
+    let baseline = run.spec().baseline.as_ref()?;
+    let text = format!("no baseline: none is pinned for {}", run.spec().scenario);
+    (baseline.mode == BaselineMode::Required && baseline.estimates.is_none())
+        .then(|| Check::new(Code::BaselineMissing, Status::Gap, text).with_counts(1, 0))
+}
+
+fn check_query(query: &QueryView) -> impl Iterator<Item = Check> {
+    let QueryView { name, results, .. } = query;
+    // An outage has the same cause.
+    let incomplete = results.incomplete.as_ref().filter(|_| query.outage.is_none()).map(|cause| {
+        Check::new(Code::QueryIncomplete, query.gap_status(), format!("the query `{name}` lacks values: {cause}"))
+    });
+    let stale = (results.freshness == Freshness::Stale).then(|| {
+        let text =
+            format!("the query `{name}` has only samples from before the run: run longer than the scrape interval");
+        Check::new(Code::QueryStale, query.gap_status(), text)
+    });
+    incomplete.into_iter().chain(stale).map(move |check| check.about(name))
+}

@@ -1,0 +1,130 @@
+//! Compares what workers delivered with the plan: users, arrivals, iterations and rows.
+
+use akrida_criteria::check_code::Code;
+use akrida_model::stats::measurements::NO_MEMORY_FOR_USERS;
+use akrida_model::stop_reason::StopReason;
+use akrida_state::run::Run;
+
+use super::planned::is_reached;
+use crate::accounts::{Scope, count_of, degraded_or_invalid, unless};
+use crate::check::{Check, Status, to_s};
+use crate::view::loads::{IterationsView, LoadView};
+use crate::view::shortfall::{Shortfall, excused_arrivals};
+use crate::view::{ArrivalsView, RunView};
+
+pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
+    let excused = excused_arrivals(run, &view.incidents.users_out_of_rows);
+    let invalid_ppm = run.spec().validity.invalid_lost_ppm;
+    let arrivals = view.arrivals.and_then(|arrivals| check_arrivals(arrivals, invalid_ppm, excused));
+    let held_back = run.stats().total.generator_errors.contains_key(NO_MEMORY_FOR_USERS).then(|| {
+        let text = "some users did not start: a worker had no memory left for them";
+        Check::new(Code::UsersWithoutMemory, Status::Degraded, text)
+    });
+    let shortfall = Shortfall::from_run(run).as_ref().and_then(Shortfall::to_check);
+    let ended = (scope == Scope::Accounts && shortfall.is_none()).then(|| check_ended_users(run, view)).flatten();
+    let of_loads = view.loads.iter().flat_map(|load| check_load(run, view, load, scope));
+    [arrivals, held_back, shortfall, ended].into_iter().flatten().chain(of_loads).collect()
+}
+
+/// `excused` of the lost arrivals are listed and do not count.
+fn check_arrivals(arrivals: ArrivalsView, invalid_ppm: u64, excused: u64) -> Option<Check> {
+    let ArrivalsView { due, dropped, missed, .. } = arrivals;
+    let lost = (dropped + missed).saturating_sub(excused);
+    let status =
+        unless(lost == 0, degraded_or_invalid(lost.saturating_mul(1_000_000) > due.saturating_mul(invalid_ppm)));
+    let text = format!("of {due} arrivals that were due, {dropped} were dropped and {missed} missed");
+    let check = Check::new(Code::ArrivalsLost, status, text).with_counts(due, due.saturating_sub(dropped + missed));
+    (dropped + missed > 0).then_some(check)
+}
+
+/// Users that their test has ended count as delivered, so only this note tells of them.
+fn check_ended_users(run: &Run, view: &RunView) -> Option<Check> {
+    let plan = run.plan();
+    let end_us =
+        plan.ends_at_us().filter(|_| !run.spec().is_segmented() && view.incidents.users_out_of_rows.is_empty())?;
+    let points = run.stats().series.points().map(|(_, point)| point);
+    let last = points.rev().find(|point| point.to_us.saturating_add(1_000_000) <= end_us)?;
+    // Workers may follow the plan a second late.
+    let planned = plan.users_at(last.from_us.checked_sub(1_000_000)?).min(plan.users_at(last.to_us));
+    let text =
+        format!("{} of {planned} users were left at {:.0} s: the others had ended", last.users, to_s(last.to_us));
+    (planned > 0 && last.users <= planned / 2)
+        .then(|| Check::new(Code::UsersEnded, Status::Note, text).with_counts(planned, last.users))
+}
+
+fn check_load(run: &Run, view: &RunView, load: &LoadView, scope: Scope) -> Vec<Check> {
+    let mut checks = Vec::from_iter(load.shortfall.as_ref().and_then(Shortfall::to_check));
+    let is_over = scope >= Scope::Released && run.was_launched();
+    let end_s = run.plan().ends_at_us().map_or(f64::MAX, to_s);
+    if is_over && load.from_s.is_none_or(|from_s| from_s > 0.0 && from_s >= end_s) {
+        checks.push(Check::new(Code::LoadNotStarted, Status::Note, "the run ended before this load began"));
+    } else if let Some(iterations @ IterationsView { planned, completed, unaccounted, .. }) = load.iterations {
+        let mut add = |status, text| {
+            checks.push(Check::new(Code::IterationsIncomplete, status, text).with_counts(planned, completed));
+        };
+        if unaccounted > 0 {
+            let status = unless(run.spec().validity.accepted.worker_losses, Status::Degraded);
+            add(status, format!("{unaccounted} of {planned} iterations are unaccounted for: lost workers held them"));
+        }
+        if is_over && iterations.remaining() > 0 {
+            add(Status::Note, format!("{} of {planned} iterations were not started", iterations.remaining()));
+        }
+        // Any other end is the test's own choice, or has a check of its own.
+        let is_out_of_time =
+            run.stop_reason() == Some(StopReason::RunTime) && view.incidents.users_out_of_rows.is_empty();
+        if scope == Scope::Accounts && is_out_of_time && !is_reached(completed.saturating_add(unaccounted), planned) {
+            add(Status::Gap, format!("only {completed} of {planned} iterations were completed in the run time"));
+        }
+    }
+    let classes = load.classes.join(", ");
+    for check in &mut checks {
+        (check.message, check.subject) = (format!("{classes}: {}", check.message), Some(classes.clone()));
+    }
+    checks
+}
+
+/// Users that went without a row, and rows that stayed unused meanwhile.
+pub(super) fn check_rows(run: &Run, view: &RunView) -> Vec<Check> {
+    let out_of_rows = &view.incidents.users_out_of_rows;
+    let note = |(feeder, users): (_, &u64)| {
+        let text = format!("{} ended because data feeder `{feeder}` had no rows left", count_of(*users, "user"));
+        Check::new(Code::UsersOutOfRows, Status::Note, text).about(feeder).with_counts(0, *users)
+    };
+    let has_run_out = !out_of_rows.is_empty() || run.stop_reason() == Some(StopReason::DataExhausted);
+    out_of_rows.0.iter().map(note).chain(has_run_out.then(|| check_stranded_rows(run)).flatten()).collect()
+}
+
+fn check_stranded_rows(run: &Run) -> Option<Check> {
+    let (status, cause) = match (run.stranded_rows(), run.burnt_rows()) {
+        (0, _) if !run.shares_rows() && run.participants().len() > 1 => (
+            Status::Note,
+            "other workers may have had unused rows, which masters before 0.3.0 do not recall".to_owned(),
+        ),
+        (0, 0) => return None,
+        (0, lost) => (Status::Note, format!("up to {lost} unused rows were lost with their workers")),
+        (stranded, _) => (Status::Degraded, format!("{stranded} rows stayed unused on other workers")),
+    };
+    Some(Check::new(Code::RowsStranded, status, format!("users ran out of data while {cause}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_model::limits::LOST_ARRIVALS_INVALID_PPM;
+    use akrida_model::plan::arrivals::{ArrivalRate, Distribution};
+
+    use super::*;
+
+    #[test]
+    fn lost_arrivals_degrade_and_many_invalidate() {
+        let (peak, distribution) = (ArrivalRate::per_second(100.0).expect("a rate"), Distribution::Uniform);
+        let (due, late, missed) = (1_000, 0, 0);
+        let judge = |invalid_ppm, dropped| {
+            let arrivals = ArrivalsView { peak, distribution, due, started: due - dropped, late, dropped, missed };
+            check_arrivals(arrivals, invalid_ppm, 0).map(|check| check.status)
+        };
+        let (degraded, invalid) = (Some(Status::Degraded), Some(Status::Invalid));
+        let usual = |dropped| judge(LOST_ARRIVALS_INVALID_PPM, dropped);
+        assert_eq!([0, 1, 10, 11].map(usual), [None, degraded, degraded, invalid]);
+        assert_eq!([50, 51].map(|dropped| judge(50_000, dropped)), [degraded, invalid]);
+    }
+}

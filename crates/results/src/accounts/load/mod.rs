@@ -1,0 +1,77 @@
+//! The account of the load: what was asked for was planned, and what was planned was delivered.
+
+mod delivery;
+mod idle;
+pub(crate) mod planned;
+mod segments;
+mod workers;
+
+use akrida_criteria::check_code::Code;
+use akrida_criteria::search::step::{Step, StepVerdict};
+use akrida_state::delivery::Delivery;
+use akrida_state::run::Run;
+
+use super::{Scope, count_of, degraded_or_invalid, has_reports};
+use crate::check::{Check, Status};
+use crate::view::RunView;
+use crate::view::search::{Outcome, SearchView, cause};
+
+pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
+    let mut checks = [workers::check(run, view, scope), delivery::check_rows(run, view)].concat();
+    if let Some(search) = &view.search {
+        return [checks, check_search(search)].concat();
+    }
+    checks.extend(delivery::check(run, view, scope));
+    checks.extend(idle::find_longest(run).filter(|_| !run.spec().is_segmented()).map(idle::Idle::to_check));
+    checks.extend(segments::check(run, scope));
+    checks.extend(planned::check(run, scope));
+    checks
+}
+
+fn check_search(search: &SearchView) -> Vec<Check> {
+    let discarded = search.steps.iter().filter(|step| matches!(step.verdict, StepVerdict::Disturbed(_)));
+    let note = |step: &Step| {
+        let text = format!("the step at {} was discarded: {}", step.rate, cause(step).unwrap_or_default());
+        Check::new(Code::SearchResult, Status::Note, text)
+    };
+    let limited = matches!(search.outcome, Outcome::GeneratorLimited | Outcome::Disturbed).then(|| {
+        let text = format!("the search did not reach the limit of the target: {}", search.conclusion());
+        Check::new(Code::SearchResult, degraded_or_invalid(search.bracket().held.is_none()), text)
+    });
+    discarded.map(note).chain(limited).collect()
+}
+
+/// "100 of 100 users, 99.8 % delivered"
+pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
+    let passed = |text| Check::new(Code::LoadDelivered, Status::Passed, text);
+    if let Some(search) = &view.search {
+        return has_reports(run)
+            .then(|| passed(format!("a search of {}", count_of(search.steps.len() as u64, "step"))));
+    }
+    if run.spec().is_segmented() {
+        let (ended, all) = segments::count(run);
+        return has_reports(run).then(|| passed(format!("{ended} of {all} segments complete")).with_counts(all, ended));
+    }
+    let deliveries = [run.delivery()?].into_iter().chain(run.loads().iter().map(|load| &load.delivery));
+    let percent = deliveries.filter_map(compute_delivered_percent).reduce(f64::min);
+    let iterations = || view.loads.iter().filter_map(|load| load.iterations);
+    let amounts = [
+        (planned::count_users(run), "users"),
+        (view.arrivals.map_or((0, 0), |arrivals| (arrivals.started, arrivals.due)), "arrivals"),
+        ((iterations().map(|one| one.completed).sum(), iterations().map(|one| one.planned).sum()), "iterations"),
+    ];
+    let amounts = amounts.into_iter().filter(|((_, expected), _)| *expected > 0);
+    let mut parts: Vec<_> =
+        amounts.map(|((actual, expected), unit)| format!("{actual} of {expected} {unit}")).collect();
+    parts.extend(percent.map(|percent| format!("{percent:.1} % delivered")));
+    let out_of_rows = view.incidents.users_out_of_rows.0.values().copied().fold(0, u64::saturating_add);
+    parts.extend((out_of_rows > 0).then(|| format!("{} ran out of rows", count_of(out_of_rows, "user"))));
+    let check = passed(if parts.is_empty() { "none was planned".to_owned() } else { parts.join(", ") });
+    Some(check.with_values(100.0, percent.unwrap_or(100.0)))
+}
+
+fn compute_delivered_percent(delivery: &Delivery) -> Option<f64> {
+    let missing_milli = delivery.gaps.iter().map(|gap| gap.missing_milli).fold(0, u64::saturating_add);
+    let delivered_milli = delivery.planned_milli.saturating_sub(missing_milli);
+    (delivery.planned_milli > 0).then(|| 100.0 * delivered_milli as f64 / delivery.planned_milli as f64)
+}

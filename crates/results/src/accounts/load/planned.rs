@@ -1,0 +1,246 @@
+//! Compares the plan with what was asked for: a ramp or the end of the run may cut off a part of it.
+
+use std::collections::BTreeSet;
+
+use akrida_criteria::check_code::Code;
+use akrida_model::plan::arrivals::ArrivalPlan;
+use akrida_model::plan::classes::{self, ClassSequence, ClassShare};
+use akrida_model::plan::loads::ClassLoad;
+use akrida_model::plan::{Plan, Stage};
+use akrida_model::stop_reason::StopReason;
+use akrida_state::command::RunSpec;
+use akrida_state::run::Run;
+
+use crate::accounts::{Scope, unless};
+use crate::check::{Check, Status, to_s};
+
+/// A level counts as reached at this share.
+const REACHED_PERCENT: u128 = 90;
+
+/// With more users, every class that has a share has some.
+const CLASS_SCAN_USERS_MAX: u64 = 65_536;
+
+/// A load shape may change the plan so shortly before its end that the change never takes effect.
+const LAST_EDIT_US: u64 = 1_000_000;
+
+/// Who has made the stages of a plan.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Author {
+    Scenario,
+    Shape,
+    /// Each change by hand withdraws what was asked for before it.
+    Operator,
+}
+
+/// One load of a run, up to an instant.
+struct Load<'s> {
+    plan: &'s Plan,
+    of_classes: Option<&'s ClassLoad>,
+    shares: Vec<ClassShare>,
+    end_us: u64,
+}
+
+pub(super) fn is_reached(actual: u64, expected: u64) -> bool {
+    u128::from(actual) * 100 >= u128::from(expected) * REACHED_PERCENT
+}
+
+fn list_loads(spec: &RunSpec, end_us: u64) -> Vec<Load<'_>> {
+    let load = |plan, of_classes, shares| {
+        let end_us = Plan::ends_at_us(plan).map_or(end_us, |own_us| own_us.min(end_us));
+        Load { plan, of_classes, shares, end_us }
+    };
+    if spec.plan.loads().is_empty() {
+        return vec![load(&spec.plan, None, spec.shares.clone())];
+    }
+    let begun = spec.plan.loads().iter().filter(|one| one.starts_at_us().is_some_and(|at_us| at_us < end_us));
+    begun.map(|one| load(one.plan(), Some(one), one.shares(&spec.shares))).collect()
+}
+
+fn find_end_us(run: &Run) -> u64 {
+    run.plan().ends_at_us().unwrap_or(run.stats().until_us)
+}
+
+/// What a run will fall short of, as far as its specification tells.
+pub(crate) fn predict(spec: &RunSpec, end_us: u64) -> Vec<Check> {
+    let too_late = spec.plan.loads().iter().filter(|load| load.starts_at_us().is_some_and(|at_us| at_us >= end_us));
+    let mut checks = check_unstarted(spec, too_late, ["the run ends before the load of ", " begins"]);
+    // A shape replaces the plan and its end.
+    if end_us < u64::MAX && !spec.gate.as_ref().is_some_and(|gate| gate.has_shape) {
+        checks.extend(check_levels(spec, end_us, Author::Scenario, false));
+        checks.extend(check_warm_up(spec, end_us).filter(|_| spec.warm_up_ms * 1_000 >= end_us));
+    }
+    checks
+}
+
+pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
+    let (spec, end_us, stop_reason) = (run.spec(), find_end_us(run), run.stop_reason());
+    let mut checks = Vec::new();
+    if scope >= Scope::Released && stop_reason == Some(StopReason::RunTime) {
+        let measured_us = end_us.min(run.stats().until_us);
+        let loads =
+            spec.plan.loads().iter().filter(|load| load.starts_at_us().is_none_or(|at_us| at_us >= measured_us));
+        checks = check_unstarted(spec, loads, ["the run ended before the load of ", " began"]);
+    }
+    if scope < Scope::Accounts || spec.is_segmented() || !run.was_launched() {
+        return checks;
+    }
+    let author = match (spec.gate.as_ref().is_some_and(|gate| gate.has_shape), run.edited_at_us()) {
+        (true, _) => Author::Shape,
+        (false, 0) => Author::Scenario,
+        (false, _) => Author::Operator,
+    };
+    // Otherwise the end is the test's own choice, or has a check of its own.
+    let is_cut_off = match stop_reason {
+        Some(StopReason::RunTime | StopReason::Iterations) => true,
+        Some(StopReason::Requested) => spec.run_time_ms.is_none() && author != Author::Shape,
+        // Without a run time that is the usual end, as with a limit of iterations.
+        Some(StopReason::Quit) => author == Author::Shape || spec.run_time_ms.is_some(),
+        _ => false,
+    };
+    checks.extend(check_levels(spec, end_us, author, !is_cut_off));
+    checks.extend(check_warm_up(spec, end_us).filter(|_| run.is_warming_up()));
+    checks.extend(list_loads(spec, end_us).iter().flat_map(|load| load.check_classes(spec)));
+    checks
+}
+
+/// The most users that the closed loads had in their plans, and the most that were asked for.
+pub(super) fn count_users(run: &Run) -> (u64, u64) {
+    let loads = list_loads(run.spec(), find_end_us(run));
+    let closed = loads.iter().filter(|load| load.plan.arrivals().is_none());
+    closed
+        .fold((0, 0), |(reached, wanted), load| (reached + load.peak_users(), wanted + load.cap(load.plan.users_max())))
+}
+
+fn check_unstarted<'s>(
+    spec: &RunSpec,
+    loads: impl Iterator<Item = &'s ClassLoad>,
+    [before, after]: [&str; 2],
+) -> Vec<Check> {
+    let classes = loads.flat_map(|load| &load.classes).filter_map(|class| spec.classes.get(*class));
+    classes.map(|class| Check::listed(Code::LoadNotStarted, Status::Gap, class, [before, class, after])).collect()
+}
+
+fn check_warm_up(spec: &RunSpec, end_us: u64) -> Option<Check> {
+    let (warm_up_s, end_s) = (to_s(spec.warm_up_ms * 1_000), to_s(end_us));
+    let text = format!("the run of {end_s:.0} s ends in its warm-up of {warm_up_s:.0} s, and measures nothing else");
+    (spec.warm_up_ms > 0).then(|| Check::new(Code::WarmUpUnfinished, Status::Gap, text).with_values(warm_up_s, end_s))
+}
+
+fn check_levels(spec: &RunSpec, end_us: u64, author: Author, is_excused: bool) -> Vec<Check> {
+    let mut checks = Vec::new();
+    for load in list_loads(spec, end_us).iter().filter(|load| load.end_us > 0) {
+        let found = match load.plan.arrivals() {
+            Some(arrivals) => [check_rates(arrivals, load.end_us), None],
+            None => [load.check_ramps(author), load.check_stages(author)],
+        };
+        // Such a load ends with its iterations, which are counted.
+        let is_excused = is_excused || load.of_classes.is_some_and(|load| load.iterations.is_some());
+        let classes = load.of_classes.map(|load| {
+            Vec::from_iter(load.classes.iter().filter_map(|class| spec.classes.get(*class).cloned())).join(", ")
+        });
+        for mut check in found.into_iter().flatten() {
+            check.status = unless(is_excused, check.status);
+            if let Some(classes) = &classes {
+                (check.message, check.subject) = (format!("{classes}: {}", check.message), Some(classes.clone()));
+            }
+            checks.push(check);
+        }
+    }
+    checks
+}
+
+impl Load<'_> {
+    /// Classes with fixed counts alone may have fewer users than the plan.
+    fn cap(&self, users: u64) -> u64 {
+        users.min(classes::users_max(&self.shares).unwrap_or(u64::MAX))
+    }
+
+    /// The stages that began, each with its users at its end.
+    fn list_begun(&self) -> Vec<(Stage, u64)> {
+        let stages = self.plan.stages();
+        let ends_us = stages.iter().skip(1).map(|next| next.starts_at_us).chain([self.end_us]);
+        let begun = stages.iter().zip(ends_us).filter(|(stage, _)| stage.starts_at_us < self.end_us);
+        let reached = |end_us: u64| self.cap(self.plan.users_at(end_us.min(self.end_us).saturating_sub(1)));
+        begun.map(|(stage, end_us)| (*stage, reached(end_us))).collect()
+    }
+
+    fn peak_users(&self) -> u64 {
+        self.list_begun().iter().map(|(_, reached)| *reached).max().unwrap_or(0)
+    }
+
+    /// The ramp that falls shortest. One that the next stage continues is judged with that.
+    fn check_ramps(&self, author: Author) -> Option<Check> {
+        let begun = self.list_begun();
+        let is_peak = |at: usize, stage: &Stage| match begun.get(at + 1) {
+            Some((next, _)) => next.to_users < stage.to_users && author != Author::Operator,
+            None => true,
+        };
+        let peaks = begun.iter().enumerate().filter(|(at, (stage, _))| is_peak(*at, stage));
+        let short = peaks.map(|(at, (stage, reached))| (at, stage, *reached, self.cap(stage.to_users)));
+        let (at, stage, reached, wanted) = short
+            .filter(|(.., reached, wanted)| reached < wanted)
+            .min_by_key(|(.., reached, wanted)| u128::from(*reached) * 1_000 / u128::from(*wanted))?;
+        let end = if at + 1 < begun.len() { format!("stage {} ends", at + 1) } else { "the run ends".to_owned() };
+        let rate = stage.rate.as_per_second();
+        let text = format!("only {reached} of {wanted} users start before {end}: the spawn rate is {rate} a second");
+        let status = unless(is_reached(reached, wanted), Status::Gap);
+        Some(Check::new(Code::UsersNotReached, status, text).with_counts(wanted, reached))
+    }
+
+    /// Stages with users that never began. A shape may go on for ever, so only its higher stages count.
+    fn check_stages(&self, author: Author) -> Option<Check> {
+        let (stages, peak) = (self.plan.stages(), self.peak_users());
+        let is_missed = |stage: &Stage| match author {
+            Author::Scenario => stage.starts_at_us >= self.end_us && stage.to_users > 0,
+            Author::Shape => {
+                stage.starts_at_us >= self.end_us.saturating_add(LAST_EDIT_US)
+                    && !is_reached(peak, self.cap(stage.to_users))
+            }
+            Author::Operator => false,
+        };
+        let first = stages.iter().position(is_missed)?;
+        Some(cut_off(stages[first].starts_at_us, self.end_us))
+    }
+
+    fn check_classes(&self, spec: &RunSpec) -> Vec<Check> {
+        let users = self.peak_users();
+        if self.plan.arrivals().is_some() || self.shares.len() < 2 || !(1..CLASS_SCAN_USERS_MAX).contains(&users) {
+            return Vec::new();
+        }
+        let sequence = ClassSequence::new(&self.shares);
+        let used: BTreeSet<_> = (0..users).filter_map(|user| sequence.class_of(user)).collect();
+        let classes = spec.classes.iter().zip(&self.shares).enumerate();
+        let unused =
+            classes.filter(|(at, (_, share))| (share.fixed_count > 0 || share.weight_milli > 0) && !used.contains(at));
+        let note = |(_, (class, _)): (_, (&std::sync::Arc<str>, _))| {
+            Check::listed(Code::ClassWithoutUsers, Status::Note, class, ["too few users to run ", class, ""])
+        };
+        unused.map(note).collect()
+    }
+}
+
+/// A stage with arrivals that never began, or a ramp that the end has cut off.
+fn check_rates(arrivals: &ArrivalPlan, end_us: u64) -> Option<Check> {
+    let starts_us = arrivals.stage_starts();
+    let last_us = arrivals.length().map_or(u64::MAX, |length| length.as_micros() as u64);
+    let spans = starts_us.iter().copied().zip(starts_us.iter().skip(1).copied().chain([last_us]));
+    let (begun, later): (Vec<_>, Vec<_>) = spans.partition(|(from_us, _)| *from_us < end_us);
+    let (peak, rate_before) = (arrivals.peak(), |at_us: u64| arrivals.rate_at(at_us.saturating_sub(1)));
+    // A last ramp down to nothing adds no level.
+    if let Some((from_us, _)) =
+        later.iter().find(|(_, to_us)| rate_before(*to_us).millionths() > peak.millionths() / 100)
+    {
+        return Some(cut_off(*from_us, end_us));
+    }
+    let highest = |(from_us, to_us): &(u64, u64)| arrivals.rate_at(*from_us).max(rate_before(end_us.min(*to_us)));
+    let reached =
+        begun.iter().map(highest).max().filter(|reached| !is_reached(reached.millionths(), peak.millionths()))?;
+    let text = format!("the run ends at {:.1}/s, before the arrival rate reaches {peak}", reached.as_per_second());
+    Some(Check::new(Code::StagesCutOff, Status::Gap, text).with_values(peak.as_per_second(), reached.as_per_second()))
+}
+
+fn cut_off(start_us: u64, end_us: u64) -> Check {
+    let (start_s, end_s) = (to_s(start_us), to_s(end_us));
+    let text = format!("the run ends at {end_s:.0} s, before the stage at {start_s:.0} s begins");
+    Check::new(Code::StagesCutOff, Status::Gap, text).with_values(start_s, end_s)
+}

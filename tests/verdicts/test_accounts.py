@@ -1,0 +1,169 @@
+"""Accounts that the generated runs do not reach: tokens, pools, unsent requests, queries and baselines."""
+
+import contextlib
+import http.server
+import json
+import threading
+import time
+from urllib.parse import parse_qs
+
+import pytest
+from runs import finish, start
+
+LENIENT = "validity: { invalid_lag: 60s, invalid_lost_arrivals: 50% }\n"
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def do_GET(self):
+        form = parse_qs(self.rfile.read(int(self.headers["Content-Length"] or 0)).decode())
+        self.server.received.append(self.path)
+        status, body = self.server.routes.get(self.path, lambda _: (200, {}))(form)
+        content = json.dumps(body).encode()
+        self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%b" % (status, len(content), content))
+
+    do_POST = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+@contextlib.contextmanager
+def serve(routes):
+    """A route gets the form of a request, and returns a status and JSON."""
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.routes, server.received, server.url = routes, [], f"http://127.0.0.1:{server.server_port}"
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield server
+        server.shutdown()
+
+
+def after(seconds, body=None):
+    return lambda _: time.sleep(seconds) or (200, body)
+
+
+def scenario(top, user="wait_time: 50ms", step="get: /"):
+    return f"{LENIENT}{top}\nusers: {{ U: {{ {user}, tasks: {{ t: [ {step} ] }} }} }}"
+
+
+def codes(summary, status):
+    return [check["code"] for check in summary["verdict"]["checks"] if check["status"] == status]
+
+
+def builtin(summary, name):
+    return next(metric for metric in summary["builtin_metrics"] if metric["name"] == f"akrida.{name}")
+
+
+@pytest.mark.parametrize("place", ["process", "cluster"], indirect=True)
+def test_unsent_requests_are_no_throughput_and_do_not_spin(place, tmp_path):
+    login = "on_start: [ { post: /login, extract: { token: $.token } } ]"
+    text = scenario("thresholds: [ 'fail_ratio <= 100%' ]", login, '{ get: /me, auth: { bearer: "{{ token }}" } }')
+    with serve({"/login": lambda _: (429, {})}) as target:
+        summary = place.run(tmp_path, target, text, "-t", "2s")
+    assert summary["totals"]["requests"] == len(target.received) == 1
+    assert 100 <= summary["totals"]["unsent"] <= 130
+    assert codes(summary, "failed") == ["requests_unsent"]
+
+
+def test_a_gap_can_be_accepted_for_one_name(cluster, tmp_path):
+    text = scenario("thresholds: [ fail_ratio < 50% ]", "wait_time: 50ms, on_start: [ post: /login ]")
+    with serve({"/login": lambda _: (401, {})}) as target:
+        arguments = ["-u", "2", "-r", "100", "-t", "2s", "--strict", "--accept-gap"]
+        other = cluster.run(tmp_path, target, text, *arguments, "name_never_succeeded=/other")
+        assert cluster.ask(tmp_path, "follow", "--accept-gap", "name_never_succeeded")[0] == 0
+        accepted = cluster.run(tmp_path, target, text, *arguments, "name_never_succeeded=/login")
+    assert (other["verdict"]["exit_code"], codes(other, "gap")) == (1, ["name_never_succeeded"])
+    assert (accepted["verdict"]["exit_code"], codes(accepted, "accepted")) == (0, ["name_never_succeeded"])
+
+
+@pytest.mark.parametrize(
+    ("top", "arguments", "text"),
+    [
+        ("accept_gaps: [users_not_reaced]", [], "s.yml:2:15"),
+        ("", ["--accept-gap", "users_not_reaced"], "did you mean `users_not_reached`?"),
+        ("", ["-u", "100", "--strict"], "only 3 of 100 users start"),
+    ],
+)
+def test_what_is_knowable_is_rejected_before_the_run(tmp_path, top, arguments, text):
+    (tmp_path / "s.yml").write_text(scenario(top))
+    with serve({}) as target:
+        code, output = finish(start(tmp_path, "--headless", "-f", "s.yml", "-H", target.url, "-t", "3s", *arguments))
+    assert (code, target.received) == (2, []) and text in output, output
+
+
+def test_token_requests_are_counted_and_their_waits_shown_apart(process, tmp_path):
+    def issue(form):
+        if form["grant_type"] == ["refresh_token"]:
+            return 400, {"error": "invalid_grant"}
+        return after(1, {"access_token": "made-up", "refresh_token": "made-up-too", "expires_in": 1})(form)
+
+    auth = "auth: { oauth2: { token_url: /token, client_id: app, username: ann, password: made-up-password } }"
+    with serve({"/token": issue}) as target:
+        summary = process.run(tmp_path, target, scenario(auth), "--arrival-rate", "5/s", "-t", "4s", "-s", "5s")
+    rows = {row["name"]: row for row in summary["endpoints"]}
+    assert rows["/token"]["requests"] == target.received.count("/token")
+    assert "refreshes_rejected" in codes(summary, "note")
+    assert rows["/"]["latency_us"]["max"] / 1000 < builtin(summary, "token_wait")["max"]
+
+
+LOCUSTFILE = """
+import time
+from locust import HttpUser, task
+from urllib3 import PoolManager
+
+class U(HttpUser):
+    pool_manager = PoolManager(maxsize=POOL, block=True)
+
+    @task
+    def get(self):
+        self.client.get("/", auth=lambda request: time.sleep(AUTH) or request)
+"""
+
+
+@pytest.mark.parametrize(
+    ("pool", "auth_s", "status", "code"), [(1, 0, "degraded", "pool_wait"), (4, 1, "gap", "waits_left_out")]
+)
+def test_the_waits_of_a_locustfile_are_named(process, tmp_path, pool, auth_s, status, code):
+    text = LOCUSTFILE.replace("POOL", str(pool)).replace("AUTH", str(auth_s))
+    with serve({"/": after(0.05)}) as target:
+        summary = process.run(tmp_path, target, text, "-u", "4", "-r", "99", "-t", "5s", "--threshold", "p50 < 900ms")
+    assert code in codes(summary, status)
+
+
+def vector(series, **more):
+    result = [{"metric": {"pod": str(pod)}, "value": [0, "5"]} for pod in range(series)]
+    return 200, {"status": "success", "data": {"resultType": "vector", "result": result}, **more}
+
+
+@pytest.mark.parametrize(
+    ("answer", "gaps"),
+    [
+        (lambda number, is_probe: vector(1), []),
+        (lambda number, is_probe: vector(1, warnings=["a store is down"]), ["query_incomplete"]),
+        (lambda number, is_probe: vector(25 if number == 4 else 1), ["query_incomplete"]),
+        (lambda number, is_probe: vector(0 if is_probe else 1), ["query_stale"]),
+        (lambda number, is_probe: vector(0 if is_probe and number < 5 else 1), []),
+    ],
+    ids=["whole", "partial", "refused once", "never scraped", "scraped late"],
+)
+def test_a_query_needs_whole_answers_from_the_run(process, tmp_path, answer, gaps):
+    routes = {"/api/v1/query": lambda form: answer(server.received.count("/api/v1/query"), "lookback_delta" in form)}
+    with serve(routes) as server:
+        top = f"observe: {{ prometheus: '{server.url}', queries: {{ queue: q }} }}\nthresholds: [ max(queue) < 9 ]"
+        summary = process.run(tmp_path, server, scenario(top), "-t", "5s")
+    assert codes(summary, "gap") == gaps
+
+
+def test_a_baseline_is_found_under_another_spelling_and_missed_aloud(cluster, tmp_path):
+    def run(file):
+        arguments = ["-f", file, "-H", target.url, "-t", "1s", "--baseline", "pinned", "--summary-json", "out.json"]
+        finish(start(tmp_path, *cluster.command(), *arguments))
+        return json.loads((tmp_path / "out.json").read_text())
+
+    (tmp_path / "spelt.yml").write_text(scenario(""))
+    with serve({}) as target:
+        first = run("spelt.yml")
+        assert "baseline_missing" in codes(first, "gap")
+        assert cluster.ask(tmp_path, "pin", first["run"]["id"])[0] == 0
+        assert run("./spelt.yml")["comparison"]["base"] == first["run"]["id"]
