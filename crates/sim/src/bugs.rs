@@ -80,10 +80,12 @@ pub enum Bug {
     HideMissed,
     /// Old messages of a dead master count as new contact.
     StaleContact,
+    /// After a power cut, plan time continues where it was.
+    EraseOutage,
 }
 
 impl Bug {
-    pub const ALL: [Self; 35] = [
+    pub const ALL: [Self; 36] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::MisattributeRequests,
@@ -119,6 +121,7 @@ impl Bug {
         Self::RepeatOccurrence,
         Self::HideMissed,
         Self::StaleContact,
+        Self::EraseOutage,
     ];
 
     /// Its name on the command line.
@@ -160,6 +163,7 @@ impl Bug {
             Self::RepeatOccurrence => "repeat-occurrence",
             Self::HideMissed => "hide-missed",
             Self::StaleContact => "stale-contact",
+            Self::EraseOutage => "erase-outage",
         }
     }
 
@@ -193,6 +197,7 @@ impl Bug {
             Self::StayUnavailable => &[Invariant::W],
             Self::RepeatOccurrence | Self::HideMissed => &[Invariant::X],
             Self::StaleContact => &[Invariant::Y],
+            Self::EraseOutage => &[Invariant::Z],
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use fastrand::Rng;
 
+use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};
 use crate::disk::GOOD_WRITE_US;
 use crate::event::{Event, Fault, Node};
@@ -72,6 +73,8 @@ const KINDS: [Kind; 23] = [
 pub(crate) struct Faults {
     kinds: Vec<Kind>,
     every_us: u64,
+    /// Whether the workers go down together with all masters.
+    has_power_cuts: bool,
     pub(crate) are_over: bool,
 }
 
@@ -83,7 +86,9 @@ impl Faults {
         if kinds.is_empty() {
             kinds.push(Kind::Nothing);
         }
-        Self { kinds, every_us: random.u64(SECOND..4 * SECOND), are_over: false }
+        let every_us = random.u64(SECOND..4 * SECOND);
+        // Not drawn by itself, so that the other seeds keep their course.
+        Self { kinds, every_us, has_power_cuts: every_us.is_multiple_of(3), are_over: false }
     }
 }
 
@@ -133,6 +138,7 @@ impl World {
             Kind::PauseMaster => self.pause(Node::Master(master), 14 * SECOND),
             Kind::PauseWorker => self.pause(Node::Worker(worker), 20 * SECOND),
             Kind::CrashMaster => self.crash(Node::Master(master)),
+            Kind::CrashAllMasters if self.faults.has_power_cuts => self.cut_power(),
             Kind::CrashAllMasters => (0..self.masters.len()).for_each(|at| self.crash(Node::Master(at))),
             Kind::CrashWorker => self.crash(Node::Worker(worker)),
             Kind::RetireWorker => {
@@ -145,6 +151,7 @@ impl World {
                 let hours = self.random.bool();
                 let jump_ms = self.random.i64(-1_000..=1_000) * if hours { 3_600 } else { 10 };
                 self.masters[master].clock.wall_ahead_ms += jump_ms;
+                self.oracle.outages.has_clock_jumped = true;
             }
             Kind::Members => self.change_members(),
             Kind::CutAllWorkers => {
@@ -293,6 +300,23 @@ impl World {
         let wait_us = if self.random.u32(..4) == 0 { 1..100 * MS } else { 200 * MS..12 * SECOND };
         let wait_us = self.random.u64(wait_us);
         self.schedule.after(wait_us, Event::Start(node));
+    }
+
+    /// All processes die at once, and start again together.
+    fn cut_power(&mut self) {
+        let outage_us = self.random.u64(SECOND..30 * SECOND);
+        for node in self.all_nodes() {
+            match node {
+                Node::Master(at) => self.crash_master(at, false),
+                Node::Worker(at) => self.end_worker(at, false),
+            }
+            let wait_us = outage_us + self.random.u64(..SECOND);
+            self.schedule.after(wait_us, Event::Start(node));
+        }
+        self.oracle.outages.note_power_cut();
+        if self.bug == Some(Bug::EraseOutage) {
+            self.masters.iter_mut().for_each(|master| master.clock.wall_ahead_ms -= (outage_us / MS) as i64);
+        }
     }
 
     /// A master has written a vote.

@@ -13,7 +13,7 @@ use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 use akrida_wire::PlanTime;
 
-use super::plan_clock::ReportedTimes;
+use super::plan_clock::{Reading, ReportedTimes};
 use super::{At, Coordinator, Output};
 use crate::limits;
 
@@ -100,9 +100,9 @@ impl Coordinator {
         if let Some(run) = at.run(id)
             && !self.control(id, at).clock.is_settled()
         {
-            self.control(id, at)
-                .clock
-                .settle(ReportedTimes { live: run.live().count(), until_us: run.stats().until_us }, at.now);
+            let (live, until_us) = (run.live().count(), run.stats().until_us);
+            let known = ReportedTimes { live, until_us, has_lost_workers: !run.losses().is_empty() };
+            self.control(id, at).clock.settle(known, at.now);
         }
     }
 
@@ -194,10 +194,20 @@ impl Coordinator {
         self.plan_us(run, at.now.mono_us).map(|plan_us| plan_us.max(0) as u64)
     }
 
-    /// Plan time of a run under load, as far as it is known.
-    pub(super) fn plan_time(&self, run: RunId, at: At<'_>) -> Option<PlanTime> {
-        at.run(run).filter(|run| run.was_launched())?;
-        Some(PlanTime { run, plan_us: self.plan_us(run, at.now.mono_us)? })
+    /// Plan time for a worker that has yet to launch. After an outage of all workers only the wall clock has measured it:
+    /// continuing from the statistics would erase the outage, and resume a run whose time is over.
+    pub(super) fn plan_time(&self, id: RunId, at: At<'_>) -> Option<PlanTime> {
+        let run = at.run(id).filter(|run| run.was_launched())?;
+        let plan_us = match self.runs.get(&id)?.clock.read(id, at.now.mono_us) {
+            Reading::Confirmed(plan_us) => plan_us,
+            Reading::Estimated(least_us) => {
+                let by_wall_clock_us = at.now.unix_ms.saturating_sub(run.started_unix_ms()).saturating_mul(1_000);
+                let end_us = run.plan().ends_at_us().unwrap_or(u64::MAX);
+                least_us.max(i64::try_from(by_wall_clock_us.min(end_us)).unwrap_or(least_us))
+            }
+            Reading::Unknown => return None,
+        };
+        Some(PlanTime { run: id, plan_us })
     }
 
     /// Takes slots from workers that have said that they gave them up.

@@ -134,7 +134,7 @@ impl Coordinator {
     }
 
     fn launch_message(&mut self, worker: &WorkerId, run: &Run, at: At<'_>) -> Option<Output> {
-        let plan_us = self.plan_us(run.id(), at.now.mono_us)?;
+        let plan_us = self.plan_time(run.id(), at)?.plan_us;
         let session = self.sessions.get_mut(worker)?;
         if session.in_run(run.id()).is_some_and(|running| running.plan_us.is_some()) {
             return None;

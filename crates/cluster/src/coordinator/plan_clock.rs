@@ -54,6 +54,8 @@ pub(super) struct ReportedTimes {
     pub(super) live: usize,
     /// Up to where there are statistics.
     pub(super) until_us: u64,
+    /// If so, the load may have begun although there are none.
+    pub(super) has_lost_workers: bool,
 }
 
 impl PlanClock {
@@ -112,7 +114,7 @@ impl PlanClock {
         let has_waited = self.confirmed().is_none() && waited_us >= limits::PLAN_TIME_WAIT.as_micros() as u64;
         if majority || (has_waited && !self.reports.is_empty()) {
             let unconfirmed = || match known.until_us {
-                0 => ahead(now),
+                0 if !known.has_lost_workers => ahead(now),
                 until_us => from_statistics(until_us, now),
             };
             self.anchor = self.median().or(self.anchor).or_else(|| Some(unconfirmed()));

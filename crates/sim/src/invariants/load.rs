@@ -10,7 +10,9 @@ use akrida_model::ids::RunId;
 use akrida_model::plan::slots::SLOTS_U64;
 use akrida_model::stop_reason::StopReason;
 use akrida_results::validity::Verdict;
+use akrida_results::verdict::evaluate;
 use akrida_results::view::RunView;
+use akrida_state::gate::Gate;
 use akrida_state::run::{Run, RunPhase};
 
 use super::ledger::Ledger;
@@ -73,10 +75,10 @@ impl LoadWatch {
             None => Ok(()),
         };
         self.seconds.retain(|(of, _), _| *of != id);
-        outcome.map_err(|what| (Invariant::P, format!("run {id}: {what}")))
+        outcome.map_err(|(invariant, what)| (invariant, format!("run {id}: {what}")))
     }
 
-    fn check(&self, run: &Run, since_us: u64, ledger: &Ledger, counts: &mut Counts) -> Result<(), String> {
+    fn check(&self, run: &Run, since_us: u64, ledger: &Ledger, counts: &mut Counts) -> Result<(), (Invariant, String)> {
         let until_us = run.stats().until_us;
         let planned_end_us = run.plan().ends_at_us().unwrap_or(until_us);
         let is_cut_short = run.stop_reason() == Some(StopReason::WorkerLost);
@@ -103,16 +105,28 @@ impl LoadWatch {
         let slack = 2.0 * peak;
         let reported = shortfall.map_or(0.0, |shortfall| shortfall.missing);
         if !(missing.least - slack..=missing.most + slack).contains(&reported) {
-            return Err(format!("{reported} is reported missing of {planned}, and the truth is {missing:?}"));
+            return Err((
+                Invariant::P,
+                format!("{reported} is reported missing of {planned}, and the truth is {missing:?}"),
+            ));
         }
         if missing.least > slack && unreported.len() > 2 {
-            return Err(format!("no interval of {shortfall:?} has the seconds {unreported:?}, which had no load"));
+            return Err((
+                Invariant::P,
+                format!("no interval of {shortfall:?} has the seconds {unreported:?}, which had no load"),
+            ));
         }
         if missing.least > LARGE_SHARE * planned + slack {
             counts.large_shortfalls += 1;
+            if evaluate(&view, &Gate { is_strict: true, ..Gate::default() }, None).has_passed() {
+                return Err((Invariant::Z, format!("{missing:?} of {planned} is missing, and a strict gate passes")));
+            }
             let is_reason = |(verdict, text): &(Verdict, String)| *verdict == Verdict::Invalid && text.contains("plan");
             if !view.validity.reasons.iter().any(is_reason) {
-                return Err(format!("{missing:?} of {planned} is missing, and that is not INVALID: {shortfall:?}"));
+                return Err((
+                    Invariant::P,
+                    format!("{missing:?} of {planned} is missing, and that is not INVALID: {shortfall:?}"),
+                ));
             }
         }
         Ok(())

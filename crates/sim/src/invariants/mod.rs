@@ -13,6 +13,7 @@ pub(crate) mod load;
 pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod occurrences;
+mod outages;
 mod ownership;
 pub(crate) mod report;
 pub(crate) mod rows;
@@ -71,6 +72,7 @@ pub(crate) struct Oracle {
     pub(crate) hooks: HookWatch,
     pub(crate) hosts: HostWatch,
     pub(crate) load: LoadWatch,
+    pub(crate) outages: outages::OutageWatch,
     pub(crate) timestamps: timestamps::TimestampWatch,
     pub(crate) iterations: IterationWatch,
     pub(crate) sharing: SharingWatch,
@@ -136,6 +138,8 @@ impl Oracle {
             self.check(hooked);
             let delivered = self.load.applied(run, &self.ledger, &mut self.counts);
             self.check(delivered);
+            let timed = self.outages.applied(run);
+            self.check(timed);
             let counted = self.iterations.applied(run, &mut self.counts);
             self.check(counted);
         }

@@ -58,6 +58,8 @@ pub enum Invariant {
     X,
     /// No accepted membership change loses the quorum.
     Y,
+    /// A run that passes a strict gate has delivered its load, by true time: no power cut is missing from plan time.
+    Z,
 }
 
 /// A rule was broken.

@@ -114,6 +114,7 @@ impl World {
             self.oracle.load.record((load.run, load.position), plan_us(since_us), plan_us(mono_us), load.level());
             let origin_us = self.schedule.now_us().saturating_sub(plan_us(mono_us));
             self.oracle.timestamps.record_origin(load.run, load.position, origin_us);
+            self.oracle.outages.record(load.run, load.position, plan_us(mono_us), self.schedule.now_us());
         }
     }
 

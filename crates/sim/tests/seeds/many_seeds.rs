@@ -110,6 +110,11 @@ fn users_that_go_on_after_a_pause_without_a_lease_are_caught() {
 }
 
 #[test]
+fn a_power_cut_that_plan_time_leaves_out_is_caught() {
+    is_caught(Bug::EraseOutage);
+}
+
+#[test]
 fn commands_that_are_dated_back_into_an_outage_are_caught() {
     is_caught(Bug::BackdateCommands);
 }

@@ -8,7 +8,7 @@ fn now(mono_us: u64) -> Now {
 }
 
 fn known(live: usize, until_us: u64) -> ReportedTimes {
-    ReportedTimes { live, until_us }
+    ReportedTimes { live, until_us, has_lost_workers: false }
 }
 
 #[test]
@@ -135,6 +135,17 @@ fn a_stop_without_workers_goes_by_the_wall_clock_and_never_prolongs_the_load() {
         leader.advance(Duration::ZERO);
         leader.commit_all();
         assert_eq!(leader.run().plan().ends_at_us(), Some(corrected_s * 1_000_000));
+    }
+}
+
+#[test]
+fn after_an_outage_of_all_workers_a_new_one_launches_by_the_wall_clock() {
+    for (wall_s, expected_s) in [(7_200, 7_210), (-500, 3)] {
+        let mut leader = after_outage(wall_s);
+        leader.advance(limits::PLAN_TIME_GUESS_AFTER);
+        let at = At { now: leader.now, state: &leader.state };
+        let plan_s = leader.coordinator.plan_time(RUN, at).map(|time| time.plan_us / 1_000_000);
+        assert!(plan_s.is_some_and(|plan_s| plan_s.abs_diff(expected_s) <= 1), "{plan_s:?}");
     }
 }
 
