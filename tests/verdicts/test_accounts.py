@@ -92,6 +92,13 @@ def test_what_is_knowable_is_rejected_before_the_run(tmp_path, top, arguments, t
     assert (code, target.received) == (2, []) and text in output, output
 
 
+def test_a_search_does_not_hide_a_name_without_successes(process, tmp_path):
+    top = "load: { search: { arrival_rate: 10/s..20/s, step_for: 4s } }\nthresholds: [ fail_ratio < 90% ]"
+    with serve({"/pay": lambda _: (500, {})}) as target:
+        summary = process.run(tmp_path, target, scenario(top, "weight: 1", "get: /, get: /pay"))
+    assert "name_never_succeeded" in codes(summary, "gap")
+
+
 def test_token_requests_are_counted_and_their_waits_shown_apart(process, tmp_path):
     def issue(form):
         if form["grant_type"] == ["refresh_token"]:

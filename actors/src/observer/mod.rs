@@ -13,7 +13,7 @@ use akrida_http::allowed_hosts::AllowedHost;
 use akrida_model::observe::{ObserveSpec, ServerAccess};
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::measurements::Measurements;
-use akrida_model::stats::metrics::{MetricKind, MetricValues};
+use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_model::stats::observed::{Freshness, TEXT_CHARS_MAX};
 use akrida_tls::client::TlsOptions;
 use akrida_users::clock::PlanClock;
@@ -142,13 +142,16 @@ impl Shared {
         }
     }
 
-    /// An answer has the time of the query, not that of its samples. Without a sample since the start of the run, a lookback
-    /// to that instant leaves the result empty.
+    /// An answer has the time of the query, not that of its samples. Any server tells their age for a plain selector. For any
+    /// query, one that knows the lookback leaves out the samples from before the run.
     async fn probe_freshness(&self, query: &str, since_start: Duration) -> Freshness {
-        match self.server.query(query, Some(since_start)).await {
-            Ok(_) => Freshness::Fresh,
+        let is_older = |(_, offset_s): &(_, Fixed)| offset_s.to_f64() < -since_start.as_secs_f64();
+        match self.server.query(&format!("timestamp({query}\n) - time()"), Some(since_start)).await {
+            Ok(answer) if answer.values.iter().all(is_older) => Freshness::Stale,
             Err(QueryError::Empty) => Freshness::Stale,
-            Err(_) => Freshness::Unknown,
+            // A scalar has no timestamp.
+            Ok(_) | Err(QueryError::Invalid(_)) => Freshness::Fresh,
+            Err(QueryError::Refused(_) | QueryError::Unavailable(_)) => Freshness::Unknown,
         }
     }
 

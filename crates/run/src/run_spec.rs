@@ -190,7 +190,9 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, features: &Features) 
         warnings.push(format!("--seed does not seed {runtime}'s random numbers"));
     }
     // The flag has rejected invalid ones.
-    let thresholds = [scenario.thresholds.clone(), params.parse_thresholds().unwrap_or_default()].concat();
+    let mut thresholds = [scenario.thresholds.clone(), params.parse_thresholds().unwrap_or_default()].concat();
+    let queries = params.parse_observe(scenario.observe.spec.clone()).ok().flatten().unwrap_or_default().queries;
+    thresholds.retain(|threshold| threshold.target.as_ref().is_none_or(|name| !queries.contains_key(name)));
     if params.observe_url.is_some() && params.observe.is_empty() && scenario.observe.spec.queries.is_empty() {
         warnings.push("--observe-url has no effect without a query".to_owned());
     }

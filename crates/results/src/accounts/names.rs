@@ -6,10 +6,11 @@ use akrida_criteria::check_code::Code;
 use akrida_model::stats::breakdown::Point;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::omissions::Omission;
-use akrida_state::run::Run;
+use akrida_model::stats::unanswered::RequestState;
+use akrida_state::run::{Run, RunPhase};
 
 use super::{Scope, has_reports, stalls, unless};
-use crate::check::{Check, Status, to_s};
+use crate::check::{Check, Status, list, to_s};
 
 /// So many failures without a success are no chance, whatever the other names do.
 const NEVER_FAILURES_SURE: u64 = 10;
@@ -53,19 +54,30 @@ fn list_names(run: &Run) -> Vec<Name<'_>> {
 
 pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     let mut checks = if scope >= Scope::Released { stalls::check(run) } else { Vec::new() };
-    if scope == Scope::Accounts {
+    if run.keeps_accounts() && run.phase() == RunPhase::Ended {
         let names = list_names(run);
         checks.extend(check_never_succeeded(run, &names));
-        checks.extend(check_stopped(run, &names));
+        // A search ends with an overloaded target on purpose.
+        if scope != Scope::Search {
+            checks.extend(check_stopped(run, &names));
+        }
     }
     checks
 }
 
-/// "12 of 12 succeeded"
+/// "12 of 12 had successes; still streaming: GET /events"
 pub(super) fn summarize(run: &Run) -> Option<Check> {
     let names = list_names(run);
     let (all, good) = (names.len() as u64, names.iter().filter(|name| name.failures < name.requests).count() as u64);
-    let check = Check::new(Code::NamesSucceeded, Status::Passed, format!("{good} of {all} had successes"));
+    let mut text = format!("{good} of {all} had successes");
+    let ended: BTreeSet<_> = names.iter().map(|name| name.key).collect();
+    let open = run.stats().total.unanswered.0.iter().filter(|(key, _)| !ended.contains(key));
+    let (streaming, waiting): (Vec<_>, Vec<_>) =
+        open.partition(|(_, row)| row.ages.contains_key(&RequestState::Streaming));
+    for (rows, what) in [(streaming, "still streaming"), (waiting, "still waiting")] {
+        text.extend(list(rows.iter().map(|(key, _)| key.to_string())).map(|names| format!("; {what}: {names}")));
+    }
+    let check = Check::new(Code::NamesSucceeded, Status::Passed, text);
     has_reports(run).then(|| check.with_counts(all, good))
 }
 

@@ -46,8 +46,9 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
         .map(|(_, count)| count)
         .fold(total.omissions.count_unsent(|_| true), u64::saturating_add);
     let sent = ended.saturating_add(unanswered);
-    let mut text = format!("{sent} sent, {} failed", view.total.failures);
-    // A script reports only whole iterations as interrupted.
+    // A script reports only whole iterations as interrupted, and not the requests that they had in flight.
+    let verb = if run.spec().is_segmented() { "ended" } else { "sent" };
+    let mut text = format!("{sent} {verb}, {} failed", view.total.failures);
     let rest = [
         (unanswered, "unanswered", !run.spec().is_segmented()),
         (
@@ -56,7 +57,7 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
             run.spec().is_segmented() && !run.has_older_worker(),
         ),
         (unsent, "unsent", unsent > 0),
-        (total.count(&AUTH_RETRIES), "more rejected and sent again with credentials", total.count(&AUTH_RETRIES) > 0),
+        (total.count(&AUTH_RETRIES), "more rejected for their credentials", total.count(&AUTH_RETRIES) > 0),
     ];
     text.extend(rest.iter().filter(|(.., is_shown)| *is_shown).map(|(count, what, _)| format!(", {count} {what}")));
     let check = Check::new(Code::RequestsCounted, Status::Passed, text).with_counts(sent.saturating_add(unsent), ended);
@@ -169,7 +170,7 @@ fn check_iterations(total: &Measurements) -> Option<Check> {
     let stalls = total.times(&ITERATION_STALLS)?;
     let (count, longest_s) = (count_of(stalls.count(), "iteration"), to_s(stalls.max_us()?));
     let text = format!(
-        "{count} had been without progress for up to {longest_s:.1} s when interrupted: requests hung, or a sleep outlasts the run"
+        "{count} had been without progress for up to {longest_s:.1} s when interrupted: requests hung, or an unusually long sleep outlasts the run"
     );
     Some(Check::new(Code::IterationsInterrupted, Status::Gap, text).with_counts(0, stalls.count()))
 }

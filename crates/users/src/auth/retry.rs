@@ -7,6 +7,7 @@ use akrida_model::stats::metrics::builtin::AUTH_RETRIES;
 
 use crate::flow::Flow;
 use crate::runner::Runner;
+use crate::shared::context::SharedContext;
 use crate::steps::request_program::RequestProgram;
 
 /// The request of a step, in any protocol.
@@ -65,11 +66,8 @@ impl Runner {
         step: S,
         rejected: S::Reply,
     ) -> Result<S::Reply, Flow> {
-        match self.authorize().await {
-            Flow::Continue => {
-                self.count_auth_retry();
-                self.send_with_credentials(step).await
-            }
+        match self.authorize_for(1).await {
+            Flow::Continue => self.send_with_credentials(step).await,
             flow => {
                 step.record_rejection(self, &rejected);
                 Err(flow)
@@ -87,8 +85,9 @@ impl Runner {
         !self.authorizing && !self.program.classes[self.spec.class].on_unauthorized.is_empty()
     }
 
-    /// Runs `on_unauthorized`.
-    pub(crate) async fn authorize(&mut self) -> Flow {
+    /// Runs `on_unauthorized` for so many rejected answers. If it fails, the caller records them as samples.
+    pub(crate) async fn authorize_for(&mut self, count: u64) -> Flow {
+        let mut rejected = RejectedAnswers { context: Rc::clone(&self.context), count };
         let program = Rc::clone(&self.program);
         self.context.show(&Event::Begins("on_unauthorized"));
         // The lag is that of the refused request, not of those that log in.
@@ -97,6 +96,23 @@ impl Runner {
         let flow = self.run_steps(&program.classes[self.spec.class].on_unauthorized).await;
         self.authorizing = false;
         self.put_lag_back(lag_us);
+        if flow != Flow::Continue {
+            rejected.count = 0;
+        }
         flow
+    }
+}
+
+/// Counts answers that are no samples when it is dropped, so also if their user is cut off while it logs in.
+struct RejectedAnswers {
+    context: SharedContext,
+    count: u64,
+}
+
+impl Drop for RejectedAnswers {
+    fn drop(&mut self) {
+        if let Ok(mut recorder) = self.context.recorder.try_borrow_mut() {
+            recorder.add(&AUTH_RETRIES, self.count);
+        }
     }
 }

@@ -73,10 +73,9 @@ impl Runner {
         let mut refused = batch.refused.take().unwrap_or_default();
         refused.sort_by_key(|(queued, _)| queued.index);
         if flow == Flow::Continue && !refused.is_empty() {
-            flow = self.authorize().await;
+            flow = self.authorize_for(refused.len() as u64).await;
             if flow == Flow::Continue {
                 let queue: Vec<_> = refused.drain(..).map(|(queued, _)| queued).collect();
-                queue.iter().for_each(|_| self.count_auth_retry());
                 flow = self.send_batch(&queue, *concurrency, &mut batch).await;
             }
         }

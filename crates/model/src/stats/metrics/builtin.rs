@@ -34,7 +34,7 @@ pub const UNFINISHED_TASKS: Builtin = Builtin::counter("akrida.unfinished_tasks"
 pub const UNSENT: Builtin = Builtin::sum("akrida.unsent", |all| all.omissions.count_unsent(|_| true));
 /// Pauses of users that did nothing but fail before any request.
 pub const BUSY_LOOP_PAUSES: Builtin = Builtin::counter("akrida.busy_loop_pauses");
-/// Requests that were sent again after a digest challenge or `on_unauthorized`. Only the second answer is a sample.
+/// Answers that are no samples, since their request is sent again with other credentials.
 pub const AUTH_RETRIES: Builtin = Builtin::counter("akrida.auth_retries");
 /// OAuth 2 refresh tokens that the provider rejected.
 pub const REJECTED_REFRESHES: Builtin = Builtin::counter("akrida.rejected_refreshes");

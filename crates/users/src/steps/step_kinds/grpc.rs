@@ -172,9 +172,8 @@ impl GrpcProgram {
             None => {
                 let mut found = user.reflect(head, &self.step.name).await?;
                 if matches!(found, Err(CallError::Unauthenticated(_))) && user.can_authorize() {
-                    match Box::pin(user.authorize()).await {
+                    match Box::pin(user.authorize_for(1)).await {
                         Flow::Continue => {
-                            user.count_auth_retry();
                             *head = self.head(user)?.1;
                             found = user.reflect(head, &self.step.name).await?;
                         }
