@@ -40,7 +40,11 @@ def counts(draw, outcome):
     if outcome.event_at is not None and incidents["lost_workers"]:
         # A process can lose only what it sent before it ended.
         certain_from = max(certain_from, outcome.event_at + SLACK_S)
-    least = sum(request.at >= certain_from for request in log) - totals["interrupted"] - incidents["audit"]["lost"]
+    # An iteration of k6 has at most one request in flight here.
+    builtins = outcome.summary.get("builtin_metrics", [])
+    of_k6 = sum(metric["value"] for metric in builtins if metric["name"] == "akrida.interrupted_iterations")
+    stated = totals["interrupted"] + of_k6 + incidents["audit"]["lost"]
+    least = sum(request.at >= certain_from for request in log) - stated
     if not least <= totals["requests"] <= most:
         yield f"the report has {totals['requests']} requests and {totals['interrupted']} unanswered, the log {len(log)}"
 
