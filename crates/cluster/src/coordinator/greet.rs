@@ -112,6 +112,10 @@ impl Coordinator {
     pub(super) fn begin(&mut self, worker: &WorkerId, run: &Run, position: usize, at: At<'_>) -> Vec<Output> {
         let (settings, mut has_bundle) = (&run.spec().settings, false);
         if let Some(session) = self.sessions.get_mut(worker) {
+            // A restarted process that has said hello would keep its predecessor's position when it gets its own.
+            if session.incarnation != run.participants()[position].incarnation {
+                return Vec::new();
+            }
             has_bundle = session.in_run(run.id()).is_some();
             session.begin(run.id(), at.now);
         }

@@ -125,3 +125,21 @@ fn a_worker_that_would_ignore_a_setting_is_excluded_by_its_name() {
     assert_eq!(excluded, ["old: its version does not support `seed`: upgrade it"]);
     assert_eq!(["new", "old"].map(|name| begins(&leader.told(name)).len()), [1, 0]);
 }
+
+#[test]
+fn a_restarted_worker_does_not_get_the_position_of_its_previous_incarnation() {
+    let mut leader = Leader::new(Settings::default());
+    ["a", "b"].iter().for_each(|name| leader.hello(name, 1, None));
+    leader.commit_all();
+    leader.order(OperatorCommand::Start(RUN, spec(endless()))).expect("starts");
+    leader.hello("b", 2, None);
+    leader.commit_all();
+
+    let is_restarted = |position: usize| leader.run().participants()[position].incarnation == Incarnation(2);
+    let begins = leader.sent.iter().filter_map(|(to, message)| match message {
+        ToWorker::Begin(assignment) => Some((to.0.as_ref(), is_restarted(assignment.position))),
+        _ => None,
+    });
+    let begins: Vec<_> = begins.collect();
+    assert!(begins.contains(&("a", false)) && !begins.contains(&("b", false)), "{begins:?}");
+}
