@@ -63,6 +63,11 @@ impl Check {
         Self { subject: Some(subject.to_string()), ..self }
     }
 
+    /// The check of one of several loads, which is named by its classes.
+    pub(crate) fn of_load(self, classes: &str) -> Self {
+        Self { message: format!("{classes}: {}", self.message), ..self }.about(classes)
+    }
+
     pub(crate) fn with_values(self, expected: f64, actual: f64) -> Self {
         Self { expected: Some(expected), actual: Some(actual), ..self }
     }

@@ -40,7 +40,7 @@ impl Evidence {
             load::check(run, view, scope),
             requests::check(run, scope),
             names::check(run, scope),
-            time::check(run, scope),
+            time::check(run, view, scope),
             criteria::check(run, view, scope),
         ]
         .concat();
@@ -69,7 +69,9 @@ fn unless(is_accepted: bool, status: Status) -> Status {
     if is_accepted { Status::Note } else { status }
 }
 
-fn degraded_or_invalid(is_invalid: bool) -> Status {
+/// A loss degrades a run, and invalidates it beyond a share of what was due.
+fn judge_loss(lost: u64, due: u64, invalid_ppm: u64) -> Status {
+    let is_invalid = u128::from(lost) * 1_000_000 > u128::from(due) * u128::from(invalid_ppm);
     if is_invalid { Status::Invalid } else { Status::Degraded }
 }
 

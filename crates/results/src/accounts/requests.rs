@@ -13,7 +13,7 @@ use akrida_model::stop_reason::StopReason;
 use akrida_state::limits::GENERATOR_ERRORS_INVALID_PERMILLE;
 use akrida_state::run::Run;
 
-use super::{Scope, count_of, degraded_or_invalid, has_reports};
+use super::{Scope, count_of, has_reports, judge_loss};
 use crate::check::{Check, Status, to_s};
 use crate::view::RunView;
 use crate::view::silence::Silence;
@@ -78,10 +78,10 @@ fn check_generator(total: &Measurements) -> impl Iterator<Item = Check> {
     let count = list_generator_errors(total).map(|(_, count)| count).fold(0, u64::saturating_add);
     let unsent = (count > 0).then(|| {
         let attempted = total.requests().saturating_add(count);
-        let is_invalid = count.saturating_mul(1_000) > attempted.saturating_mul(GENERATOR_ERRORS_INVALID_PERMILLE);
+        let status = judge_loss(count, attempted, GENERATOR_ERRORS_INVALID_PERMILLE * 1_000);
         let kinds: Vec<_> = list_generator_errors(total).map(|(kind, count)| format!("{kind} ({count})")).collect();
         let text = format!("the generator could not send {}: {}", count_of(count, "request"), kinds.join(", "));
-        Check::new(Code::GeneratorLimit, degraded_or_invalid(is_invalid), text).with_counts(0, count)
+        Check::new(Code::GeneratorLimit, status, text).with_counts(0, count)
     });
     lost.into_iter().chain(unsent)
 }
@@ -209,10 +209,10 @@ fn check_detail(total: &Measurements) -> impl Iterator<Item = Check> {
 fn describe_overflow(total: &Measurements, kind: EndpointKind) -> Option<String> {
     let count = total.endpoints.get(&EndpointKey::other(kind))?.requests();
     let what = if kind == EndpointKind::Request { "request" } else { "transaction" };
-    let (plural, limit) = (if count == 1 { "" } else { "s" }, total.resolution.names_limit());
+    let limit = total.resolution.names_limit();
     let can_raise = total.resolution.max_names > 0 && limit < ENDPOINTS_MAX;
     let advice = if can_raise { "use fewer names, or raise --max-names" } else { "use fewer names" };
-    Some(format!("more than {limit} names: {count} {what}{plural} counted under {OTHER}; {advice}"))
+    Some(format!("more than {limit} names: {} counted under {OTHER}; {advice}", count_of(count, what)))
 }
 
 #[cfg(test)]

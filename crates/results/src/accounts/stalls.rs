@@ -37,8 +37,7 @@ struct Overdue {
 
 /// Endpoints that have stalled fail the run. Other overdue requests are a gap: no figure has their outcome.
 pub(super) fn check(run: &Run) -> Vec<Check> {
-    let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
-    let overdue = find_all_overdue(run, measured_us);
+    let (measured_us, overdue) = (find_measured_us(run), find_all_overdue(run));
     let last_answers_us = find_last_answers_us(run, &overdue);
     let of_names = overdue.iter().map(|(key, overdue)| {
         let (code, status, before) = if overdue.is_stall(last_answers_us.get(*key).copied(), measured_us) {
@@ -125,17 +124,20 @@ impl Overdue {
     fn describe(&self, key: &EndpointKey) -> String {
         let Self { count, answered, oldest_us, .. } = self;
         let hint = if *answered == 0 { ": if it is only slow, raise --stop-timeout" } else { "" };
-        format!("{key} ({count} unanswered for up to {:.1} s, {answered} ended{hint})", *oldest_us as f64 / 1e6)
+        format!("{key} ({count} unanswered for up to {:.1} s, {answered} ended{hint})", to_s(*oldest_us))
     }
 }
 
 /// The overdue requests by name.
 pub(crate) fn count_overdue(run: &Run) -> BTreeMap<&EndpointKey, u64> {
-    let measured_us = run.measured_until_us().saturating_sub(run.stats().since_us);
-    find_all_overdue(run, measured_us).into_iter().map(|(key, overdue)| (key, overdue.count)).collect()
+    find_all_overdue(run).into_iter().map(|(key, overdue)| (key, overdue.count)).collect()
 }
 
-fn find_all_overdue(run: &Run, measured_us: u64) -> BTreeMap<&EndpointKey, Overdue> {
-    let rows = run.stats().total.unanswered.0.iter();
+fn find_measured_us(run: &Run) -> u64 {
+    run.measured_until_us().saturating_sub(run.stats().since_us)
+}
+
+fn find_all_overdue(run: &Run) -> BTreeMap<&EndpointKey, Overdue> {
+    let (rows, measured_us) = (run.stats().total.unanswered.0.iter(), find_measured_us(run));
     rows.filter_map(|(key, row)| Some((key, find_overdue(run, key, row, measured_us)?))).collect()
 }

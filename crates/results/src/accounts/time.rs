@@ -13,11 +13,12 @@ use akrida_state::run::Run;
 
 use super::{Scope, count_of, has_reports, unless};
 use crate::check::{Check, Status, to_s};
+use crate::view::RunView;
 
 /// Waits for a pooled connection degrade a run if they are more than this share of all response times.
 const POOL_WAIT_DEGRADED_PERCENT: f64 = 10.0;
 
-pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
+pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
     let (stats, limits) = (run.stats(), run.spec().validity);
     let mut checks = Vec::new();
     if scope >= Scope::Active {
@@ -25,7 +26,9 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
         checks.extend(check_cpu(stats, limits.accepted.cpu));
     }
     if scope == Scope::Accounts {
-        checks.extend(check_pool(&stats.total).into_iter().chain(check_replies(&stats.total)).chain(check_waits(run)));
+        checks.extend(
+            check_pool(&stats.total).into_iter().chain(check_replies(&stats.total)).chain(check_waits(run, view)),
+        );
     }
     checks
 }
@@ -114,9 +117,9 @@ fn check_pool(total: &Measurements) -> Option<Check> {
     Some(Check::new(Code::PoolWait, status, text).with_values(POOL_WAIT_DEGRADED_PERCENT, percent))
 }
 
-fn check_waits(run: &Run) -> Vec<Check> {
+fn check_waits(run: &Run, view: &RunView) -> Vec<Check> {
     let thresholds = run.spec().thresholds.iter().filter(|threshold| threshold.is_broken_by_waits(run.stats()));
-    let kept = || run.threshold_results().into_iter().filter(|result| result.verdict.is_kept());
+    let kept = || view.thresholds.iter().filter(|result| result.verdict.is_kept());
     let after = " would fail in Locust, which also counts the time in auth objects, in hooks and between retries";
     let hidden = thresholds.filter(|threshold| kept().any(|result| result.text == threshold.text));
     hidden.map(|one| Check::listed(Code::WaitsLeftOut, Status::Gap, one, ["", &format!("`{one}`"), after])).collect()

@@ -6,7 +6,7 @@ use akrida_model::stop_reason::StopReason;
 use akrida_state::run::Run;
 
 use super::planned::is_reached;
-use crate::accounts::{Scope, count_of, degraded_or_invalid, unless};
+use crate::accounts::{Scope, count_of, judge_loss, unless};
 use crate::check::{Check, Status, to_s};
 use crate::view::loads::{IterationsView, LoadView};
 use crate::view::shortfall::{Shortfall, excused_arrivals};
@@ -30,8 +30,7 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
 fn check_arrivals(arrivals: ArrivalsView, invalid_ppm: u64, excused: u64) -> Option<Check> {
     let ArrivalsView { due, dropped, missed, .. } = arrivals;
     let lost = (dropped + missed).saturating_sub(excused);
-    let status =
-        unless(lost == 0, degraded_or_invalid(lost.saturating_mul(1_000_000) > due.saturating_mul(invalid_ppm)));
+    let status = unless(lost == 0, judge_loss(lost, due, invalid_ppm));
     let text = format!("of {due} arrivals that were due, {dropped} were dropped and {missed} missed");
     let check = Check::new(Code::ArrivalsLost, status, text).with_counts(due, due.saturating_sub(dropped + missed));
     (dropped + missed > 0).then_some(check)
@@ -77,10 +76,7 @@ fn check_load(run: &Run, view: &RunView, load: &LoadView, scope: Scope) -> Vec<C
         }
     }
     let classes = load.classes.join(", ");
-    for check in &mut checks {
-        (check.message, check.subject) = (format!("{classes}: {}", check.message), Some(classes.clone()));
-    }
-    checks
+    checks.into_iter().map(|check| check.of_load(&classes)).collect()
 }
 
 /// Users that went without a row, and rows that stayed unused meanwhile.

@@ -7,7 +7,7 @@ use akrida_model::stats::series::Point;
 use akrida_state::limits;
 use akrida_state::run::Run;
 
-use crate::check::{Check, Status, format_interval};
+use crate::check::{Check, Status, format_interval, to_s};
 
 /// A time without any user, in plan time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub(super) struct Idle {
 impl Idle {
     /// No scenario can accept it: there was no load.
     pub(super) fn to_check(self) -> Check {
-        let interval = format_interval(self.from_us as f64 / 1e6, self.to_us as f64 / 1e6);
+        let interval = format_interval(to_s(self.from_us), to_s(self.to_us));
         let text = format!("no users ran {interval}, though {} were requested", self.users);
         Check::new(Code::UsersWithoutWorker, Status::Degraded, text).with_counts(self.users, 0)
     }

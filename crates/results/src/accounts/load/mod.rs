@@ -11,7 +11,7 @@ use akrida_criteria::search::step::{Step, StepVerdict};
 use akrida_state::delivery::Delivery;
 use akrida_state::run::Run;
 
-use super::{Scope, count_of, degraded_or_invalid, has_reports};
+use super::{Scope, count_of, has_reports};
 use crate::check::{Check, Status};
 use crate::view::RunView;
 use crate::view::search::{Outcome, SearchView, cause};
@@ -36,7 +36,8 @@ fn check_search(search: &SearchView) -> Vec<Check> {
     };
     let limited = matches!(search.outcome, Outcome::GeneratorLimited | Outcome::Disturbed).then(|| {
         let text = format!("the search did not reach the limit of the target: {}", search.conclusion());
-        Check::new(Code::SearchResult, degraded_or_invalid(search.bracket().held.is_none()), text)
+        let status = if search.bracket().held.is_none() { Status::Invalid } else { Status::Degraded };
+        Check::new(Code::SearchResult, status, text)
     });
     discarded.map(note).chain(limited).collect()
 }

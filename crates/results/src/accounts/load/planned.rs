@@ -140,10 +140,7 @@ fn check_levels(spec: &RunSpec, end_us: u64, author: Author, is_excused: bool) -
         });
         for mut check in found.into_iter().flatten() {
             check.status = unless(is_excused, check.status);
-            if let Some(classes) = &classes {
-                (check.message, check.subject) = (format!("{classes}: {}", check.message), Some(classes.clone()));
-            }
-            checks.push(check);
+            checks.push(if let Some(classes) = &classes { check.of_load(classes) } else { check });
         }
     }
     checks

@@ -9,7 +9,7 @@ use akrida_model::stop_reason::StopReason;
 use akrida_state::limits::SHORTFALL_INVALID_PPM;
 use akrida_state::run::Run;
 
-use crate::accounts::{Scope, degraded_or_invalid};
+use crate::accounts::{Scope, judge_loss};
 use crate::check::{Check, Status};
 
 /// The workers that the segments were dealt to. A spare reports under the number of the one that it replaces.
@@ -42,9 +42,10 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
         .map(|name| total.metrics.0.get(name).map_or(0, |values| values.sum().0 / Fixed::SCALE));
     let due = dropped + done;
     checks.extend((dropped > 0).then(|| {
-        let is_invalid = dropped * 1_000_000 > due.saturating_mul(run.spec().validity.invalid_lost_ppm.into());
+        let [lost, all] = [dropped, due].map(|count| u64::try_from(count).unwrap_or(u64::MAX));
+        let status = judge_loss(lost, all, run.spec().validity.invalid_lost_ppm);
         let text = format!("{} dropped {dropped} of {due} iterations: it lacked VUs or time", rules.program);
-        Check::new(Code::IterationsDropped, degraded_or_invalid(is_invalid), text).with_values(due as f64, done as f64)
+        Check::new(Code::IterationsDropped, status, text).with_values(due as f64, done as f64)
     }));
     checks
 }
@@ -53,10 +54,7 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
 fn check_pauses(run: &Run, segments: u64) -> Option<Check> {
     let paused_s = Some(run.stats().total.count(&SCRIPT_PAUSED_S)).filter(|seconds| *seconds > 0)?;
     let planned_s = (run.stats().until_us / 1_000_000).saturating_mul(segments).max(paused_s);
-    let is_invalid = paused_s.saturating_mul(1_000_000) > planned_s.saturating_mul(SHORTFALL_INVALID_PPM);
+    let status = judge_loss(paused_s, planned_s, SHORTFALL_INVALID_PPM);
     let text = format!("the processes of the script were paused for {paused_s} of their {planned_s} s");
-    Some(
-        Check::new(Code::LoadShortfall, degraded_or_invalid(is_invalid), text)
-            .with_counts(planned_s, planned_s - paused_s),
-    )
+    Some(Check::new(Code::LoadShortfall, status, text).with_counts(planned_s, planned_s - paused_s))
 }

@@ -8,7 +8,7 @@ use akrida_state::run::Run;
 use akrida_state::worker::LossReason;
 
 use crate::accounts::{Scope, unless};
-use crate::check::{Check, Status};
+use crate::check::{Check, Status, to_s};
 use crate::view::{Incidents, LostWorkerView, RunView, master_side};
 
 pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
@@ -49,7 +49,7 @@ fn check_incidents(
         Check::new(Code::WorkerLost, status(accepted.worker_losses), describe_loss(lost)).about(&lost.worker)
     };
     let change = |at_s: &f64| {
-        let is_measured = measured_since_us.is_some_and(|since_us| since_us as f64 / 1e6 <= *at_s);
+        let is_measured = measured_since_us.is_some_and(|since_us| to_s(since_us) <= *at_s);
         let text = format!("leader changed at {at_s:.1} s");
         Check::new(Code::LeaderChanged, status(accepted.elections || is_measured), text)
     };
