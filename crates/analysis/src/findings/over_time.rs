@@ -31,7 +31,7 @@ struct Step {
 
 pub(super) fn find_saturation(plan: &Plan, points: &[Point]) -> Option<Finding> {
     let mut plans = plan.plain_plans();
-    let own = plans.next().filter(|_| plans.next().is_none() && points.len() >= SATURATION_POINTS_MIN)?;
+    let own = plans.next().filter(|_| plans.next().is_none())?;
     let steps = measure_steps(
         own,
         &points[..points.partition_point(|point| point.span.from_us < plan.ends_at_us().unwrap_or(u64::MAX))],
@@ -70,6 +70,10 @@ fn measure_steps(plan: &Plan, points: &[Point]) -> Vec<Step> {
     let load = |point: &Point| level(plan, u64::midpoint(point.span.from_us, point.span.to_us));
     let peak = points.iter().map(load).fold(0.0, f64::max);
     let end = points.iter().rposition(|point| load(point) >= peak).map_or(0, |last| last + 1);
+    // Where the load jumps within a few seconds, no point was measured at one level.
+    if end < SATURATION_POINTS_MIN {
+        return Vec::new();
+    }
     let mut rising: Vec<_> = points[..end]
         .iter()
         .filter(|point| point.span.from_us > 0 && point.span.width_us() >= 500_000 && load(point) > 0.0)
