@@ -6,7 +6,7 @@ use std::time::Duration;
 pub const CHUNK_QUESTIONS_MAX: usize = 64;
 
 /// How often a master looks whether it has all chunks that the state names.
-pub const CHUNKS_LOOK_EVERY: Duration = Duration::from_secs(2);
+pub const CHUNKS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Refused callers that an operator is shown, each with its reason.
 pub const REFUSED_SHOWN_MAX: usize = 10;

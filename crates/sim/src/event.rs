@@ -66,7 +66,7 @@ pub(crate) enum Event {
     /// The operator looks whether a change of members is done.
     Operator,
     /// The world looks whether it has healed.
-    LookAtHealing,
+    CheckHealing,
 }
 
 /// What happens to a master.

@@ -20,7 +20,7 @@ use crate::workload::{OperatorRequest, spec};
 use crate::world::World;
 
 /// How often the world looks.
-const LOOK_EVERY_US: u64 = 200 * MS;
+const POLL_INTERVAL_US: u64 = 200 * MS;
 /// How long any stage may take. Longer than a lease, a drain, a rebalance and a few timeouts together, and than loads
 /// that follow each other while workers report every 10 s.
 const STAGE_US_MAX: u64 = 120 * SECOND;
@@ -29,7 +29,7 @@ const SERVED_US: u64 = 6 * SECOND;
 
 impl World {
     pub(crate) fn start_healing_later(&mut self) {
-        self.schedule.after(self.pace.chaos_us, Event::LookAtHealing);
+        self.schedule.after(self.pace.chaos_us, Event::CheckHealing);
     }
 
     /// Ends all faults.
@@ -53,7 +53,7 @@ impl World {
 
     /// Looks whether the next stage has come.
     pub(crate) fn check_healing(&mut self) {
-        self.schedule.after(LOOK_EVERY_US, Event::LookAtHealing);
+        self.schedule.after(POLL_INTERVAL_US, Event::CheckHealing);
         let now_us = self.schedule.now_us();
         if self.stage.since_us().is_some_and(|since_us| now_us - since_us > STAGE_US_MAX) {
             let what = format!("{:?} takes too long: {}", self.stage, self.describe());

@@ -15,7 +15,7 @@ use crate::invariants::members;
 use crate::world::World;
 
 /// How often the operator looks.
-const LOOK_EVERY_US: u64 = 700 * MS;
+const POLL_INTERVAL_US: u64 = 700 * MS;
 /// The most masters that the group is grown to, and the fewest that it is shrunk to.
 const MEMBERS_MAX: usize = 5;
 const MEMBERS_MIN: usize = 3;
@@ -66,7 +66,7 @@ impl Operator {
 
 impl World {
     pub(crate) fn start_operator(&mut self) {
-        self.schedule.after(LOOK_EVERY_US, Event::Operator);
+        self.schedule.after(POLL_INTERVAL_US, Event::Operator);
     }
 
     /// Begins some change, unless one is under way.

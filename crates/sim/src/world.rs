@@ -192,7 +192,7 @@ impl World {
             Event::HostStatus(to, status) => self.receive_host_status(&to, *status),
             Event::RenewQueue => self.renew_queue(),
             Event::Operator => self.operate(),
-            Event::LookAtHealing => self.check_healing(),
+            Event::CheckHealing => self.check_healing(),
         }
     }
 

@@ -13,7 +13,7 @@ pub const SNAPSHOTS_KEPT: usize = 2;
 pub const SNAPSHOT_PIECE_BYTES: usize = 4 * 1024 * 1024;
 
 /// How often the thread that writes the log looks whether a snapshot is written beside it.
-pub const SNAPSHOT_LOOK_EVERY: Duration = Duration::from_millis(50);
+pub const SNAPSHOT_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long a better master must have been healthy and caught up before it is given leadership.
 pub const FAIL_BACK_STEADY: Duration = Duration::from_secs(30);

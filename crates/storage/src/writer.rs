@@ -64,7 +64,7 @@ impl Writer {
 
     fn next(&self, jobs: &Receiver<Write>) -> Result<Write, RecvTimeoutError> {
         match self.own {
-            Some(_) => jobs.recv_timeout(limits::SNAPSHOT_LOOK_EVERY),
+            Some(_) => jobs.recv_timeout(limits::SNAPSHOT_POLL_INTERVAL),
             None => Ok(jobs.recv()?),
         }
     }

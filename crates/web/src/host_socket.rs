@@ -95,7 +95,7 @@ impl Actor for HostSocket {
         if let Some(mut receiver) = self.receiver.take() {
             context.add_stream(poll_fn(move |task| receiver.poll_recv(task)));
         }
-        context.run_interval(limits::WEB_FEED_LOOK_EVERY, Self::check);
+        context.run_interval(limits::WEB_FEED_POLL_INTERVAL, Self::check);
     }
 }
 

@@ -81,7 +81,7 @@ pub const WEB_FEED_NEWS_EVERY: Duration = Duration::from_millis(800);
 pub const WEB_FEED_NEWS_AT_ONCE_MAX: u32 = 3;
 
 /// How often a master looks whether there is something that a live feed says at once.
-pub const WEB_FEED_LOOK_EVERY: Duration = Duration::from_millis(200);
+pub const WEB_FEED_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// How long a live feed waits for its master to have applied what the browser has seen elsewhere, before it starts
 /// again, if the master does not go on.

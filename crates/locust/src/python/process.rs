@@ -20,7 +20,7 @@ use crate::client::{ClientOptions, ClientThread};
 use crate::limits;
 
 /// How often it is looked whether a process has ended.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 const BOOTSTRAP: &str = include_str!("../../python/bootstrap.py");
 
@@ -147,7 +147,7 @@ fn wait(child: &mut Child, killed: &mpsc::Receiver<()>) -> io::Result<ExitStatus
         if let Some(status) = child.try_wait()? {
             return Ok(status);
         }
-        if killed.recv_timeout(LOOK_EVERY) != Err(RecvTimeoutError::Timeout) {
+        if killed.recv_timeout(POLL_INTERVAL) != Err(RecvTimeoutError::Timeout) {
             child.kill()?;
             return child.wait();
         }

@@ -8,7 +8,7 @@ use akrida_transport::masters::MasterLinks;
 use tokio::time::timeout;
 
 /// How often it is looked whether the worker may give up, when nothing else happens.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Waits until all masters were tried in vain `attempts_max` times while the worker had nothing to lose, and ends it then.
 /// Never without `attempts_max`.
@@ -26,7 +26,7 @@ pub(super) async fn give_up(links: &MasterLinks, worker: &Addr<WorkerActor>, att
                 return worker.send(AwaitEnd).await.unwrap_or_else(|_| gone());
             }
         }
-        if let Ok(Err(_)) = timeout(LOOK_EVERY, cycles.changed()).await {
+        if let Ok(Err(_)) = timeout(POLL_INTERVAL, cycles.changed()).await {
             // The links are gone, and the worker with them.
             return std::future::pending().await;
         }

@@ -19,7 +19,7 @@ use tokio::task::JoinHandle;
 use crate::monitoring::{self, Monitoring, links_expire_unix_s, process_figures};
 
 /// How often it is looked how near the worker is to its limits.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Fewer names or connections than this may all be taken without a warning.
 const FEW: f64 = 10.0;
@@ -61,7 +61,7 @@ async fn check_limits(watched: Arc<WatchedWorker>) {
     while let Some(snapshot) = watched.look().await {
         warned.look("this worker", &watched.uses(&snapshot));
         note_run(&mut last_run, snapshot.run);
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

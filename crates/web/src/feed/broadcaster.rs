@@ -116,7 +116,7 @@ impl Broadcaster {
 pub(crate) async fn follow(used: Weak<Broadcaster>, mut views: PlacedViewReceiver, cluster: ClusterHandle) {
     // What was published before is worth a look, too.
     views.mark_changed();
-    let mut look = interval(limits::WEB_FEED_LOOK_EVERY);
+    let mut look = interval(limits::WEB_FEED_POLL_INTERVAL);
     look.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut pace = FeedThrottle::new(Instant::now());
     while let Some(broadcaster) = used.upgrade() {

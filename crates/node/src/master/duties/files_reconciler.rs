@@ -33,7 +33,7 @@ impl Drop for FilesReconciler {
 async fn reconcile(control: Arc<Control>) {
     let (mut reconciler, since) = (Reconciler::default(), Instant::now());
     loop {
-        sleep(limits::CHUNKS_LOOK_EVERY).await;
+        sleep(limits::CHUNKS_POLL_INTERVAL).await;
         let Ok(needed) = control.look(|snapshot| snapshot.state.chunks()).await else { continue };
         if let Some(inventory) = reconciler.plan(&needed, control.files().damaged()) {
             match control.files().gather(&inventory.chunks).await {

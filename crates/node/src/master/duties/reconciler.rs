@@ -17,7 +17,7 @@ use super::{otlp, schedules};
 use crate::master::control::Control;
 
 /// How often it looks when nothing happens.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Looks after a master until it is dropped.
 #[derive(Debug)]
@@ -55,7 +55,7 @@ async fn reconcile(control: Arc<Control>, own: watch::Sender<PeerHello>) {
         let now_ms = now_unix_ms();
         control.reconcile_access(now_ms, control.has_steady_clock()).await;
         // It is enough to look again when something has changed, or now and then.
-        if let Ok(Err(_)) = timeout(LOOK_EVERY, status.changed()).await {
+        if let Ok(Err(_)) = timeout(POLL_INTERVAL, status.changed()).await {
             return;
         }
     }

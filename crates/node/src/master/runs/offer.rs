@@ -14,7 +14,7 @@ use tokio::time::sleep;
 use crate::master::control::Control;
 
 /// How often it is looked whether this master leads.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Gives the cluster a scenario as soon as this master leads. A master that is alone has the last word; in a cluster of
 /// several the first one has, so that a restart of one of them changes nothing.
@@ -47,7 +47,7 @@ pub(crate) async fn offer(bundle: Arc<Bundle>, plain: Option<Packed>, is_alone: 
             }
             Ok((false, _)) | Err(_) => {}
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 

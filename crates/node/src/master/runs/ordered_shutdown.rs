@@ -9,7 +9,7 @@ use crate::master::control::Control;
 use crate::master::duties::webhooks;
 
 /// How often it is looked who is still there.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long workers may take to go. One that cannot be reached finds no master any more.
 const WORKERS_WAIT: Duration = Duration::from_secs(5);
@@ -31,11 +31,11 @@ pub(crate) async fn farewell(control: &Arc<Control>) {
     let until = Instant::now() + WORKERS_WAIT;
     while Instant::now() < until && !workers_are_gone(control).await {
         dismiss(control).await;
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
     let until = Instant::now() + MASTERS_WAIT;
     while Instant::now() < until && others_need_this_one(control) {
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 

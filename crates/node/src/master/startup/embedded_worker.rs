@@ -28,7 +28,7 @@ use crate::worker::within_master;
 const NAMES: [&str; 2] = ["standalone", "standalone-2"];
 
 /// How often it is looked whether the master has got so far.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A worker that its master has taken.
 pub(crate) struct EmbeddedWorker {
@@ -62,7 +62,7 @@ impl EmbeddedWorker {
         attach.send(attached).await.context("the coordinator has stopped")?;
         worker.send(Connect(uplink.clone())).await.context("the worker did not start")?;
         while !is_taken(control, &id, incarnation).await {
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
         control.await_own_worker(false);
         Ok(Self { address: worker, earlier_run: earlier.run })
@@ -96,7 +96,7 @@ async fn forget_earlier(control: &Control) -> Earlier {
             snapshot.core.is_some().then_some((present, snapshot.state.run().map(|run| run.id())))
         });
         let Ok(Some((left, run))) = left.await else {
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
             continue;
         };
         if left.is_empty() {

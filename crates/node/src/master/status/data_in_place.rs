@@ -14,7 +14,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 /// How often it looks.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Which file it is, whatever it is called: its device and its number there.
 type Identity = (u64, u64);
@@ -52,7 +52,7 @@ impl DataInPlace {
             let log = self.log.clone();
             let Ok(found) = spawn_blocking(move || found(&log)).await else { return };
             self.note(found);
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
