@@ -2,7 +2,7 @@
 # Sourced by start-master.sh and start-worker.sh: how a script stays with the process that it starts.
 
 # Seconds between two looks at a process that starts, and how many there are.
-readonly LOOK_EVERY_S=1
+readonly POLL_INTERVAL_S=1
 readonly LOOKS_MAX=60
 
 child=""
@@ -67,7 +67,7 @@ stay_with() {
       end_of_child || true
       return 1
     fi
-    sleep "$LOOK_EVERY_S"
+    sleep "$POLL_INTERVAL_S"
   done
   if kill -0 "$child" 2>/dev/null; then
     echo "it runs as process $child" >&2

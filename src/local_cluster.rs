@@ -24,7 +24,7 @@ const MASTERS: usize = 3;
 const START_WAIT: Duration = Duration::from_secs(30);
 
 /// How often it is looked at.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// How long a process that has ended stays so, where it is started again.
 const RESTART_PAUSE: Duration = Duration::from_millis(100);
@@ -140,7 +140,7 @@ impl LocalCluster {
                     }
                 }
                 drop(cluster);
-                sleep(LOOK_EVERY).await;
+                sleep(POLL_INTERVAL).await;
             }
         });
     }
@@ -160,7 +160,7 @@ impl LocalCluster {
             if are_there {
                 return Ok(());
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
         bail!("the cluster did not come up within {} s\n{}", START_WAIT.as_secs(), self.last_words())
     }

@@ -18,7 +18,7 @@ use super::waiting::listens;
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Between two looks.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The key that is held for what comes next, and that lets all such keys go.
 const CONTROL: char = '\u{e009}';
@@ -158,7 +158,7 @@ impl Browser {
         while !is_true() {
             let shown = || self.value("document.body.innerText + '\\n' + location.href");
             assert!(since.elapsed() < PATIENCE, "waited in vain for {expression}\n{}", shown());
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 

@@ -35,7 +35,7 @@ use options::{masters_file, worker_file};
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Between two looks.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Masters that share a configuration file, and workers.
 #[derive(Debug)]
@@ -170,7 +170,7 @@ impl Cluster {
             if !ended.is_empty() {
                 return ended;
             }
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
         panic!("waited in vain for the end of a master\n{}", self.logs());
     }
@@ -254,7 +254,7 @@ impl Cluster {
             if let Some(found) = look() {
                 return found;
             }
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
         panic!("waited in vain for {what}\n{}", self.logs());
     }

@@ -17,7 +17,7 @@ const KILL_AFTER: Duration = Duration::from_secs(8);
 const WINDOW: Duration = Duration::from_secs(3);
 
 /// How often it is looked at.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// How long a new leader may take.
 const ELECTION_WAIT: Duration = Duration::from_secs(20);
@@ -52,7 +52,7 @@ impl Failover {
 
 async fn first_request(received: &impl Fn() -> u64) -> Instant {
     while received() == 0 {
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
     Instant::now()
 }
@@ -65,7 +65,7 @@ async fn rate_until(end: Instant, received: &impl Fn() -> u64) -> f64 {
         while looks.front().is_some_and(|(at, _)| at.elapsed() > WINDOW) {
             looks.pop_front();
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
     let Some((since, count)) = looks.front() else { return 0.0 };
     (received() - count) as f64 / since.elapsed().as_secs_f64()
@@ -77,7 +77,7 @@ async fn new_leader(cluster: &LocalCluster, killed: &str) -> anyhow::Result<Stri
         if let Some(heir) = cluster.leader(Some(killed)).await {
             return Ok(heir);
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
     anyhow::bail!("no other master became leader within {} s", ELECTION_WAIT.as_secs())
 }

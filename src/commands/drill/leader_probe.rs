@@ -12,7 +12,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 /// How often each master is asked.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// How often a leader is asked for its workers while all of them are attached.
 const WORKERS_EVERY: Duration = Duration::from_millis(100);
@@ -172,7 +172,7 @@ async fn look_at(place: usize, master: MasterUrl, seen: Rc<RefCell<Vec<Probe>>>)
             None => Observation::Silent,
         };
         seen.borrow_mut().push(Probe { at: Instant::now(), place, snapshot });
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 

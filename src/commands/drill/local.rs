@@ -37,7 +37,7 @@ const LAYOUT: Layout = Layout {
 const RUN_WAIT: Duration = Duration::from_secs(60);
 
 /// Between two looks at it.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Does the drills, each with a run of its own, whose result is held against the count of the target.
 pub(super) async fn drill(
@@ -91,7 +91,7 @@ impl LocalSetup {
             if is_so(&view) {
                 return Ok(view);
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
         bail!("run {run} made no progress within {} s", RUN_WAIT.as_secs())
     }

@@ -33,7 +33,7 @@ const WHOLE_WAIT: Duration = Duration::from_secs(60);
 const SETTLED: Duration = Duration::from_millis(2_500);
 
 /// Between two looks at the whole cluster.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Entries that a master may lack and count as caught up.
 const BEHIND_MAX: u64 = 50;
@@ -112,7 +112,7 @@ impl DrillRunner {
             || leader_probe.attached_since(began.last, workers, status.term.saturating_add(deposes(drill).into()));
         // A cluster is whole without a worker that it knows to be dead.
         while attached().is_none() && began.last.elapsed() < ATTACHED_WITHIN {
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
         await_whole(&self.client).await?;
         // The last look that counts was before this one.
@@ -182,7 +182,7 @@ impl DrillRunner {
             if since.elapsed() > WHOLE_WAIT {
                 bail!("{node} did not restart within {} s", WHOLE_WAIT.as_secs());
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
         await_whole(&self.client).await.map(drop)
     }
@@ -200,7 +200,7 @@ async fn await_whole(client: &ClusterClient) -> anyhow::Result<ClusterStatus> {
         if since.elapsed() > WHOLE_WAIT {
             bail!("the cluster is degraded, so a drill is not safe: {}", missing.join(", "));
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 

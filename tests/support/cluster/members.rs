@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use serde_json::Value;
 
-use super::{Cluster, LOOK_EVERY, Node, PATIENCE, free_ports};
+use super::{Cluster, Node, PATIENCE, POLL_INTERVAL, free_ports};
 
 /// A master that is added to a cluster.
 #[derive(Clone, Debug)]
@@ -120,7 +120,7 @@ impl Cluster {
                 self.masters[master].child = None;
                 return status.code();
             }
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
         panic!("waited in vain for the end of {}\n{}", self.name(master), self.logs());
     }
