@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, ExitCode};
 use std::{env, fs, io};
 
-/// What the pages are made of.
+/// The source files and directories of the web UI.
 const SOURCES: [&str; 8] = [
     "src",
     "public",
@@ -16,10 +16,10 @@ const SOURCES: [&str; 8] = [
     "vite.config.ts",
 ];
 
-/// The pages as a published crate has them: built, since a user who installs it may have no Node.
+/// The prebuilt web UI in a published crate: a user who installs the crate may not have Node.
 const BUILT: &str = "pages";
 
-/// The sources of the pages, in the repository.
+/// The sources of the web UI in the repository.
 const UI: &str = "../../ui";
 
 const WITHOUT_NODE: &str = "the web UI is built with Node 20.19, or 22.12 or later, and its npm, which must be in the \

@@ -19,7 +19,7 @@ pub struct Login {
 /// Who makes a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Identity {
-    /// The name of a person, `token:` and that of an API token, or `anonymous` as long as nobody has to sign in.
+    /// The user name, `token:` followed by the name of an API token, or `anonymous` if authentication is disabled.
     pub name: String,
     /// The role that limits what the caller may do.
     #[schema(schema_with = of_core::role)]
@@ -29,7 +29,7 @@ pub struct Identity {
     /// Present for a session that was opened without a quorum: it is a viewer's, and ends with the outage.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_read_only: bool,
-    /// The caller's address, present if nobody has to sign in: the `owner` of their runs ends with it.
+    /// The caller's address, present if authentication is disabled: the `owner` of their runs ends with it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
 }
@@ -56,7 +56,7 @@ pub struct MakeToken {
     /// The role of requests that carry the token.
     #[schema(schema_with = of_core::role)]
     pub role: Role,
-    /// How many days it lives; for ever if it is left out.
+    /// How many days the token is valid; it never expires if this is omitted.
     #[serde(default)]
     pub days: Option<u32>,
 }

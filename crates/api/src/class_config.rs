@@ -7,7 +7,7 @@ use akrida_model::limits;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// A user class as it is to be, with Locust's keys. What is not said, or an empty text of a form, stays as it is.
+/// The requested settings of a user class, with Locust's keys. An omitted key or an empty form field changes nothing.
 #[derive(Clone, Debug, Deserialize)]
 pub struct ClassConfig {
     user_class_name: String,
@@ -23,7 +23,7 @@ pub struct ClassConfig {
 }
 
 impl ClassConfig {
-    /// What is otherwise than the scenario says.
+    /// The changes relative to the scenario.
     ///
     /// # Errors
     /// When something is no number, or out of range.

@@ -6,8 +6,8 @@ use utoipa::ToSchema;
 
 use crate::{QueueEntry, RunListed};
 
-/// How the warning of a master begins that does not hear a leader. Another one may lead all the same.
-/// Released clients match this text.
+/// The prefix of the warning from a master that has no contact with a leader, although one may exist. Released clients
+/// match this text.
 pub const HEARS_NO_LEADER: &str = "this master hears no leader";
 
 /// The state of a cluster as one master knows it.
@@ -15,7 +15,7 @@ pub const HEARS_NO_LEADER: &str = "this master hears no leader";
 pub struct ClusterStatus {
     /// The id that the cluster got when it was bootstrapped or restored.
     pub cluster_id: String,
-    /// The master that tells this.
+    /// The master that reports this status.
     pub name: String,
     /// The version of its program.
     #[serde(default)]
@@ -54,7 +54,7 @@ pub struct ClusterStatus {
     /// The version of the replicated state that all masters know and that is used: it rises at the end of an upgrade.
     #[serde(default)]
     pub cluster_version: u32,
-    /// What an operator should look at.
+    /// Problems that need an operator's attention.
     #[serde(default)]
     pub warnings: Vec<String>,
     /// Who became leader recently, oldest first.
@@ -181,7 +181,7 @@ pub struct MemberStatus {
     pub web_port: u16,
     /// Of two masters that could lead, the one with the higher priority does.
     pub priority: i64,
-    /// Its last known role; `is_reachable` tells whether it still answers.
+    /// Its last known role; `is_reachable` shows whether it still responds.
     pub role: MasterRole,
     /// The last entry of the log that it is known to have; only a leader knows.
     #[serde(default)]
@@ -225,7 +225,7 @@ pub struct WorkerStatus {
     /// How often it was lost.
     #[serde(default)]
     pub losses: u32,
-    /// How long ago the leader heard of it; not known to followers, nor to a leader that has not heard of it yet.
+    /// Time since the leader's last contact with it; unknown to followers, and to a leader that has had no contact yet.
     #[serde(default)]
     pub heard_ms_ago: Option<u64>,
     /// The id of the run that it belongs to; not known to followers.
@@ -250,7 +250,7 @@ impl WorkerStatus {
         self.locust_state() != "missing"
     }
 
-    /// Whether it is there, and the leader has heard of it.
+    /// Whether the worker is present and has been in contact with the leader.
     #[must_use]
     pub fn is_attached(&self) -> bool {
         self.is_present() && self.heard_ms_ago.is_some()

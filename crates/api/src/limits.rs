@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Masters that a client is told of.
+/// The most master addresses that a client accepts.
 pub const CLIENT_MASTERS_MAX: usize = 16;
 
 /// How long a client waits for a connection to one master.

@@ -104,7 +104,7 @@ impl MasterUrl {
         self.endpoint.get().and(self.authorization.as_ref())
     }
 
-    /// The same master with this to sign in with, unless its address says something else.
+    /// Uses `authorization` for this master, unless its address has credentials of its own.
     #[must_use]
     pub fn or_with(mut self, authorization: Option<&Authorization>) -> Self {
         self.authorization = self.authorization.or_else(|| authorization.cloned());

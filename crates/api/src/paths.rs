@@ -44,7 +44,7 @@ pub const FAULTS: &str = "/api/v1/faults";
 /// Takes in a chunk of a data file (PUT) or returns it (GET), by its hash.
 pub const CHUNK: &str = "/api/v1/chunks/{hash}";
 
-/// Tells which of some chunks no master has.
+/// Returns those of the given chunks that no master has.
 pub const CHUNKS_LACKING: &str = "/api/v1/chunks/lacking";
 
 /// Changes the label and the notes of a run.

@@ -13,14 +13,14 @@ use crate::{ClassRequest, StartRun};
 /// The name of a scenario that came as a text, where there was none before.
 const UNNAMED: &str = "scenario.yml";
 
-/// Stands behind the name of a scenario whose text was changed: its figures are not those of the file.
+/// Appended to the name of a scenario whose text was edited: its statistics are not those of the file.
 const EDITED: &str = " (edited)";
 
 impl StartRun {
-    /// The scenario with everything that is said about it.
+    /// The scenario with all of the request's overrides applied.
     ///
     /// # Errors
-    /// When there is none, or what is said makes no sense.
+    /// When there is no scenario, or an override is invalid.
     pub fn wanted_bundle(&self) -> Result<Arc<Bundle>, String> {
         let given = match &self.text {
             Some(text) => with_text(self.bundle.as_ref(), text)?,

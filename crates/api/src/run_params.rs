@@ -193,7 +193,7 @@ impl RunParams {
         }
     }
 
-    /// How the run is compared; `None` if nothing is said of that.
+    /// How the run is compared with a baseline; `None` if no parameter specifies it.
     ///
     /// # Errors
     /// The key that is wrong.

@@ -17,13 +17,13 @@ use crate::openapi::of_core;
 pub struct ClassRequest {
     /// The name of the user class in the scenario.
     pub name: String,
-    /// Its share among the weighted classes; as the scenario says if `None`.
+    /// Its share among the weighted classes; defaults to the scenario's value.
     #[serde(default)]
     pub weight: Option<f64>,
-    /// Exactly this many users, 0 for none; as the scenario says if `None`.
+    /// Exactly this many users, 0 for none; defaults to the scenario's value.
     #[serde(default)]
     pub fixed_count: Option<u64>,
-    /// The base URL of its target; as the run or the scenario says if `None`.
+    /// The base URL of its target; defaults to that of the run or the scenario.
     #[serde(default)]
     pub host: Option<String>,
     /// The only tasks of it that run; all if `None`.
@@ -31,7 +31,7 @@ pub struct ClassRequest {
     pub tasks: Option<Vec<String>>,
 }
 
-/// What people say of a run.
+/// The label and notes that users attach to a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct DescribeRun {
     /// Its label, and none if it is empty; as it was if `None`.

@@ -10,10 +10,10 @@ use utoipa::ToSchema;
 use crate::openapi::of_core;
 use crate::{StartRun, scenarios};
 
-/// How long an occurrence waits for workers, unless its schedule says otherwise.
+/// How long an occurrence waits for workers, unless its schedule specifies otherwise.
 const DEFAULT_WAIT_MS: u64 = 3_600_000;
 
-/// Everybody may read a schedule, so it takes no key that can hold a secret.
+/// Any user may read a schedule, so it accepts no key that can hold a secret.
 const LOAD_KEYS: [&str; 12] = [
     "users",
     "spawn_rate_per_s",
@@ -68,7 +68,7 @@ pub struct ScheduleListed {
     pub name: String,
     /// The saved scenario that it starts.
     pub scenario: String,
-    /// The cron expression that says when it starts a run.
+    /// The cron expression that specifies when it starts a run.
     pub cron: String,
     /// The time zone in which the expression is read.
     pub timezone: String,

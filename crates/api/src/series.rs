@@ -54,7 +54,7 @@ pub struct TimeSeriesPoint {
 /// The workers of a run and their tags, the worst first.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct WorkerRanking {
-    /// Why the run has no figures by worker; null if it has.
+    /// Why the run has no per-worker statistics; null if it has them.
     pub unavailable: Option<String>,
     /// The number of workers, including those beyond the limit.
     pub worker_count: u64,

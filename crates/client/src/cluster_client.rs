@@ -199,7 +199,7 @@ impl ClusterClient {
     /// # Errors
     /// When no master answers.
     pub async fn status(&self) -> Result<ClusterStatus, ClientError> {
-        // What the leader says, through whichever master; and what each of them sees.
+        // Fetch the leader's status through any master, and each master's local status.
         let (of_cluster, by_itself) = (get(paths::CLUSTER), get(&format!("{}?local=true", paths::CLUSTER)));
         let asked = (self.masters.send_to_each(&of_cluster), self.masters.send_to_each(&by_itself));
         let (heard, each) = join(asked.0, asked.1).await;
@@ -226,7 +226,7 @@ impl ClusterClient {
     pub async fn each(&self) -> Vec<(String, Result<(ClusterStatus, i64), ApiError>)> {
         let began_unix_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
         let ahead = |status: &ClusterStatus, took: Duration| {
-            // It was read half-way, as far as anybody can tell.
+            // The best estimate is that the master read its clock halfway through the request.
             status.clock_unix_ms.cast_signed() - began_unix_ms - took.as_millis() as i64 / 2
         };
         let answers = self.masters.send_to_each(&get(&format!("{}?local=true", paths::CLUSTER))).await;
@@ -328,8 +328,8 @@ impl ClusterClient {
     }
 }
 
-/// Which of these is shown: of the cluster that most of the masters belong to, what the leader says, or else the master
-/// that knows the latest term. A master with the disk of another cluster may lead that one, in any term.
+/// Picks the status to show, from the cluster that most masters belong to: the leader's, or else that of the master
+/// with the latest term. A master with another cluster's disk may be the leader of that cluster, in any term.
 fn best_of(statuses: &[ClusterStatus]) -> Option<usize> {
     let of_cluster = |id: &str| statuses.iter().filter(|other| !id.is_empty() && other.cluster_id == id).count();
     (0..statuses.len()).max_by_key(|at| {
@@ -347,7 +347,7 @@ fn said_of(other: ClusterStatus, best: &ClusterStatus) -> Vec<String> {
              directory and run 'akrida cluster replace {name}'"
         )];
     }
-    // What it says of itself would read as if nobody led.
+    // A master's no-leader warning would read as if the whole cluster had no leader.
     let warnings = warnings.into_iter().filter(|said| !(best.ready && said.starts_with(HEARS_NO_LEADER)));
     let news = warnings.filter(|said| name != best.name && !best.warnings.contains(said));
     news.map(|said| format!("{name}: {said}")).collect()
@@ -362,7 +362,7 @@ pub(super) fn parsed<T: DeserializeOwned>(answer: &Answer) -> Result<T, ClientEr
     serde_json::from_slice(&answer.body).map_err(|error| malformed(answer, &error.to_string()))
 }
 
-/// What one master said that was asked by itself.
+/// Parses the response of one master that was queried individually.
 fn understood<T: DeserializeOwned>(answer: &Answer) -> Result<T, ApiError> {
     parsed(answer).map_err(|error| ApiError::new(NO_ANSWER, error.to_string()))
 }

@@ -16,7 +16,7 @@ pub enum ClientError {
         masters: String,
         /// For how long.
         waited: Duration,
-        /// What the last one said, or why it said nothing.
+        /// The last master's response, or why it did not respond.
         last: String,
     },
     /// No master can be spoken with until the operator changes an address or a certificate. Nothing was asked.
@@ -43,31 +43,31 @@ pub enum ClientError {
 }
 
 impl ClientError {
-    /// Whether the cluster says that there is no such run.
+    /// Whether the cluster reports that there is no such run.
     #[must_use]
     pub fn is_no_such_run(&self) -> bool {
         matches!(self, Self::Refused { error, .. } if error.error == "no_such_run")
     }
 
-    /// Whether the cluster says that no scenario has the name.
+    /// Whether the cluster reports that no scenario has that name.
     #[must_use]
     pub fn is_no_such_scenario(&self) -> bool {
         matches!(self, Self::Refused { error, .. } if error.error == "no_such_scenario")
     }
 
-    /// Whether the cluster says that it is busy with another run.
+    /// Whether the cluster reports that it is busy with another run.
     #[must_use]
     pub fn is_run_active(&self) -> bool {
         matches!(self, Self::Refused { error, .. } if error.error == "run_is_active")
     }
 
-    /// Whether the cluster says that a run has left the queue to start.
+    /// Whether the cluster reports that the run has left the queue to start.
     #[must_use]
     pub fn is_run_started(&self) -> bool {
         matches!(self, Self::Refused { error, .. } if error.error == RUN_WAS_STARTED)
     }
 
-    /// Whether the cluster says that data files of the run have to be sent first.
+    /// Whether the cluster reports that the run's data files must be uploaded first.
     #[must_use]
     pub fn is_files_lacking(&self) -> bool {
         matches!(self, Self::Refused { error, .. } if error.error == FILES_LACKING)

@@ -1,4 +1,4 @@
-//! Why a master has given no answer, in words that say what to do.
+//! Explains why a master did not respond, and what to do about it.
 
 use akrida_tls::fault;
 use awc::error::{ConnectError, SendRequestError};

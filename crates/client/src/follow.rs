@@ -80,7 +80,7 @@ impl FollowedRun {
     }
 }
 
-/// Publishes views until the run has ended or nobody looks.
+/// Publishes views until the run has ended or all receivers are dropped.
 async fn publish(
     client: &ClusterClient,
     run: RunId,

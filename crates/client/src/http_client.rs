@@ -6,8 +6,8 @@ use akrida_api::limits;
 use akrida_api::masters::{Authorization, Trust};
 use awc::http::header::AUTHORIZATION;
 
-/// An HTTP client that follows no redirects. `trust` is needed for masters that speak HTTPS; each request signs in with
-/// `authorization`, unless it says something else, and may take as long as `timeout`, or for ever.
+/// An HTTP client that follows no redirects. `trust` is needed for masters that serve HTTPS. Each request authenticates
+/// with `authorization`, unless it sets its own, and fails after `timeout`, if there is one.
 #[must_use]
 pub fn http_client(
     trust: Option<&Trust>,

@@ -21,16 +21,16 @@ pub const CLIENT_ANSWER_WAIT: Duration = Duration::from_secs(8);
 /// How long a client waits for the answer to a request that starts a run or reads a whole state.
 pub const CLIENT_LONG_ANSWER_WAIT: Duration = Duration::from_secs(40);
 
-/// How often a client that follows a run asks for its figures.
+/// How often a client that follows a run polls its statistics.
 pub const CLIENT_VIEW_EVERY: Duration = Duration::from_secs(1);
 
 /// How often a client asks whether its queued run has started.
 pub const CLIENT_QUEUE_EVERY: Duration = Duration::from_millis(250);
 
-/// How often a client looks whether a cluster without a queue has become idle.
+/// How often a client checks whether a cluster without a queue has become idle.
 pub const CLIENT_TURN_EVERY: Duration = Duration::from_secs(2);
 
-/// How long a client follows a run that no master tells of.
+/// How long a client keeps following a run while no master is reachable.
 pub const CLIENT_RUN_LOST_AFTER: Duration = Duration::from_secs(300);
 
 /// Orders of an operator that wait to be sent to the cluster.

@@ -34,8 +34,8 @@ impl RetryPolicy {
     }
 }
 
-/// Whether another master, or the same one later, may do what an answer with this status says was not done. Masters and
-/// balancers say 408 when a request did not come in time.
+/// Whether a request that failed with this status may succeed on another master, or on a retry. Masters and load
+/// balancers return 408 when a request did not arrive in time.
 pub(super) fn may_pass(status: u16) -> bool {
     matches!(status, 408 | 502..=504)
 }

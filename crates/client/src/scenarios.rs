@@ -119,7 +119,7 @@ impl ClusterClient {
         self.call::<Done>(post(paths::SCHEDULES, schedule)).await.map(drop)
     }
 
-    /// Pauses, resumes or deletes a schedule, as the path says.
+    /// Pauses, resumes or deletes a schedule, depending on `path`.
     ///
     /// # Errors
     /// When the cluster refuses, or does not answer.

@@ -8,7 +8,7 @@ use akrida_state::access::Role;
 use crate::limits;
 use crate::secret::Secret;
 
-/// The password that the reference configuration shows, and that everybody can therefore know.
+/// The credentials in the reference configuration, which are therefore public.
 const SAMPLE: (&str, &str) = ("admin", "secure_password");
 
 /// A name and a password.

@@ -8,9 +8,9 @@ use akrida_model::line_break::without_line_break;
 
 use crate::{ConfigContext, keys};
 
-/// Replaces the variables in every text of a document. A text that is a number or a switch afterwards becomes one, so
-/// that `port: ${PORT}` works, except for secrets: nobody could put quotes around one that has only digits. A missing
-/// variable is a problem, and its text stays as it is.
+/// Expands the variables in every string of a document. A result that parses as a number or a boolean becomes one, so
+/// that `port: ${PORT}` works. Secrets stay strings, since there would be no way to quote one that has only digits. An
+/// unset variable is reported as a problem, and its string is left unchanged.
 ///
 /// No message repeats a text: it may be a secret.
 pub(super) fn expand(node: &mut Node, path: &str, surroundings: &ConfigContext<'_>, problems: &mut Problems) {

@@ -61,7 +61,7 @@ sections! {
     WORKER_DRILLS = "worker.drills" ["supervised"];
 }
 
-/// The keys of secrets. What a variable puts there is a text, whatever it looks like.
+/// The keys of secrets. Their values stay strings after variable expansion, even if they look like another type.
 pub(super) const SECRETS: [&str; 5] =
     ["secret", "worker_secret", "encryption_key", "previous_encryption_key", "password"];
 

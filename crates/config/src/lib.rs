@@ -1,7 +1,7 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
-//! The configuration of masters and workers: from what a file says ([`written`]) to what holds ([`MasterConfig`],
-//! [`WorkerConfig`]).
+//! The configuration of masters and workers: from the contents of a file ([`written`]) to the effective settings
+//! ([`MasterConfig`], [`WorkerConfig`]).
 //!
 //! Everything here is plain data and functions of it. Files, variables and the machine come in through
 //! [`ConfigContext`]; what stands on the command line comes in as [`MasterOverrides`] and [`WorkerOverrides`].
@@ -47,12 +47,11 @@ pub struct ConfigContext<'a> {
     pub process_id: u32,
     /// The cores that this process may use.
     pub cores: NonZeroUsize,
-    /// The directory in which masters have a directory of their own, and workers one for data files, unless the
-    /// configuration says otherwise.
+    /// The default parent of each master's data directory, and of the workers' directory for data files.
     pub data_root: &'a Path,
 }
 
-/// A configuration as a file says it: values are checked, and what is missing has no default yet.
+/// A parsed configuration file: values are validated, and defaults are not applied yet.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ConfigFile {
     /// Of masters: of one or of all of a cluster.
@@ -60,8 +59,8 @@ pub enum ConfigFile {
     Worker(Box<WorkerFile>),
 }
 
-/// Reads the text of a configuration file. `file` is its path: messages name it, and files that the configuration
-/// names are looked for in its directory.
+/// Parses the text of a configuration file. `file` is its path: messages name it, and paths in the configuration are
+/// resolved against its directory.
 ///
 /// # Errors
 /// Every problem of the file, in the order of its lines.

@@ -44,7 +44,7 @@ pub enum LogFormat {
     Json,
 }
 
-/// What the command line and variables say about logging. It wins over a configuration file.
+/// Logging settings from the command line and the environment. They override the configuration file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LoggingOverrides {
     /// The least severe messages that are logged.

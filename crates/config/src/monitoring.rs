@@ -13,7 +13,7 @@ pub struct MonitoringConfig {
     pub health_check_port: Option<u16>,
 }
 
-/// What the command line and variables say about it. A port that is named is served.
+/// Monitoring ports from the command line and the environment. Specifying a port enables it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ObservedPorts {
     /// The port of `/metrics`.

@@ -26,13 +26,13 @@ const SIZE_UNITS: [(&str, u64); 17] = [
     ("B", 1),
 ];
 
-/// What a size may look like.
+/// The accepted forms of a size.
 pub const SIZE: &str = "a size such as `4GB`, `2Gi` or `512MiB`";
 
-/// What a share of a processor may look like.
+/// The accepted forms of a CPU share.
 pub const CPU: &str = "cores such as `2` or `1.5`, or thousandths of one such as `1000m`";
 
-/// What a percentage may look like.
+/// The accepted forms of a percentage.
 pub const PERCENT: &str = "a percentage from `1%` to `100%`";
 
 /// Reads a size in bytes; one without a unit counts bytes. Case does not matter, except that `m` alone is refused:
@@ -99,7 +99,7 @@ fn thousandths_of(number: &str) -> Option<u128> {
     whole.parse::<u64>().ok().map(|whole| u128::from(whole) * 1_000 + thousandths)
 }
 
-/// A size with the largest unit that tells it exactly.
+/// Formats a size with the largest unit that represents it exactly.
 #[must_use]
 pub fn bytes_text(bytes: u64) -> String {
     const UNITS: [&str; 8] = ["Ti", "TB", "Gi", "GB", "Mi", "MB", "Ki", "KB"];

@@ -13,7 +13,7 @@ use crate::network::{HostAndPort, MasterAddress};
 use crate::secret::Secret;
 use crate::written::WorkerFile;
 
-/// Where masters are looked for if nothing says where they are.
+/// The host of the masters if none is configured.
 const MASTER_HOST: &str = "127.0.0.1";
 
 /// How long a connection to a master may take.
@@ -74,7 +74,7 @@ pub struct Performance {
     pub dns_cache_size: Option<u32>,
 }
 
-/// What the command line and variables say about a worker. It wins over the file.
+/// A worker's settings from the command line and the environment. They override the file.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct WorkerOverrides {
     /// The masters; those of the file if there are none.
@@ -121,7 +121,7 @@ impl WorkerFile {
             connection_timeout: self.connection_timeout.unwrap_or(CONNECTION_TIMEOUT),
             reconnect_interval: self.reconnect_interval.unwrap_or(RECONNECT_INTERVAL),
             max_reconnect_attempts: self.max_reconnect_attempts,
-            // Two workers on one machine are two, although nobody gave them names.
+            // The process id keeps unnamed workers on the same machine distinct.
             node_id: overrides
                 .node_id
                 .or(self.node_id)

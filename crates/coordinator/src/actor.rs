@@ -45,7 +45,6 @@ impl CoordinatorActor {
         self
     }
 
-    /// This master's part, to be looked at.
     pub(super) fn master(&self) -> &Master<Asker> {
         self.wiring.master()
     }
@@ -55,12 +54,12 @@ impl CoordinatorActor {
         self.wiring.act(&mut self.host, act);
     }
 
-    /// What the workers' logs say, as far as this master was told.
+    /// The log lines that this master has received from workers.
     pub(super) fn worker_logs(&self) -> &WorkerLogs {
         &self.worker_logs
     }
 
-    /// Keeps what a worker's log says.
+    /// Stores a worker's latest log lines.
     pub(super) fn keep_worker_log(&mut self, worker: &WorkerId, lines: &[Arc<str>]) {
         let state = self.wiring.master().state();
         self.worker_logs.keep(worker, lines, |worker| state.worker(worker).is_some());

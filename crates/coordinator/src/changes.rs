@@ -4,7 +4,7 @@ use akrida_model::excerpt::summary;
 use akrida_state::command::Command;
 use akrida_state::worker::LossReason;
 
-/// Says it of a command that was executed.
+/// Logs an executed command, if it matters to operators.
 pub(super) fn log(command: &Command) {
     match command {
         Command::ExcludeWorker { run, worker, reason } => {

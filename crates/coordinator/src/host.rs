@@ -24,7 +24,7 @@ use super::{changes, counters};
 use crate::master_side::HostRoutes;
 use crate::secrets::WorkerSecrets;
 
-/// Opens a log that tells its events to this recipient.
+/// Opens a log that sends its events to this recipient.
 pub type OpenLog = Box<dyn FnOnce(Recipient<LogMessage>) -> Box<dyn ReplicatedLog> + Send>;
 
 /// Where an answer goes.
@@ -101,7 +101,7 @@ impl ProcessHost {
         }
     }
 
-    /// Says that a worker is not taken, but not each time that it asks.
+    /// Logs that a worker was rejected; rate-limited, since the worker retries.
     fn log_refusal(&mut self, worker: &WorkerId, message: &ToWorker) {
         let (ToWorker::NotNow { reason } | ToWorker::Refused { reason }) = message else { return };
         if let Some(times) = self.refused.note(&worker.0, reason, self.clock.elapsed()) {
@@ -176,7 +176,7 @@ impl Host<Asker, Recipient<Downlink>> for ProcessHost {
     }
 }
 
-/// Whether workers propose a command again and again while a run goes on: nobody waits for a view of it.
+/// Whether workers propose this command continually during a run: no client waits for it to appear in a view.
 fn comes_all_the_time(command: &Command) -> bool {
     matches!(
         command,

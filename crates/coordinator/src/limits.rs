@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// How often the coordinator looks at the clock.
+/// The interval of the coordinator's timer.
 pub const COORDINATOR_TICK: Duration = Duration::from_millis(50);
 
 /// Messages that wait for the coordinator.

@@ -8,8 +8,8 @@ use bytes::Bytes;
 
 /// A log that masters agree on. Nothing here waits; what comes of it arrives as [`LogEvent`]s.
 pub trait ReplicatedLog: Send {
-    /// Proposes a record. It is committed at most once, and [`LogEvent::Committed`] brings it back; otherwise comes
-    /// [`LogEvent::Dropped`], or nothing at all when the leader changes before anybody knows.
+    /// Proposes a record. It is committed at most once, and then delivered in [`LogEvent::Committed`]. Otherwise
+    /// [`LogEvent::Dropped`] follows, or no event at all if the leader changes before the outcome is known.
     fn propose(&mut self, proposal: ProposalId, record: Bytes);
 
     /// Asks for [`LogEvent::Readable`]: proof that this master led at a time after the call.

@@ -71,7 +71,7 @@ impl fmt::Debug for HostRoute {
     }
 }
 
-/// The routes of the hosts that were heard last.
+/// The routes to the hosts that sent a request most recently.
 #[derive(Debug, Default)]
 pub struct HostRoutes {
     /// Each with the number of its last request.

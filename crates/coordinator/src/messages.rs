@@ -45,7 +45,8 @@ pub struct Propose {
 #[rtype(result = "()")]
 pub struct RenewQueued(pub RunId);
 
-/// Has all workers end that this master leads. Answers how many are still attached; said again until none is.
+/// Shuts down all workers that this master leads. Returns how many are still attached; the caller repeats it until none
+/// is.
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "usize")]
 pub struct Dismiss;
@@ -73,7 +74,7 @@ pub enum KillRefusal {
 #[rtype(result = "Result<(), CommandError>")]
 pub struct ProveLeadership;
 
-/// Looks at the state, and at the leader's part if this master leads.
+/// Runs a closure on the state, and on the leader's coordinator if this master is the leader.
 pub struct Inspect<T>(pub Box<dyn FnOnce(CoordinatorSnapshot<'_>) -> T + Send>);
 
 /// What there is to see.
@@ -89,7 +90,7 @@ pub struct CoordinatorSnapshot<'a> {
     pub now_us: u64,
     /// How many proposals of this master are not applied yet.
     pub pending: usize,
-    /// What the workers' logs say, if this master leads.
+    /// The workers' log lines, if this master is the leader.
     pub worker_logs: &'a WorkerLogs,
 }
 

@@ -84,7 +84,7 @@ impl Published {
 #[derive(Debug)]
 pub(super) struct Publisher {
     maker: ViewMaker,
-    /// The last entry that a client may look for in the views. Its view may still have to be made.
+    /// The last entry that a client may expect to find in the views. Its view may not be built yet.
     owed: watch::Sender<LogIndex>,
     current_runs: watch::Sender<CurrentRuns>,
     scenarios: watch::Sender<Scenarios>,
@@ -94,7 +94,7 @@ pub(super) struct Publisher {
     access: watch::Sender<Arc<Access>>,
     /// Since when something is applied that the last view does not show.
     stale_since_us: Option<u64>,
-    /// Whether that is more than workers tell all the time.
+    /// Whether those changes include more than the workers' routine updates.
     hurries: bool,
     last_us: u64,
     last_phases: Vec<(RunId, RunPhase)>,
@@ -139,8 +139,8 @@ impl Publisher {
         (publisher, published)
     }
 
-    /// What was applied up to this entry is more than workers tell all the time: no others are waited for, and a client
-    /// that catches up from now on finds it in the views.
+    /// Marks the entries up to `index` as more than the workers' routine updates: the next view does not wait to batch
+    /// further entries, and a client that catches up from now on finds them in the views.
     pub(super) fn hurry(&mut self, index: LogIndex) {
         self.hurries = true;
         self.owed.send_replace(index);

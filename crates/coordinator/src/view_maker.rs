@@ -1,5 +1,4 @@
-//! Makes views of the run, on a thread of its own: with many endpoints that takes longer than anybody should wait for the
-//! coordinator.
+//! Builds views of the run on a dedicated thread: with many endpoints, that would block the coordinator for too long.
 
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Weak};
@@ -71,7 +70,7 @@ fn make_all(
             (shown, view) = (wanted, run.map(|run| Arc::new(RunView::from_run(&run))));
         }
         views.send_replace(view.clone());
-        // A client that waits for an entry looks at either.
+        // A client that waits for an entry may then read either channel.
         placed_views.send_replace(PlacedView { index, view: view.clone() });
     }
 }

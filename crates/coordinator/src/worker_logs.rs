@@ -1,4 +1,4 @@
-//! The last log lines of each worker, as far as workers have told this master.
+//! The last log lines that each worker has sent to this master.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,8 +6,8 @@ use std::sync::Arc;
 use akrida_cluster::limits;
 use akrida_model::ids::WorkerId;
 
-/// The last lines of the log of each worker, oldest first. They are for people who look on, and are not replicated: a new
-/// leader is told again.
+/// The last log lines of each worker, oldest first. They are only for display and are not replicated: workers resend
+/// them to a new leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WorkerLogs(BTreeMap<WorkerId, Arc<[Arc<str>]>>);
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Questions of other masters about chunks that one master answers at the same time; further ones get no answer.
 pub const CHUNK_QUESTIONS_MAX: usize = 64;
 
-/// How often a master looks whether it has all chunks that the state names.
+/// How often a master checks that it has all chunks that the state references.
 pub const CHUNKS_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Refused callers that an operator is shown, each with its reason.

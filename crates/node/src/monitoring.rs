@@ -1,4 +1,4 @@
-//! Opens the ports for metrics and health checks as the configuration says.
+//! Opens the configured ports for metrics and health checks.
 
 use std::sync::Arc;
 
@@ -45,7 +45,8 @@ pub(crate) fn links_expire_unix_s(tls: Option<&TlsFiles>) -> Option<i64> {
     akrida_tls::expiry::expiry_unix_s(&tls?.certificate).ok()
 }
 
-/// The figures of this process: how near it is to its limits, its log, and when the first certificate that it uses expires.
+/// The metrics of this process: how near it is to its limits, its log counters, and when the first of its certificates
+/// expires.
 pub(crate) fn process_figures(
     memory_limit_bytes: Option<u64>,
     limits_near: usize,

@@ -16,7 +16,7 @@ pub struct MasterRole {
     pub scenario: Option<PathBuf>,
     /// The run that it starts by itself, or what its web UI offers. The logging is that of the configuration.
     pub options: RunOptions,
-    /// Whether it is there for a run on this machine: then the process runs the users, too, and nobody else takes part.
+    /// Whether it serves a run on this machine: the process then runs the users too, and no other node takes part.
     pub runs_users: bool,
     /// Whether its data outlives it.
     pub keeps_data: bool,

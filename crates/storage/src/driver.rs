@@ -39,10 +39,10 @@ pub(super) struct Driver {
     clock: TickClock,
     jobs: SyncSender<Write>,
     jobs_sent: u64,
-    /// Names of masters that the group does not know, as a joiner hears them.
+    /// Names of masters that the group does not know yet, which a joining master learns from their messages.
     learned: BTreeMap<RaftId, Arc<str>>,
     joiners: Joiners,
-    /// A leader that has said that this master is no member. It may be wrong if it is not the leader any more.
+    /// The leader that reported that this master is not a member. That may be wrong if it is no longer the leader.
     excluded_by: Option<Arc<str>>,
     /// Why this master takes no part any more: its log lacks what it had promised to keep, so its vote could cost the others
     /// entries.
@@ -103,8 +103,8 @@ impl Driver {
         self.started.elapsed().as_micros() as u64
     }
 
-    /// Takes what is in the inbox, waiting until the next tick at most. Messages come before ticks: what a leader said
-    /// while this thread stalled must count before its silence does.
+    /// Drains the inbox, waiting until the next tick at most. Messages come before ticks: what the leader sent while
+    /// this thread was stalled must count before an election timeout does.
     fn take_turn(&mut self) {
         let wait = Duration::from_micros(self.clock.next_us().saturating_sub(self.elapsed_us()));
         let under_way = self.jobs_sent - self.life.shared.writes_done.load(Ordering::Acquire);
@@ -145,7 +145,7 @@ impl Driver {
         }
     }
 
-    /// Has others see how long the disk keeps this master waiting, and says once that it is too long.
+    /// Publishes how long this master has been waiting for the disk, and warns once when that is too long.
     fn note_disk(&mut self) {
         let waits = self.life.options.tick * self.replica.waits_for_disk() as u32;
         self.life.shared.note_disk(waits);
@@ -172,7 +172,7 @@ impl Driver {
             Inbox::HandOver => self.replica.hand_over(),
             Inbox::SetPriority(priority) => self.replica.set_priority(priority),
             Inbox::Change(change, reply) => {
-                // Nobody may wait for the answer any more.
+                // The caller may have stopped waiting for the reply.
                 let _ = reply.send(self.replica.change(change));
             }
             Inbox::Replace(name, reply) => {
@@ -222,8 +222,9 @@ impl Driver {
         self.next_look = Instant::now();
     }
 
-    /// A master without data asks. A leader that tells a member of the same cluster what it tells those without data says
-    /// that it is none. Others only answer each other's questions of long ago.
+    /// Handles a bootstrap message. A master without data gets a response. A leader that sends such a response to a
+    /// master of its own cluster means that this master is not a member. Any other message is a late response to an old
+    /// request.
     fn answer(&mut self, from: Arc<str>, body: &[u8]) {
         match BootstrapMessage::from_bytes(body) {
             Ok(BootstrapMessage::Empty { id, .. }) => {
@@ -247,7 +248,7 @@ impl Driver {
         }
     }
 
-    /// Says that messages of another master are refused, but not for each of them.
+    /// Logs that messages from another master are rejected; rate-limited.
     fn log_refusal(&mut self, from: &str, reason: &str) {
         let now = self.started.elapsed();
         if let Some(times) = self.refused.note(from, reason, now) {

@@ -18,7 +18,7 @@ use crate::status::Phase;
 use crate::store::{Identity, LogStore, StoreError};
 use crate::thread::{RaftOptions, Show};
 
-/// Who this master is: what the data directory says, or a new id that is written before anybody hears of it.
+/// This master's identity: the one in the data directory, or a new id that is persisted before any peer learns it.
 pub(super) fn identify(store: &mut dyn LogStore, name: &Arc<str>) -> Result<Identity, StoreError> {
     if let Some(identity) = store.identity() {
         if identity.name != *name {
@@ -46,7 +46,7 @@ pub(super) struct Forming<'a> {
 impl Forming<'_> {
     /// Waits until this master belongs to a cluster, and has written so. `None` if it is stopped before.
     pub(super) fn run(mut self) -> Result<Option<ClusterId>, StoreError> {
-        // Whatever is in the log was written by a founding that nobody was told of.
+        // Anything in the log is left over from a bootstrap that no peer was notified of.
         self.store.purge()?;
         self.events.do_send(LogMessage(LogEvent::Follows { term: 0, leader: None }));
         let mut bootstrap = Bootstrap::new(BootstrapConfig {
@@ -100,7 +100,8 @@ impl Forming<'_> {
         Vec::new()
     }
 
-    /// Tells the cluster that this master now belongs to. It is written before anybody is told.
+    /// Executes the bootstrap outputs, and returns the cluster that this master now belongs to, if any. That is
+    /// persisted before any peer is notified.
     fn carry_out(&mut self, due: Vec<BootstrapOutput>) -> Result<Option<ClusterId>, StoreError> {
         let mut belongs = None;
         for output in due {

@@ -55,8 +55,8 @@ impl RaftHandle {
         offer(&self.inbox, Inbox::Peer { from: from.into(), kind, body }).is_ok()
     }
 
-    /// The process of another master has ended, by its configured name. If it led, nobody waits for it to be silent for
-    /// long enough.
+    /// Reports that the process of the master with this configured name has exited. If it was the leader, the group
+    /// need not wait for the election timeout.
     pub fn ended(&self, name: &str) {
         // Without room for it the group finds out by itself.
         let _ = offer(&self.inbox, Inbox::Ended(name.into()));
@@ -122,7 +122,8 @@ impl RaftHandle {
         self.shared.since_turn().max(self.shared.disk_waits())
     }
 
-    /// How long ago another master was heard, by its configured name; `None` if it never was since this one started.
+    /// Time since the last message from the master with this configured name; `None` if there was none since this
+    /// master started.
     #[must_use]
     pub fn heard_ago(&self, master: &str) -> Option<Duration> {
         self.shared.heard_ago(master)

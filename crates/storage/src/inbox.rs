@@ -18,7 +18,7 @@ use crate::peers::PeerFrame;
 
 /// One thing for the raft thread.
 pub(super) enum Inbox {
-    /// Look at what is shared.
+    /// Wakes the thread to check the shared state.
     Wake,
     Peer {
         from: Arc<str>,
@@ -57,7 +57,7 @@ pub(super) struct Shared {
     turned_ms: AtomicU64,
     /// How long the disk had owed an answer then.
     disk_waits_ms: AtomicU64,
-    /// When other masters were last heard, by their configured names.
+    /// When the last message from each other master arrived, by configured name.
     heard: Mutex<BTreeMap<Arc<str>, Instant>>,
 }
 
@@ -97,7 +97,7 @@ impl Shared {
         Duration::from_millis(self.disk_waits_ms.load(Ordering::Relaxed))
     }
 
-    /// Another master was heard just now.
+    /// Records that a message from another master has just arrived.
     pub(super) fn note_heard(&self, master: &Arc<str>) {
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         // Only after many changes of members are there names of more masters than a cluster can have.
@@ -107,7 +107,7 @@ impl Shared {
         heard.insert(Arc::clone(master), Instant::now());
     }
 
-    /// How long ago another master was heard; `None` if it never was.
+    /// Time since the last message from another master; `None` if there was none.
     pub(super) fn heard_ago(&self, master: &str) -> Option<Duration> {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.get(master).map(Instant::elapsed)

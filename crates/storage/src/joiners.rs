@@ -1,4 +1,4 @@
-//! Masters without data that ask to join, as a member hears them.
+//! Tracks the masters without data that have asked this member to join.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

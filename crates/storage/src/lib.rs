@@ -2,11 +2,12 @@
 //!
 //! A master's part in the Raft group: the shell around `akrida_replica`.
 //!
-//! Two threads of their own. `raft` takes ticks from a real clock, messages, and proposals, and executes what the
-//! replica answers; `raft-log` writes to the [`store`](store::LogStore), so that no fsync delays a tick. While a
-//! snapshot of the own state is being written, there is a third one, so that it delays no entry. If any of them panics,
-//! or a write to the log fails, the process ends: what is in memory may then be ahead of the disk, and a restart from the
-//! disk is safe. Actors hear [`LogEvent`](akrida_coordinator::log::LogEvent)s and speak through a [`RaftHandle`].
+//! It runs two dedicated threads. `raft` takes ticks from a real clock, messages and proposals, and executes the
+//! replica's outputs; `raft-log` writes to the [`store`](store::LogStore), so that no fsync delays a tick. A third
+//! thread exists while a snapshot of the local state is being written, so that the snapshot delays no entry. If any of
+//! them panics, or a write to the log fails, the process exits: memory may then be ahead of the disk, and a restart
+//! from the disk is safe. Actors receive [`LogEvent`](akrida_coordinator::log::LogEvent)s and send through a
+//! [`RaftHandle`].
 
 mod counters;
 mod driver;

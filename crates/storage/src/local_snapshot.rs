@@ -1,7 +1,7 @@
 //! A snapshot of this master's own state, written beside the log.
 //!
-//! All masters take theirs after the same entry, and a large state takes seconds to write. Entries and votes must not
-//! wait for that, or the leader hears from nobody meanwhile.
+//! All masters snapshot after the same entry, and a large state takes seconds to write. Entries and votes must not wait
+//! for that, or the leader would get no response from any follower meanwhile.
 
 use std::panic::resume_unwind;
 use std::thread::{Builder, JoinHandle};
@@ -31,13 +31,14 @@ impl LocalSnapshot {
         self.covers = self.covers.max(up_to);
     }
 
-    /// Whether nobody has to wait for it any more.
+    /// Whether the write has finished, so that saving it does not block.
     pub(super) fn is_written(&self) -> bool {
         self.writing.is_finished()
     }
 
-    /// Makes it part of the store, and drops the entries that waited for it. False if the system did not let it be
-    /// written, as on a full disk: nobody has relied on it, and the entries stay until there is a later one.
+    /// Adds the snapshot to the store, and drops the entries that were kept until then. Returns false if an I/O error,
+    /// such as a full disk, prevented the write: nothing depends on the snapshot yet, and the entries stay until a
+    /// later one.
     pub(super) fn save(self, store: &mut dyn LogStore) -> Result<bool, StoreError> {
         // A panic goes on on this thread, where it ends the process.
         match self.writing.join().unwrap_or_else(|panic| resume_unwind(panic)) {

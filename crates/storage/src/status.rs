@@ -18,7 +18,7 @@ pub struct RaftStatus {
     pub cluster: Option<ClusterId>,
     /// The group, once it belongs to one.
     pub group: Option<ReplicaStatus>,
-    /// Masters that wait with an empty data directory, as far as this master has heard.
+    /// Masters known to be waiting with an empty data directory.
     pub joiners: Vec<NamedMember>,
 }
 

@@ -138,7 +138,7 @@ impl Show {
         self.change(|status| status.phase = phase);
     }
 
-    /// Tells others only if something changed.
+    /// Notifies subscribers only if the status changed.
     pub(super) fn change(&self, change: impl FnOnce(&mut RaftStatus)) {
         self.0.send_if_modified(|status| {
             let before = status.clone();
@@ -148,7 +148,7 @@ impl Show {
     }
 }
 
-/// What the raft thread holds all its life.
+/// What the raft thread owns for its whole lifetime.
 pub(super) struct ThreadContext {
     pub(super) options: RaftOptions,
     pub(super) peers: Box<dyn PeerSender>,

@@ -13,7 +13,7 @@ use crate::process_end::end_process;
 use crate::store::{HardState, LogStore, StoreError, StoredEntry, StoredSnapshot};
 use crate::{counters, limits};
 
-/// Writes until nobody has anything to write any more.
+/// Writes until all senders of jobs are dropped.
 pub(super) fn write_all(
     store: Box<dyn LogStore>,
     jobs: &Receiver<Write>,
@@ -45,8 +45,8 @@ impl Writer {
         Self { store, own: None, lacks_latest: false, lacks_spare: false }
     }
 
-    /// What has gathered while the disk was busy is written at once; then `note_done` is told the number of the last
-    /// write, and how many they were.
+    /// Writes the jobs that queued up while the disk was busy as one batch, then calls `note_done` with the number of
+    /// the last write and the size of the batch.
     fn work(&mut self, jobs: &Receiver<Write>, note_done: impl Fn(Option<u64>, u64)) -> Result<(), StoreError> {
         loop {
             match self.next(jobs) {
@@ -69,7 +69,7 @@ impl Writer {
         }
     }
 
-    /// Writes a batch in order; tells the number of its last write.
+    /// Writes a batch in order, and returns the number of its last write.
     fn write(&mut self, batch: Vec<Write>) -> Result<Option<u64>, StoreError> {
         let mut gathered = Gathered::default();
         let mut last = None;

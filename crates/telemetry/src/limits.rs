@@ -14,10 +14,10 @@ pub const LOG_LINE_KEPT_BYTES_MAX: usize = 2_048;
 /// Connections to a port for metrics or health checks.
 pub const MONITORING_CONNECTIONS_MAX: usize = 64;
 
-/// How long a process may take to say how it is before it counts as stuck.
+/// How long a process may take to report its state before it counts as hung.
 pub const MONITORING_ANSWER_WAIT: Duration = Duration::from_secs(5);
 
-/// How often a service manager hears of a process, at least.
+/// The longest interval between two reports to the service manager.
 pub const SERVICE_REPORT_EVERY: Duration = Duration::from_secs(1);
 
 /// How long a process that cannot serve yet keeps a service manager waiting. Then it counts as started: what it lacks are

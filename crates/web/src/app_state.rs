@@ -74,10 +74,10 @@ pub(super) struct AppState {
     pub(super) turns: ConcurrencyLimits,
     /// What runs are, as their starts ask for them.
     pub(super) specs: Arc<Preparations<RunSpec>>,
-    /// What live feeds tell.
+    /// The source of the live feeds' events.
     pub(super) broadcaster: Arc<Broadcaster>,
     pub(super) security: Arc<Security>,
-    /// Locust's statistics as they were told last.
+    /// The cached response with Locust's statistics.
     pub(super) statistics: Arc<Statistics>,
     /// For requests to the leader; it cannot leave its thread.
     pub(super) client: awc::Client,

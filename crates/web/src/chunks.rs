@@ -42,7 +42,7 @@ pub(super) async fn read(hash: Path<String>, app: Data<AppState>) -> Answer {
     Ok(HttpResponse::Ok().content_type(BYTES).body(read.unwrap_or(Err(ControlError::TimedOut))?.ok_or_else(missing)?))
 }
 
-/// Tells which of some chunks no master has.
+/// Returns those of the given chunks that no master has.
 pub(super) async fn lacking(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let Chunks { chunks } = Relayed::changing(&request, payload, limits::WEB_CHUNK_LIST_BYTES_MAX).await?.parsed()?;
     Ok(HttpResponse::Ok().json(Chunks { chunks: app.cluster().lacking_chunks(chunks).await? }))

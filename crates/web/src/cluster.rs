@@ -28,8 +28,8 @@ pub(super) struct Scope {
     local: bool,
 }
 
-/// The cluster as its leader knows it. Without a leader that answers soon, the asked master tells what it knows, and says
-/// so: an operator who asks wants to know most of all when something is wrong.
+/// The cluster status according to the leader. If no leader responds soon, this master returns its own view and marks
+/// it as such: an operator needs the status most when something is wrong.
 pub(super) async fn status(request: HttpRequest, scope: Query<Scope>, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let role = app.cluster().leadership().role;

@@ -30,20 +30,20 @@ pub type Answering<'a, T> = Pin<Box<dyn Future<Output = Result<T, ControlError>>
 /// A master as the web port knows it. Nothing here forwards anything: what only a leader can do fails with
 /// [`ControlError::NotLeader`] on every other master.
 pub trait MasterControl: Send + Sync + 'static {
-    /// Who leads, as this master knows at this moment. It neither waits nor asks anybody.
+    /// The current leader, as far as this master knows. It never blocks or makes a request.
     fn leadership(&self) -> Leadership;
 
-    /// How long this master has been without a quorum, once that is too long for a failover. It neither waits nor asks
-    /// anybody.
+    /// How long this master has been without a quorum, once that is too long for a failover. It never blocks or makes a
+    /// request.
     fn outage(&self) -> Option<Duration> {
         None
     }
 
-    /// How this process is. It neither waits nor asks anybody.
+    /// The health of this process. It never blocks or makes a request.
     fn health(&self) -> Health;
 
-    /// Whether the wall clock of this machine has jumped in the last minutes, and so may be wrong. It neither waits nor asks
-    /// anybody.
+    /// Whether this machine's wall clock has jumped in the last minutes, and so may be wrong. It never blocks or makes
+    /// a request.
     fn has_clock_jumped(&self) -> bool;
 
     /// Where the view of the default run appears, as this master has applied it.
@@ -52,21 +52,21 @@ pub trait MasterControl: Send + Sync + 'static {
     /// The same with its place in the log.
     fn placed_views(&self) -> PlacedViewReceiver;
 
-    /// The active and the queued runs, at least as recent as the views. It neither waits nor asks anybody.
+    /// The active and the queued runs, at least as recent as the views. It never blocks or makes a request.
     fn current_runs(&self) -> CurrentRuns;
 
     /// What has become of a run that was submitted, as this master has applied it; `None` if it is unknown.
     fn queue_status(&self, run: RunId) -> Answering<'_, Option<QueueStatus>>;
 
-    /// Tells the leader that the client of a queued run still waits for it.
+    /// Notifies the leader that the client of a queued run is still waiting for it.
     fn renew_queued(&self, run: RunId) -> Answering<'_, ()>;
 
     /// The cluster as this master knows it. It answers without a leader too.
     fn status(&self) -> Answering<'_, ClusterStatus>;
 
-    /// Executes an order as the leader; answered when it is applied. A key that was used for the same order before
-    /// gives the reply of that one, whatever has become of the run since: the requests that are remembered are looked
-    /// at before anything else.
+    /// Executes a command as the leader, and returns once it is applied. A key that was already used for the same
+    /// command returns the original reply, whatever has happened to the run since: remembered requests are checked
+    /// first.
     fn order(&self, order: OperatorCommand, key: Option<RequestKey>) -> Answering<'_, Reply>;
 
     /// What came of the order with this key, if it was executed before, as this master has applied it; an order that
@@ -78,8 +78,8 @@ pub trait MasterControl: Send + Sync + 'static {
         Box::pin(async { Ok(()) })
     }
 
-    /// Proof that this master leads, at a time after the call, and has applied everything that was committed before
-    /// it: what it tells next is not out of date.
+    /// Confirms that this master is the leader at some time after the call, and has applied everything committed before
+    /// it: the next read is not stale.
     fn read_barrier(&self) -> Answering<'_, ()>;
 
     /// The runs that are remembered, the newest first, as this master has applied them.
@@ -110,7 +110,7 @@ pub trait MasterControl: Send + Sync + 'static {
     /// Has the large data files of a scenario on this master's disk, so that they can be read here.
     fn gather_files(&self, bundle: Arc<Bundle>) -> Answering<'_, ()>;
 
-    /// The last lines of the log of each worker, as far as this master was told: a leader is told by all of them.
+    /// The last log lines that each worker has sent to this master; all workers send theirs to the leader.
     fn worker_logs(&self) -> Answering<'_, BTreeMap<String, Arc<[Arc<str>]>>>;
 
     /// Its named scenarios, owners and baselines.
@@ -121,7 +121,7 @@ pub trait MasterControl: Send + Sync + 'static {
         Err(ControlError::Impossible("this master has no named scenarios".to_owned()))
     }
 
-    /// Who is signed in and which API tokens there are, as this master has applied it. It neither waits nor asks anybody.
+    /// The sessions and API tokens, as this master has applied them. It never blocks or makes a request.
     fn access(&self) -> Arc<Access>;
 
     /// Changes that as the leader; answered when it is applied. A key that was used for the same change before gives what
@@ -212,8 +212,8 @@ pub struct Leadership {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Role {
     Leading {
-        /// Whether it has applied the first entry of its own term and has heard a quorum since: before that it must not
-        /// act.
+        /// Whether it has applied the first entry of its own term and has had responses from a quorum since: before
+        /// that it must not act.
         is_ready: bool,
     },
     /// It does not lead.
@@ -277,7 +277,7 @@ pub enum ControlError {
     /// Parts of the data files that a run needs are on no master that answers; nothing has changed.
     #[error("chunks of this run's data files are missing; upload them first")]
     FilesLacking,
-    /// A part of a data file is another one than was said; nothing has changed.
+    /// A chunk of a data file does not match its declared hash; nothing has changed.
     #[error("the content does not match its hash")]
     OtherContent,
     /// This master does not lead, or no longer. What was asked may have been done all the same.

@@ -64,7 +64,7 @@ impl Failure {
         Self::new(StatusCode::NOT_FOUND, "no_such_run", "there is no such run")
     }
 
-    /// Nobody leads, and nobody did for as long as a request is held.
+    /// No leader was found for as long as a request is held.
     pub(super) fn no_leader() -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, NO_LEADER, "the cluster has no leader at the moment")
     }
@@ -81,7 +81,7 @@ impl Failure {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, NO_LEADER, reason)
     }
 
-    /// Another master passed this request on, and this one does not lead: that one has to look again.
+    /// Another master forwarded this request, but this one is not the leader: the sender must find the leader again.
     pub(super) fn not_leader() -> Self {
         let reason = "this master was asked as the leader, and does not lead";
         Self { asks_another: true, ..Self::new(StatusCode::SERVICE_UNAVAILABLE, "not_leader", reason) }

@@ -8,7 +8,7 @@ use actix_web::http::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use actix_web::web::Bytes;
 use futures_util::{TryStreamExt, stream};
 
-/// The fields of a form, each with what it says; `None` if that is no such form, or a part of one.
+/// The names and values of a multipart form's fields; `None` if the body is not such a form, or is truncated.
 pub(super) async fn fields(content_type: &str, body: &Bytes) -> Option<Vec<(String, String)>> {
     let mut headers = HeaderMap::new();
     headers.insert(CONTENT_TYPE, HeaderValue::from_str(content_type).ok()?);

@@ -74,7 +74,7 @@ fn reason_of(error: &SendRequestError) -> String {
     }
 }
 
-/// Warns that a leader does not answer, unless that was said a short while ago: each request would say it many times.
+/// Warns that the leader does not respond; rate-limited, since each request would log it many times.
 pub(super) fn warn_of(leader: &WebAddress, why: &str) {
     let mut warned = WARNED.lock().unwrap_or_else(PoisonError::into_inner);
     if warned.is_none_or(|at| at.elapsed() >= limits::WEB_LOST_LEADER_WARNED_EVERY) {

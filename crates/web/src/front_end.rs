@@ -32,7 +32,8 @@ pub(super) fn configure(config: &mut ServiceConfig, directory: &Path) {
     config.service(looked_at("/", |route| route.to(page))).service(assets);
 }
 
-/// The page, with what Locust's interface tells it of what this master has applied. The page asks for news itself.
+/// The page, with the template arguments of Locust's web UI from this master's applied state. The page polls for
+/// updates itself.
 async fn page(app: Data<AppState>) -> Answer {
     let template = template(&app).await?;
     let scenario = match app.cluster().scenario().await? {
@@ -66,12 +67,13 @@ fn broken(reason: &impl Display) -> Failure {
     Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", reason)
 }
 
-/// The template with what the page is told, written so that no text in it can end a script.
+/// Renders the template with its arguments, escaped so that no string in them can close a script.
 fn filled(template: &str, told: &Value) -> Result<String, minijinja::Error> {
     Environment::new().render_named_str("index.html", template, context! { template_args => Serde(told) })
 }
 
-/// What the page may do: run the scripts that are in it and those of this address, and ask nobody else.
+/// The page's content security policy: only its inline scripts and those of this origin run, and it may contact no
+/// other origin.
 fn policy(page: &str) -> String {
     let inline = page.split("<script>").skip(1).filter_map(|after| Some(after.split_once("</script>")?.0));
     let hashes = inline.map(|script| format!(" 'sha256-{}'", STANDARD.encode(Sha256::digest(script))));

@@ -15,8 +15,7 @@ use crate::app_state::AppState;
 use crate::failure::Failure;
 use crate::security::{origin, rules};
 
-/// What is said of every answer that says nothing else itself: it is kept in no cache, taken for nothing but what it is, and
-/// shown by no page of another site.
+/// Default response headers: no caching, no MIME type sniffing, and no embedding in another site's page.
 const UNLESS_SAID: [(HeaderName, &str); 5] = [
     (CACHE_CONTROL, "no-store"),
     (CONTENT_SECURITY_POLICY, "frame-ancestors 'none'"),
@@ -52,7 +51,7 @@ pub(super) async fn pass(
     Ok(response)
 }
 
-/// Adds what an answer does not say itself.
+/// Adds the default headers that a response does not set itself.
 fn say_the_rest(headers: &mut HeaderMap) {
     // The file of another front end: a browser that has it need not load it again, but has to ask.
     if headers.contains_key(ETAG) && !headers.contains_key(CACHE_CONTROL) {

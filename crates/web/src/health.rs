@@ -1,6 +1,6 @@
 //! Health checks, for balancers and operators.
 //!
-//! Health is of this process and its knowledge: nothing is asked of anybody, so that an answer comes at once.
+//! Health depends only on this process and its local knowledge: no other node is queried, so the response is immediate.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use serde_json::json;
 use crate::app_state::AppState;
 use crate::cluster_handle::{Health, Leadership, Role};
 
-/// Whether this process lives.
+/// The liveness check.
 pub(super) async fn alive(app: Data<AppState>) -> HttpResponse {
     answer(&app, app.cluster().health().is_alive)
 }

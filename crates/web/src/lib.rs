@@ -2,11 +2,11 @@
 //!
 //! The web port of a master.
 //!
-//! Every master answers everything: what changes or reads the state of a run is passed on, one hop, to the leader
-//! (`forward`). A request that finds no leader is held until there is one (`to_leader`), and every request that
-//! changes something has a key that makes its repetition harmless (`idempotency`). What the cluster is and does is
-//! behind a [`ClusterHandle`]; this part knows HTTP only. The live feed (`feed`) tells what this master has applied,
-//! whichever master leads.
+//! Every master serves every route: a request that changes or reads the state of a run is forwarded, one hop, to the
+//! leader (`forward`). A request that finds no leader is held until there is one (`to_leader`), and every request that
+//! changes something has a key that makes a retry harmless (`idempotency`). The cluster is behind a [`ClusterHandle`];
+//! this crate handles only HTTP. The live feed (`feed`) streams what this master has applied, whichever master is the
+//! leader.
 
 mod app_state;
 mod audit;

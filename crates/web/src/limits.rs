@@ -41,46 +41,46 @@ pub const WEB_BODY_BYTES_MAX: usize = 64 * 1024;
 /// Size of the body of a request that starts a run: a scenario with its data files, and the options of the run.
 pub const WEB_START_BYTES_MAX: usize = BUNDLE_BYTES_MAX + 1024 * 1024;
 
-/// Requests that start a run and are read or executed at once by one master; further ones are told to come again.
+/// Requests to start a run that one master reads or executes concurrently; further clients are asked to retry.
 pub const WEB_STARTS_AT_ONCE_MAX: usize = 4;
 
 /// Specifications of runs that a master keeps after it made them, for requests that are repeated.
 pub const WEB_PREPARATIONS_KEPT: usize = 4;
 
-/// Documents of a run, and looks at its scenario, that one master makes at once; further ones wait their turn.
+/// Run documents and scenario outlines that one master builds concurrently; further requests wait.
 pub const WEB_DOCUMENTS_AT_ONCE_MAX: usize = 2;
 
 /// How long a body may take to come.
 pub const WEB_BODY_WAIT: Duration = Duration::from_secs(30);
 
-/// How often a held request looks for a leader.
+/// How often a held request checks for a leader.
 pub const WEB_HOLD_STEP: Duration = Duration::from_millis(100);
 
 /// How often a master warns at most that the web port of the leader does not answer.
 pub const WEB_LOST_LEADER_WARNED_EVERY: Duration = Duration::from_secs(10);
 
-/// How long a master waits for the leader's view of the cluster before it tells its own.
+/// How long a master waits for the leader's view of the cluster before it returns its own.
 pub const WEB_STATUS_WAIT: Duration = Duration::from_secs(1);
 
 /// How long a request may wait for news of a run. Balancers wait longer than this.
 pub const WEB_NEWS_WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// How old Locust's statistics of a run that goes on may be; Locust tells them again for 2 s.
+/// The maximum age of Locust's cached statistics of an active run; Locust itself caches them for 2 s.
 pub const WEB_STATISTICS_AGE_MAX: Duration = Duration::from_secs(1);
 
 /// Live feeds that a master serves at once.
 pub const WEB_FEEDS_MAX: usize = 512;
 
-/// How often a live feed says something.
+/// How often a live feed sends an event.
 pub const WEB_FEED_EVERY: Duration = Duration::from_secs(1);
 
-/// How often a live feed may tell what is new, on average: a little more often than statistics come.
+/// The average interval at which a live feed may send updates: slightly shorter than that of the statistics.
 pub const WEB_FEED_NEWS_EVERY: Duration = Duration::from_millis(800);
 
-/// News that a live feed may tell one after the other, if there were few before.
+/// Updates that a live feed may send in a burst, if there were few before.
 pub const WEB_FEED_NEWS_AT_ONCE_MAX: u32 = 3;
 
-/// How often a master looks whether there is something that a live feed says at once.
+/// How often a master checks for changes that a live feed sends immediately.
 pub const WEB_FEED_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// How long a live feed waits for its master to have applied what the browser has seen elsewhere, before it starts
@@ -93,7 +93,7 @@ pub const WEB_FEED_BEHIND_MAX: Duration = Duration::from_secs(10);
 /// How long a live feed waits for the other side to take an event, before it is closed.
 pub const WEB_FEED_TAKE_WAIT: Duration = Duration::from_secs(30);
 
-/// Size of what the other side of a live feed may say at once: it has nothing to say.
+/// The largest frame that a live feed's client may send: it has no data to send.
 pub const WEB_FEED_FRAME_BYTES_MAX: usize = 1_024;
 
 /// How long a master without a leader is still ready, at least.

@@ -1,7 +1,7 @@
 //! The part of Locust's own interface that scripts use.
 //!
-//! `/swarm` and `/stop` answer with status 200 and say in the body whether it worked, as in Locust. Without a leader the
-//! answer is 503: a made-up state would end the polling of Locust's pages for good.
+//! `/swarm` and `/stop` return status 200 and report success or failure in the body, as in Locust. Without a leader the
+//! status is 503: a made-up state would stop the polling of Locust's web UI for good.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,8 +54,8 @@ pub(super) async fn stats_requests(request: HttpRequest, app: Data<AppState>) ->
     app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
-/// Stops the named run, or else the only active one. Without one, or when it is stopping, there is nothing to do, and that is done. Scripts take the
-/// figures right after it, so it waits for the last ones.
+/// Stops the named run, or else the only active one. Succeeds without effect if there is none, or if it is already
+/// stopping. Scripts read the statistics right afterwards, so it waits for the final ones.
 pub(super) async fn stop(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let run = relayed.named_run()?;
@@ -203,8 +203,8 @@ impl AppState {
         Ok(view.run.host.as_deref().map(str::to_owned))
     }
 
-    /// Edits the active run, unless it follows a load shape, or starts one. The reply tells which, also when the request is a
-    /// repeat; with it comes the load shape.
+    /// Edits the active run, unless it follows a load shape, or starts one. Returns the reply, which shows which of
+    /// them happened, also for a retried request, and the load shape.
     async fn swarmed(&self, relayed: &Relayed, form: &SwarmForm) -> Result<(Reply, Option<String>), LeaderFailure> {
         // The run that goes on may be the one that this very request has started.
         if let Some(reply) = self.cluster().outcome_of(relayed.request_key()).await? {
@@ -265,7 +265,7 @@ impl AppState {
         self.first_shape(self.cluster().scenario().await?).await
     }
 
-    /// Waits for the end of a run that was told to stop, but no longer than this.
+    /// Waits for a stopping run to end, for at most `within`.
     async fn await_end(&self, run: Option<RunId>, within: Duration) {
         let mut views = self.cluster().views();
         views.mark_unchanged();
@@ -307,8 +307,8 @@ impl AppState {
         Ok(self.outline(bundle).await?["options"].as_array().cloned().unwrap_or_default())
     }
 
-    /// What stands for the load of a form that says none: what the masters offer. Only a scenario that says its load itself
-    /// can do without; a load shape may still look at this one.
+    /// The load for a form that specifies none: the masters' default. Only a scenario that defines its own load may
+    /// omit it, and a load shape may still read these values.
     async fn load_of_scenario(&self, shape: Option<&str>) -> Result<(u64, SpawnRate), LeaderFailure> {
         let outline = match self.cluster().scenario().await? {
             Some(bundle) => self.outline(bundle).await?,
@@ -332,7 +332,7 @@ fn goes_on_with(shape: &str) -> String {
     format!("{}; the run that follows it cannot be edited", started_with(Some(shape)))
 }
 
-/// A value as a form says it.
+/// Formats a value as the text of a form field.
 fn text_of(value: &Value) -> String {
     match value {
         Value::Null => String::new(),

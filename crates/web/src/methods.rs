@@ -1,5 +1,5 @@
-//! What holds for the methods of all paths: HEAD is answered as GET, without the body, and a client that uses a method
-//! that a path does not have is told which ones it has.
+//! Method handling for all paths: HEAD is served as GET without the body, and a request with an unsupported method gets
+//! the list of allowed ones.
 
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
@@ -11,8 +11,8 @@ use actix_web::{Error, HttpResponse, ResponseError as _};
 use crate::failure::Failure;
 use crate::security::rules;
 
-/// Has HEAD answered by what answers GET, except for paths where that changes something: a client that asks for a head
-/// only looks. The server itself leaves the body out and says how long it would be.
+/// Routes HEAD to the GET handler, except for paths where GET changes state: HEAD must have no side effects. The server
+/// itself omits the body and reports its length.
 pub(super) async fn answer(
     mut request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,

@@ -55,7 +55,7 @@ pub(super) fn register() {
     LazyLock::force(&FEEDS);
 }
 
-/// Counts a request. Paths are told by their pattern, so that nobody can make as many series as there are addresses.
+/// Counts a request. Paths are labelled by route pattern, so that clients cannot create one series per URL.
 pub(super) async fn count(
     request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
@@ -81,7 +81,7 @@ pub(super) fn signed_in(result: &str) {
     LOGINS.with_label_values(&[result]).inc();
 }
 
-/// Counts as long as it lives.
+/// Counts in a gauge until it is dropped.
 #[derive(Debug)]
 pub(super) struct GaugeGuard(&'static IntGauge);
 

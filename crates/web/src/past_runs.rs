@@ -23,7 +23,7 @@ use crate::to_leader::LeaderFailure;
 
 type Answer = Result<HttpResponse, Failure>;
 
-/// Starts a run with the version and the parameters of an earlier one, or says why it cannot.
+/// Starts a run with the version and the parameters of an earlier one, or responds with the reason why it cannot.
 pub(super) async fn again(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;

@@ -12,7 +12,7 @@ use tokio::task::spawn_blocking;
 
 use crate::limits;
 
-/// What came of the making; `None` if its thread did not live to say it.
+/// The outcome of a preparation; `None` if its thread died before it returned one.
 type PreparationResult<T> = Option<Result<Arc<T>, String>>;
 
 type Making<T> = Shared<BoxFuture<'static, PreparationResult<T>>>;
@@ -27,8 +27,8 @@ impl<T> Default for Preparations<T> {
 }
 
 impl<T: Send + Sync + 'static> Preparations<T> {
-    /// What this makes, or what is being or was made for an earlier request with this key. The work goes on when nobody
-    /// waits for it any more.
+    /// The result of `make`, or of the pending or finished preparation of an earlier request with this key. The work
+    /// continues even if no request waits for it any more.
     pub(super) async fn made(
         &self,
         key: Option<RequestKey>,
@@ -83,7 +83,7 @@ mod tests {
         let preparations = Preparations::default();
         let (finish, finished) = mpsc::channel::<()>();
         let first = preparations.made(key("a"), move || finished.recv().map(|()| 1).map_err(|error| error.to_string()));
-        // It has begun, and nobody waits for it.
+        // The preparation has started, and its caller stops waiting.
         assert!(first.now_or_never().is_none());
         let again = preparations.made(key("a"), || Ok(2));
         let other = preparations.made(key("b"), || Ok(3));

@@ -30,7 +30,7 @@ pub(super) struct Relayed {
     pub(super) was_forwarded: bool,
     /// Who makes it.
     pub(super) caller: Caller,
-    /// What the audit says of it beside its path, such as the master that is meant.
+    /// The detail that the audit records next to the path, such as the master concerned.
     pub(super) subject: String,
 }
 
@@ -46,7 +46,7 @@ impl Relayed {
         }
     }
 
-    /// A request that a master makes for a client, to look at something.
+    /// A read-only request that a master makes on behalf of a client.
     pub(super) fn asking(path: &str, caller: Caller) -> Self {
         Self {
             method: Method::GET,
@@ -95,7 +95,7 @@ impl Relayed {
         Some(RequestKey { author: Some(Box::new(author)), ..bound })
     }
 
-    /// What its body says: MessagePack if it says so, else JSON.
+    /// Parses the body: as MessagePack if the content type specifies that, else as JSON.
     pub(super) fn parsed<T: DeserializeOwned>(&self) -> Result<T, Failure> {
         let media_type = self.content_type.as_deref().unwrap_or(JSON);
         let media_type = media_type.split(';').next().unwrap_or_default().trim();
@@ -119,7 +119,7 @@ fn text_of<'a>(headers: &'a HeaderMap, name: &str) -> Option<Option<&'a str>> {
     headers.get(name).map(|value| value.to_str().ok())
 }
 
-/// How long the client says that the body of a request is.
+/// The body length that the client declares in `Content-Length`.
 pub(super) fn announced_bytes(request: &HttpRequest) -> Option<u64> {
     text_of(request.headers(), CONTENT_LENGTH.as_str()).flatten()?.parse().ok()
 }

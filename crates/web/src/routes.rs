@@ -71,7 +71,7 @@ fn of_balancers(config: &mut ServiceConfig) {
 fn of_runs(config: &mut ServiceConfig) {
     config
         .service(at(paths::RUNS).route(web::post().to(runs::start)).route(web::get().to(runs::list)))
-        // Before the path with an id in it, which this one looks like.
+        // Must precede the route with an id, whose pattern also matches this path.
         .service(at(paths::CURRENT_VIEW).route(web::get().to(runs::current_view)))
         .service(at(paths::RUN).route(web::get().to(runs::summary)))
         .service(at(paths::RUN_VIEW).route(web::get().to(runs::view)))

@@ -31,7 +31,7 @@ use crate::to_leader::{LeaderFailure, Local};
 
 type Answer = Result<HttpResponse, Failure>;
 
-/// How much worse a figure may be, as a share, unless it is said: as `akrida runs compare` has it.
+/// The default fraction by which a metric may be worse; the same as in `akrida runs compare`.
 const TOLERANCE: f64 = 0.1;
 
 /// Starts a run.
@@ -207,14 +207,13 @@ pub(super) struct UpdateQuery {
     wait_ms: u64,
 }
 
-/// The view of the default run as this master knows it. Nothing is asked of the leader, so its loss
-/// keeps nobody from the view.
+/// This master's view of the default run. The leader is not queried, so the view stays available if the leader is lost.
 pub(super) async fn current_view(news: Query<UpdateQuery>, app: Data<AppState>) -> Answer {
     let mut views = app.cluster().views();
     views.borrow_and_update();
     let wait = Duration::from_millis(news.wait_ms).min(limits::WEB_NEWS_WAIT_MAX);
     if !wait.is_zero() {
-        // Without news in time, or ever, what there is is told again.
+        // On a timeout or a closed channel, return the current view again.
         let _ = tokio::time::timeout(wait, views.changed()).await;
     }
     let view = views.borrow().clone();
@@ -229,8 +228,8 @@ pub(super) struct StopQuery {
     own: bool,
 }
 
-/// Stops a run, or cancels it if it is queued. With one that is over, or about to be, there is nothing to do, and that is done: who cleans up need not look
-/// first.
+/// Stops a run, or cancels it if it is queued. Succeeds without effect if the run has ended or is stopping, so that a
+/// client that cleans up need not check first.
 pub(super) async fn stop(
     request: HttpRequest,
     payload: Payload,
@@ -283,7 +282,7 @@ pub(super) async fn edit(request: HttpRequest, payload: Payload, id: Path<String
     app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
-/// Changes what people say of a run.
+/// Changes the label and notes of a run.
 pub(super) async fn describe(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
@@ -304,7 +303,7 @@ fn trimmed(what: &str, text: Option<&str>, chars_max: usize) -> Result<Option<Ar
 }
 
 impl AppState {
-    /// Gives an order to the leader, and says that it is done.
+    /// Submits a command to the leader, and responds that it is done.
     pub(super) async fn ordered(&self, relayed: &Relayed, order: OperatorCommand) -> Answer {
         self.at_leader(relayed, WEB_HOLD, async || self.order_done(relayed, &order).await).await
     }

@@ -25,8 +25,8 @@ type Answer = Result<HttpResponse, Failure>;
 /// A text in JSON takes more bytes than it has.
 const BODY_BYTES_MAX: usize = 2 * limits::SCENARIO_BYTES_MAX;
 
-/// What a run of the masters' own scenario would be, as this master has applied it. Its text is for operators alone: it may
-/// say passwords for the target.
+/// The outline of the masters' own scenario, as this master has applied it. Its text is hidden from viewers: it may
+/// contain passwords for the target.
 pub(super) async fn of_masters(request: HttpRequest, app: Data<AppState>) -> Answer {
     let none = || {
         Failure::new(

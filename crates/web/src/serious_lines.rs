@@ -1,4 +1,4 @@
-//! Tells the lines of logs that say that something is wrong.
+//! Recognizes log lines that report a problem.
 
 /// Bytes at the beginning of a line in which its level stands.
 const HEAD_BYTES: usize = 80;
@@ -14,7 +14,8 @@ const LEVELS: [(&str, bool); 7] = [
     ("trace", false),
 ];
 
-/// Whether a line is a warning or an error, of our own logs or of Locust's. The pages judge alike (`ui/src/logs.ts`).
+/// Whether a line of our logs or of Locust's is a warning or an error. The web UI uses the same rule
+/// (`ui/src/logs.ts`).
 pub(super) fn is_serious(line: &str) -> bool {
     let head = &line[..line.floor_char_boundary(HEAD_BYTES)];
     let mut words = head.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');

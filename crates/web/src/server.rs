@@ -41,7 +41,7 @@ pub fn start(listener: TcpListener, setup: WebSetup) -> io::Result<WebServer> {
 /// Serves until it is stopped; reports once whether it listens.
 fn serve(listener: TcpListener, setup: WebSetup, report: &mpsc::Sender<io::Result<(ServerHandle, SocketAddr)>>) {
     actix_rt::System::new().block_on(async move {
-        // Nobody waits for the report only if `start` is gone, and then the server ends with it.
+        // Sending the report fails only if `start` is gone, and then the server stops too.
         match listen(listener, setup) {
             Err(problem) => drop(report.send(Err(problem))),
             Ok((server, address)) => {

@@ -20,7 +20,7 @@ use crate::cluster_handle::ClusterHandle;
 use crate::https::Https;
 use crate::limits;
 
-/// Makes a run's specification from what a client asked for, or says what is wrong with it. It may take long.
+/// Builds a run's specification from a client's request, or returns what is wrong with it. It may take long.
 pub type BuildSpec = Arc<dyn Fn(&StartRun) -> Result<RunSpec, String> + Send + Sync>;
 
 /// What Locust serves of the active or last run, beside its statistics as JSON.
@@ -46,7 +46,7 @@ pub enum Document {
     Tasks,
     /// Thresholds and verdict as JUnit test cases.
     Junit,
-    /// Verdict, findings and main figures, for a comment.
+    /// Verdict, findings and main statistics, for a comment.
     Markdown,
     /// The HTML report.
     Report(Theme),
@@ -80,16 +80,16 @@ pub struct RenderedDocument {
     pub file_name: String,
 }
 
-/// Makes a document, or says why there is none. It may take long.
+/// Renders a document, or returns why there is none. It may take long.
 pub type MakeDocument = Arc<dyn Fn(Document, &DocumentSource) -> Result<RenderedDocument, String> + Send + Sync>;
 
-/// Tells the metrics of this master in the text format of Prometheus.
+/// Returns this master's metrics in the Prometheus text format.
 pub type ReadMetrics = Arc<dyn Fn() -> Pin<Box<dyn Future<Output = Vec<u8>> + Send>> + Send + Sync>;
 
-/// Says what a scenario is, or what is wrong with it. It may take long.
+/// Returns the outline of a scenario, or what is wrong with it. It may take long.
 pub type OutlineScenario = Arc<dyn Fn(&Bundle) -> Value + Send + Sync>;
 
-/// What Locust's own page is told when it is loaded.
+/// The data that Locust's web UI receives when it is loaded.
 #[derive(Clone, Copy, Debug)]
 pub struct LocustPage<'a> {
     /// The active or last run; `None` before the first.
@@ -107,7 +107,7 @@ pub struct Renderers {
     pub summary: fn(&RunView) -> Value,
     /// The answer of `/stats/requests`, also before the first run.
     pub stats_requests: fn(Option<&RunView>, &ClusterStatus) -> Value,
-    /// What the live feed tells of a run, except for its time series.
+    /// Renders a run for the live feed, without its time series.
     pub live_run: fn(&RunView) -> Value,
     /// Points of a time series.
     pub series: fn(&[HistoryPoint]) -> Value,
@@ -119,7 +119,7 @@ pub struct Renderers {
     pub comparison: fn(&RunView, &RunView, f64) -> Value,
     /// The series of the observed queries.
     pub observed: fn(&RunView) -> Value,
-    /// What Locust's own page is told.
+    /// Renders the template arguments of Locust's web UI.
     pub locust_page: fn(&LocustPage<'_>) -> Value,
 }
 
@@ -148,9 +148,9 @@ pub struct WebSetup {
     pub custom_routes: Option<CustomRoutes>,
     /// The last lines of this master's log, oldest first.
     pub recent_log: fn() -> Vec<String>,
-    /// Tells the metrics of this master.
+    /// Returns this master's metrics.
     pub metrics: ReadMetrics,
-    /// Who may sign in; if nobody is named, nobody has to.
+    /// The accounts that may sign in; if there are none, authentication is disabled.
     pub users: Vec<WebUser>,
     /// Whose word about a client is believed.
     pub trusted_proxies: Vec<TrustedProxy>,

@@ -1,7 +1,7 @@
 //! Locust's statistics, computed once for all requests that come at about the same time.
 //!
-//! With many endpoints they take long to make, and a client that watches asks for them again and again: what was told
-//! last is told again while newer ones are being made, on another thread.
+//! With many endpoints they are slow to compute, and clients poll them: the last response is served from a cache while
+//! another thread computes a newer one.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -15,7 +15,7 @@ use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
 use crate::limits;
 
-/// What was told last, by all threads.
+/// The last response, shared by all threads.
 #[derive(Debug, Default)]
 pub(super) struct Statistics(Mutex<Option<RunStatistics>>);
 
@@ -28,7 +28,6 @@ struct RunStatistics {
     is_being_replaced: bool,
 }
 
-/// What is told again.
 struct CachedResponse {
     body: Bytes,
     /// Whether newer ones should be made now.
@@ -44,7 +43,7 @@ impl Statistics {
         if !has_only_grown(&known.view, view) || age >= limits::WEB_STATISTICS_AGE_MAX {
             return None;
         }
-        // Workers are in it, too, of which no view tells.
+        // The response also lists workers, whose changes no view reflects.
         let is_old = !Arc::ptr_eq(&known.view, view) || age > limits::WEB_STATISTICS_AGE_MAX / 2;
         let is_due = is_old && !known.is_being_replaced;
         known.is_being_replaced |= is_due;
@@ -72,7 +71,7 @@ pub(super) async fn render_view(view: Option<Arc<RunView>>, app: &Data<AppState>
         Some(CachedResponse { body, is_due }) => {
             if is_due {
                 let (view, app) = (view, app.clone());
-                // If it fails, those that there are grow too old, and a client that asks hears why.
+                // If this fails, the cached response expires, and the next request receives the error.
                 actix_rt::spawn(async move { made(view, &app).await.map(drop) });
             }
             Ok(body)
@@ -95,8 +94,8 @@ async fn made(view: Option<Arc<RunView>>, app: &AppState) -> Result<Bytes, Contr
     Ok(body)
 }
 
-/// What is told of a run, which seems to run until it has stopped. Once Locust's page hears that a run is stopping, it asks no
-/// more, and would show that for ever.
+/// Reports a stopping run as running. Once Locust's web UI sees that a run is stopping, it stops polling, and would
+/// show that state for ever.
 pub(super) fn until_its_end(mut told: Value) -> Value {
     if told["state"] == Status::Stopping.as_str() {
         told["state"] = Status::Running.as_str().into();

@@ -9,7 +9,7 @@ use akrida_model::plan::rate::SpawnRate;
 
 use crate::form_parts;
 
-/// Fields of a form by name, each with all that it says.
+/// A form's fields by name, each with all of its values.
 pub(super) type Fields = BTreeMap<String, Vec<String>>;
 
 /// Fields that are no options of a locustfile.
@@ -18,18 +18,18 @@ const OWN_FIELDS: [&str; 7] =
 
 pub(super) const NO_LOAD: &str = "Missing or invalid user_count or spawn_rate from /swarm request";
 
-/// What a form in parts is told that is none, or not a whole one.
+/// The error for a multipart form that is malformed or truncated.
 const NOT_IN_PARTS: &str = "invalid multipart form: its boundaries do not match its content type";
 
-/// What a body is told that is JSON. Read as a form it would say nothing, and a scenario that says its load itself would
-/// start, maybe against another host than the body names.
+/// The error for a JSON body. Parsed as a form it would specify nothing, and a scenario that defines its own load would
+/// start, possibly against a different host than the body names.
 const JSON_OBJECT: &str =
     "JSON is not read here; send the fields as a form (curl -d 'user_count=5&spawn_rate=1'), or use POST /api/v1/runs";
 
 /// The fields of `/swarm`.
 #[derive(Debug, PartialEq)]
 pub(super) struct SwarmForm {
-    /// How many users there are to be, and how fast they come; `None` if it says neither.
+    /// The number of users and the spawn rate; `None` if the form specifies neither.
     pub(super) load: Option<(u64, SpawnRate)>,
     pub(super) host: Option<String>,
     pub(super) run_time_ms: Option<u64>,
@@ -43,7 +43,7 @@ pub(super) struct SwarmForm {
 }
 
 impl SwarmForm {
-    /// Reads a form, or says what is wrong, in Locust's words where it has some.
+    /// Parses a form. Errors use Locust's wording where it has one.
     pub(super) async fn read(content_type: Option<&str>, body: &Bytes) -> Result<Self, String> {
         let fields = all_fields(content_type.unwrap_or_default(), body).await?;
         let field = |name: &str| {
@@ -73,7 +73,7 @@ async fn all_fields(content_type: &str, body: &Bytes) -> Result<Vec<(String, Str
     if content_type.trim_start().to_ascii_lowercase().starts_with("multipart/") {
         return form_parts::fields(content_type, body).await.ok_or_else(|| NOT_IN_PARTS.to_owned());
     }
-    // By its first character: `curl -d` says that everything is a form.
+    // Detect JSON by its first character: `curl -d` declares every body as a form.
     if body.trim_ascii_start().starts_with(b"{") {
         return Err(JSON_OBJECT.to_owned());
     }

@@ -24,7 +24,7 @@ static FILES: Dir<'_> = include_dir!("$OUT_DIR/ui");
 static TAGS: LazyLock<BTreeMap<&Path, String>> =
     LazyLock::new(|| all_files().map(|file| (file.path(), tag(file.contents()))).collect());
 
-/// What a page may do: run and show what comes from here, ask nobody else, be shown by nobody else.
+/// The content security policy: a page may load and contact only this origin, and cannot be embedded.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
                       base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
@@ -110,7 +110,7 @@ fn media_type(path: &str) -> Option<&'static str> {
     }
 }
 
-/// The files of the pages: those right in the directory, and those in the directories of it.
+/// The files of the web UI: those in the top directory and in its immediate subdirectories.
 fn all_files() -> impl Iterator<Item = &'static File<'static>> {
     FILES.files().chain(FILES.dirs().flat_map(Dir::files))
 }

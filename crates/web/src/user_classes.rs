@@ -50,7 +50,7 @@ impl AppState {
         }
         self.cluster().order(OperatorCommand::SetScenario(changed), relayed.request_key()).await?;
         let is_active = self.cluster().views().borrow().as_ref().is_some_and(|view| view.status != Status::Stopped);
-        // Locust says nothing, and some of what is changed reaches the users that it has.
+        // Locust returns no message here, and applies some of the changes to its running users.
         let message = "the active run keeps its user classes as they are: the change applies from the next run";
         Ok(HttpResponse::Created().json(if is_active { json!({"message": message}) } else { json!({}) }))
     }

@@ -21,7 +21,7 @@ use utoipa::openapi::{ComponentsBuilder, InfoBuilder, OpenApiBuilder};
 
 use writer::Writer;
 
-/// The ways to sign in, as long as anybody has to.
+/// The authentication schemes, which apply if authentication is enabled.
 const WAYS_IN: [&str; 3] = ["token", "login", "session"];
 
 #[must_use]

@@ -61,7 +61,7 @@ pub(super) fn drill_note() -> Object {
     texts.into_iter().fold(note, |note, name| note.property(name, text(".{0,100}")).required(name)).build()
 }
 
-/// An object whose keys are told elsewhere.
+/// A free-form object, whose keys are documented elsewhere.
 pub(crate) fn anything() -> Object {
     // Without this, clients in TypeScript take it for an object that has no keys.
     let any_keys = AdditionalProperties::<Schema>::FreeForm(true);

@@ -13,10 +13,10 @@ use utoipa::{PartialSchema, ToSchema};
 use super::of_core;
 use crate::{ApiError, IDEMPOTENCY_KEY, JSON};
 
-/// A client that asks for anything may hear these.
+/// Error statuses that any request may receive.
 const ALWAYS: [u16; 3] = [401, 403, 503];
 
-/// A client that changes something may hear these, too.
+/// Further error statuses of requests that change state.
 const OF_CHANGES: [u16; 5] = [400, 409, 413, 415, 422];
 
 /// Operations so far.
@@ -36,7 +36,7 @@ pub(super) struct Entry<'w> {
 }
 
 impl Writer {
-    /// What only looks.
+    /// A read-only operation.
     pub(super) fn get(&mut self, name: &str, path: &'static str, summary: &str) -> Entry<'_> {
         self.entry(name, path, HttpMethod::Get, summary)
     }

@@ -55,7 +55,7 @@ pub struct StartRun {
     /// Other values for the options that a locustfile adds, by their names, as texts: several for a list.
     #[serde(default)]
     pub options: BTreeMap<String, Vec<String>>,
-    /// The load shape of a locustfile that says how much load there is; its first one if `None`, and none if it is `Default`.
+    /// The locustfile's load shape that controls the load; the first one if `None`, and no shape if it is `Default`.
     #[serde(default)]
     pub shape: Option<String>,
     /// Whether the client will run the master-side code of the locustfile, as `akrida run` does. The run then waits for it.

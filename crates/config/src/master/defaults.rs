@@ -19,7 +19,7 @@ pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(500);
 /// The same of a master of a run on one machine, which elects itself.
 pub const ELECTION_TIMEOUT_ALONE: Duration = Duration::from_millis(200);
 
-/// How often a leader is heard by the other masters.
+/// How often the leader sends heartbeats to the other masters.
 pub const ELECTION_HEARTBEAT: Duration = Duration::from_millis(100);
 
 /// How long statistics wait at most before they reach all masters.

@@ -105,7 +105,7 @@ pub struct WebConfig {
     pub host: String,
     /// The port; 0 takes a free one.
     pub port: u16,
-    /// Its address as people are told it, if that is not where it listens.
+    /// The address shown to users, if it differs from the listen address.
     pub display_name: Option<String>,
     /// What stands before every path in addresses for people, such as `/locust`; "" for nothing.
     pub base_path: String,
@@ -113,7 +113,7 @@ pub struct WebConfig {
     pub class_picker: bool,
     /// The directory of a front end that is served in place of the web pages.
     pub build_path: Option<PathBuf>,
-    /// Who may log in; if nobody is named, everybody is admitted.
+    /// The accounts that may log in; if there are none, authentication is disabled.
     pub users: Vec<WebUser>,
     /// Whose `X-Forwarded-*` headers are believed.
     pub trusted_proxies: Vec<TrustedProxy>,
@@ -126,7 +126,7 @@ pub struct WebConfig {
 pub struct Election {
     /// The least silence of a leader after which another one is elected; at most the double.
     pub timeout: Duration,
-    /// How often a leader is heard.
+    /// How often the leader sends heartbeats.
     pub heartbeat_interval: Duration,
 }
 

@@ -1,5 +1,5 @@
-//! Resolves the configuration of one master: which of the masters in the file it is, what the command line says, and
-//! defaults for the rest.
+//! Resolves the configuration of one master: selects its entry in the file, then applies command-line overrides and
+//! defaults.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::monitoring::{MonitoringConfig, ObservedPorts};
 use crate::network::{SocketBind, is_every_address, is_same_host};
 use crate::written::{MasterFile, RawLogging, RawMasterNode, RawMonitoring, master_name};
 
-/// What the command line and variables say about a master. It wins over the file.
+/// A master's settings from the command line and the environment. They override the file.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct MasterOverrides {
     /// The name of this master.
@@ -29,7 +29,7 @@ pub struct MasterOverrides {
     pub web_host: Option<String>,
     /// On which port.
     pub web_port: Option<u16>,
-    /// Its address as people are told it.
+    /// The address of the web UI as shown to users.
     pub web_display_name: Option<String>,
     /// What stands before every path of its web UI.
     pub web_base_path: Option<String>,
@@ -66,7 +66,7 @@ pub enum MasterError {
         /// The names that there are.
         known: Vec<String>,
     },
-    /// It is not said which of the masters it is.
+    /// No option specifies which of the masters this is.
     #[error("the configuration has several masters; specify which one this is with --node, allowed: {}", .known.join(", "))]
     NodeNotNamed {
         /// The names that there are.
@@ -75,7 +75,7 @@ pub enum MasterError {
     /// The name of a master without a list is also that of its directory.
     #[error("invalid master name {name:?}; allowed: letters, digits, dots, `-` and `_`")]
     BadName { name: String },
-    /// Nobody could log in, and a login is asked for.
+    /// Login is required, but no account is configured.
     #[error("--web-login needs a user: --web-auth, or a configuration with master.web.auth_credentials")]
     NobodyMayLogIn,
     /// HTTPS was asked for with half of what it takes.
@@ -295,8 +295,8 @@ fn refuse_ports_taken_twice(config: &MasterConfig) -> Result<(), MasterError> {
 }
 
 impl RawMonitoring {
-    /// Masters on different hosts serve metrics unless told not to. A port that was not asked for must not keep this
-    /// master from starting, nor another one on its host.
+    /// Masters on different hosts serve metrics by default. A port that was not explicitly requested must not prevent
+    /// this master, or another one on its host, from starting.
     fn of_master(self, ports: ObservedPorts, own: &NodeConfig, nodes: &[NodeConfig]) -> MonitoringConfig {
         let is_unset = self.metrics_enabled.is_none() && ports.metrics.is_none();
         let asked = self.with_defaults(ports);
@@ -328,7 +328,7 @@ impl RawMonitoring {
 }
 
 impl RawLogging {
-    /// What holds, with what the command line says.
+    /// The effective settings: the command line overrides the file, and defaults fill the rest.
     pub(crate) fn with_defaults(self, overrides: LoggingOverrides) -> LoggingConfig {
         LoggingConfig {
             level: overrides.level.or(self.level).unwrap_or_default(),

@@ -15,8 +15,8 @@ const HEARTBEATS_PER_TIMEOUT: u32 = 5;
 /// Below this a secret can be guessed by trying.
 const SECRET_CHARS_MIN: usize = 16;
 
-/// The warnings of a configuration. `bind_port` is what `master.bind.port` says, and `has_worker_timeout` whether the
-/// file has one.
+/// The warnings of a configuration. `bind_port` is the value of `master.bind.port`, and `has_worker_timeout` is whether
+/// the file sets a worker timeout.
 pub(super) fn collect(config: &MasterConfig, bind_port: Option<u16>, has_worker_timeout: bool) -> Vec<String> {
     let mut warnings = Vec::new();
     if !config.is_alone() {

@@ -21,7 +21,7 @@ const PRIORITY_MAX: u64 = 1_000_000;
 /// Statistics are sealed once a second; syncing more often would find nothing new.
 const SYNC_INTERVAL_MIN: Duration = Duration::from_secs(1);
 
-/// The one way in which two writers are told apart.
+/// The only supported way to resolve conflicting writes.
 const LATEST_WINS: &str = "latest_wins";
 
 /// Reads the object.

@@ -27,7 +27,7 @@ use reader::Reader;
 pub use shared::{master_name, worker_name, worker_tag};
 pub(super) use web_users::role_word;
 
-/// What a master's file says.
+/// The settings in a master's configuration file.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct MasterFile {
     /// `master_cluster`.
@@ -80,7 +80,7 @@ pub struct MasterFile {
     pub webhooks: Vec<WebhookConfig>,
 }
 
-/// What a file says about the group of masters.
+/// A file's settings for the cluster of masters.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RawCluster {
     /// Whether the masters form a group.
@@ -95,7 +95,7 @@ pub struct RawCluster {
     pub sync_interval: Option<Duration>,
 }
 
-/// What a file says about one master.
+/// A file's entry for one master.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RawMasterNode {
     /// Its name, which can be that of a directory.
@@ -109,7 +109,7 @@ pub struct RawMasterNode {
     pub priority: Option<i64>,
 }
 
-/// What a file says about the web UI.
+/// A file's settings for the web UI.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RawWeb {
     /// The address to listen on.
@@ -125,7 +125,7 @@ pub struct RawWeb {
     pub tls: Option<WebTlsFiles>,
 }
 
-/// What a worker's file says.
+/// The settings in a worker's configuration file.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct WorkerFile {
     /// `worker.master.host` and `hosts`.
@@ -183,7 +183,7 @@ pub struct RawTrust {
     pub tls: Option<TlsFiles>,
 }
 
-/// What a file says about monitoring.
+/// A file's monitoring settings.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RawMonitoring {
     /// `metrics_enabled`.
@@ -194,7 +194,7 @@ pub struct RawMonitoring {
     pub health_check_port: Option<u16>,
 }
 
-/// What a file says about logging.
+/// A file's logging settings.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RawLogging {
     /// `level`.
@@ -236,7 +236,7 @@ fn whole_file(reader: &mut Reader<'_>, document: &Node) -> Option<ConfigFile> {
             None
         }
         (true, None) => {
-            // A misspelt key was reported, which says enough.
+            // If there are keys, they were already reported as misspelt, which is enough.
             if matches!(&document.value, NodeValue::Map(entries) if entries.is_empty()) {
                 reader.problems.wrong_kind(&cursor, "`master_cluster` and `master`, or `worker`");
             }

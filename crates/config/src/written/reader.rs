@@ -14,7 +14,7 @@ use crate::keys::Section;
 use crate::limits::{TIMER_MAX, TIMER_MIN};
 use crate::quantity::span_text;
 
-/// What a time may look like.
+/// The accepted forms of a duration.
 const SPAN: &str = "a duration such as `30` (seconds), `500ms` or `1m 30s`";
 
 /// What reading needs at hand.

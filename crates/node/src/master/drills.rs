@@ -21,8 +21,8 @@ use nix::unistd::Pid;
 use super::coordinator_client::answered;
 use crate::limits;
 
-/// Stops a process and lets it go on, from outside: nobody can wake himself. It is given the seconds to wait, the process
-/// and the seconds that it is stalled.
+/// Stops and resumes a process from outside, since a stopped process cannot resume itself. The arguments are the delay
+/// in seconds, the process id, and the length of the stall in seconds.
 const FREEZE: &str = "sleep \"$0\"; kill -STOP \"$1\"; sleep \"$2\"; kill -CONT \"$1\"";
 
 /// What a master may be ordered to suffer.
@@ -60,7 +60,7 @@ impl Drills {
         &self.partition_switch
     }
 
-    /// Whether this master was told to end only to be started again.
+    /// Whether this master is shutting down only to be restarted.
     pub(crate) fn is_to_start_again(&self) -> bool {
         self.is_to_start_again.load(Ordering::Relaxed)
     }

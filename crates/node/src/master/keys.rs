@@ -11,7 +11,7 @@ use akrida_encryption::Keyring;
 /// In the data directory. Each line has earlier keys, encrypted with the key that replaced them.
 const PREVIOUS_KEYS: &str = "PREVIOUS_KEYS";
 
-/// What a run and `akrida doctor` say without a key.
+/// The warning that a run and `akrida doctor` give when there is no key.
 pub const STORED_PLAINLY: &str = "secrets are stored in plain text in the masters' data directories and backups";
 
 /// The advice for that.

@@ -59,7 +59,7 @@ use self::startup::{coordinator, welcome};
 use crate::role::MasterRole;
 use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 
-/// Runs a master until it is told to end.
+/// Runs a master until it is asked to shut down.
 pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
     let mut part = RunMode::new(test, role)?;
     node_start::begin(&role.config.node.name, &role.config.warnings, &role.options, LogLines)?;
@@ -124,7 +124,7 @@ struct Master {
     raft: RaftHandle,
     thread: RaftThread,
     control: Arc<Control>,
-    /// Who is told of workers.
+    /// The subscribers that are notified of workers.
     attachments: Attachments,
     peers: Peers,
     links: LinkServer,
@@ -283,8 +283,8 @@ impl Ports {
     }
 }
 
-/// Who the data directory says that this master is; nothing if it is new. A directory that was copied from another
-/// master would make one voter of two.
+/// The identity stored in the data directory; `None` if the directory is new. A directory copied from another master is
+/// rejected: two masters would act as one voter.
 fn identity_in(store: &dyn LogStore, config: &MasterConfig) -> anyhow::Result<Option<Identity>> {
     let identity = store.identity();
     if let Some(other) = identity.as_ref().filter(|known| *known.name != *config.node.name) {

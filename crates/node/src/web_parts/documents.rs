@@ -114,8 +114,8 @@ fn ratios(view: &RunView, bundle: Option<&Bundle>, bundled: &Bundled<'_>) -> any
     Ok(outputs::ratios(view, &scenario))
 }
 
-/// Locust's name for a saved document: it says when the statistics began, or `now` without any. What would need quotes in a
-/// header, or is no part of a file name, becomes `_`.
+/// Locust's file name for a saved document. It contains the start time of the statistics, or `now` if there are none.
+/// Characters that would need quoting in a header, or are invalid in a file name, become `_`.
 fn file_name(document: Document, shown: &DocumentSource, now: Timestamp) -> String {
     let (of_run, of_masters) = (shown.view.as_ref().map(|view| &view.run), shown.bundle.as_ref());
     let scenario = of_run.map(|run| &run.scenario).or(of_masters.map(|bundle| &bundle.name));

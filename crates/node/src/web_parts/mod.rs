@@ -42,7 +42,7 @@ pub fn make_document() -> MakeDocument {
     make_document_of(no_large_files())
 }
 
-/// Tells the metrics of a process.
+/// Returns a callback that reads the metrics of a process.
 pub(crate) fn metrics_of(watched: &Arc<dyn Watched>) -> ReadMetrics {
     let watched = Arc::clone(watched);
     Arc::new(move || {

@@ -49,7 +49,7 @@ fn outline(bundle: &Bundle, read_large: &ReadLarge) -> Value {
         "classes": classes.iter().map(|class| &*class.name).collect::<Vec<_>>(),
         "users": classes.iter().map(|class| user_class(class, default_host)).collect::<Vec<_>>(),
         "options": options,
-        // A load shape may not be followed with the options that there are, and say more in a run with others.
+        // A load shape counts even if it is not followed with the current options: with others, it may be.
         "says_load": !shapes.is_empty() || scenario.is_some_and(|scenario| !scenario.takes_users()),
         "shapes": shapes,
         "thresholds": thresholds.iter().map(|threshold| &*threshold.text).collect::<Vec<_>>(),

@@ -30,7 +30,7 @@ pub(super) struct WorkerFiles {
 struct Transfer {
     /// Chunks that were not here.
     fetched: AtomicUsize,
-    /// Whether it was said that chunks of it cannot be kept.
+    /// Whether the warning that its chunks cannot be stored was logged.
     has_warned: AtomicBool,
 }
 

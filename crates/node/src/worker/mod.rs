@@ -37,7 +37,7 @@ use crate::limits::DRAIN_IDLE_MAX;
 use crate::role::WorkerRole;
 use crate::{hangup, link_security, node_start};
 
-/// Runs a worker until it is told to end, or no master wants it.
+/// Runs a worker until it is asked to shut down, or no master accepts it.
 pub fn run(test: &Arc<dyn Test>, role: &WorkerRole) -> anyhow::Result<Exit> {
     node_start::begin(&role.config.node_id, &role.config.warnings, &role.options, std::io::stderr())?;
     actix_rt::System::new().block_on(async {
@@ -49,7 +49,7 @@ pub fn run(test: &Arc<dyn Test>, role: &WorkerRole) -> anyhow::Result<Exit> {
         let source = open_source(test, role).await?;
         let profile = profile(&*source, role);
         let worker = start_worker(engine(source, role, files)?, role, profile, incarnation);
-        // Before the links: to look masters up may take long.
+        // Start this before the links: resolving the masters' addresses may take long.
         let _monitoring = watched::start(&role.config, worker.clone())?;
         let links = MasterLinks::start(links_options, worker.clone().recipient()).await;
         let worker_end = worker.send(AwaitEnd);

@@ -7,7 +7,7 @@ use akrida_actors::worker::{AwaitEnd, GiveUp, Inspect, WorkerActor, WorkerEnd};
 use akrida_transport::masters::MasterLinks;
 use tokio::time::timeout;
 
-/// How often it is looked whether the worker may give up, when nothing else happens.
+/// How often to check whether the worker may give up, when nothing else happens.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Waits until all masters were tried in vain `attempts_max` times while the worker had nothing to lose, and ends it then.

@@ -18,7 +18,7 @@ use tokio::task::JoinHandle;
 
 use crate::monitoring::{self, Monitoring, links_expire_unix_s, process_figures};
 
-/// How often it is looked how near the worker is to its limits.
+/// How often to check how near the worker is to its limits.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Fewer names or connections than this may all be taken without a warning.
@@ -65,7 +65,7 @@ async fn check_limits(watched: Arc<WatchedWorker>) {
     }
 }
 
-/// Has the log say which run this worker takes part in, and from when to when.
+/// Adds the worker's current run to the log context, and logs when the worker joins and finishes it.
 fn note_run(last: &mut Option<RunId>, now: Option<RunId>) {
     logging::change_context(|context| context.run = now.map(|run| run.to_string()));
     let before = std::mem::replace(last, now);

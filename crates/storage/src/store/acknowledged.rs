@@ -1,9 +1,9 @@
 //! Counts the acknowledged writes to the log, in a file beside it.
 //!
-//! After a crash the database falls back to its last commit but one when the last does not look whole. That is right if
+//! After a crash, the database falls back to its previous commit if the last one appears incomplete. That is right if
 //! the crash interrupted the commit, but wrong if it was acknowledged and damaged later: a master that forgets what it
-//! has acknowledged breaks the group. This count tells the two apart. It is written after a commit is durable and never
-//! synced, so it costs next to nothing; a power failure can only make it too low, which raises no false alarm.
+//! has acknowledged breaks the group. This count tells the two cases apart. It is written after a commit is durable and
+//! never synced, so it costs almost nothing; a power failure can only make it too low, which raises no false alarm.
 
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};

@@ -19,7 +19,7 @@ const LOCK: &str = "LOCK";
 /// The file of the replicated log.
 pub const LOG: &str = "log.redb";
 
-/// What the format file says before the version.
+/// The text before the version in the format file.
 const FORMAT_TITLE: &str = "akrida data folder, format ";
 
 /// What may be in a directory that is not a data directory yet: what an interrupted first start leaves, and what file
@@ -45,7 +45,7 @@ impl DataDirectory {
             refuse_foreign(path)?;
         }
         let lock = lock(path)?;
-        // Asked again, as whoever had the directory a moment ago may have made it complete.
+        // Check again: the previous holder of the lock may have just completed the directory.
         let is_complete = has_format()?;
         if is_complete {
             check_format(&path.join(FORMAT))?;

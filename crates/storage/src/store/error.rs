@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 
-/// Why a store cannot do what it was asked. Every text says what the operator can do about it.
+/// Why a store operation failed. Every message states what the operator can do about it.
 #[derive(Debug, Error)]
 pub enum StoreError {
     /// The operating system refused something.
@@ -15,7 +15,7 @@ pub enum StoreError {
         action: &'static str,
         /// The file or directory.
         path: PathBuf,
-        /// Why not. Not its source: code that shows the chain of an error would say it twice.
+        /// The cause. It is not the error's source, since code that prints the error chain would repeat it.
         reason: io::Error,
     },
     /// Another process uses the data directory.
@@ -82,7 +82,7 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    /// Whether the same may succeed later although nobody does anything about the directory.
+    /// Whether a retry may succeed without the operator repairing the directory.
     #[must_use]
     pub fn may_pass(&self) -> bool {
         matches!(self, Self::Io { .. } | Self::InUse { .. })

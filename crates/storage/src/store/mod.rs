@@ -30,7 +30,7 @@ pub use redb_store::RedbStore;
 pub struct Identity {
     /// The cluster; `None` until this master has founded or joined one.
     pub cluster_id: Option<ClusterId>,
-    /// Its id in the group: drawn when the directory was first used, before anybody hears of it.
+    /// Its id in the group: chosen at random when the directory is first used, before any peer learns it.
     pub raft_id: RaftId,
     /// The name that it was configured with then.
     pub name: Arc<str>,
@@ -42,8 +42,9 @@ pub type PrepareSnapshot = Box<dyn FnOnce(&StoredSnapshot) -> Result<(), StoreEr
 /// A durable log. What a call has done is on disk when it returns `Ok`. Entries and states are the types of raft
 /// (`eraftpb`), which write themselves as protobuf.
 ///
-/// After an error nobody knows what is on disk, so the store refuses all later calls and the process should end; what
-/// was acknowledged before is there at the next start. Only [`StoreError::OutOfPlace`] leaves the store as it was.
+/// After an error the contents of the disk are unknown, so the store rejects all later calls and the process should
+/// exit; earlier acknowledged writes are there at the next start. Only [`StoreError::OutOfPlace`] leaves the store
+/// unchanged.
 pub trait LogStore: Send {
     /// What was written. Damage is an error, never skipped.
     ///
@@ -97,7 +98,7 @@ pub trait LogStore: Send {
     /// Who this data directory belongs to; `None` if it is new.
     fn identity(&self) -> Option<Identity>;
 
-    /// Says who it belongs to.
+    /// Records which master the store belongs to.
     ///
     /// # Errors
     /// When it cannot be written.

@@ -18,18 +18,18 @@ pub struct Context {
     pub term: Option<u64>,
 }
 
-/// Changes what lines say from now on.
+/// Changes the context of all subsequent log lines.
 pub fn change_context(change: impl FnOnce(&mut Context)) {
     change(&mut CONTEXT.lock().unwrap_or_else(PoisonError::into_inner));
 }
 
-/// What lines say now.
+/// The current context of log lines.
 pub(super) fn context() -> Context {
     CONTEXT.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
 impl Context {
-    /// Adds it to the labels of a line, unless the line says something else itself.
+    /// Adds the context to the labels of a line, except for labels that the line sets itself.
     pub(super) fn complete(&self, labels: &mut Map<String, Value>) {
         let known = [("run", self.run.clone().map(Value::from)), ("term", self.term.map(Value::from))];
         for (name, value) in known {

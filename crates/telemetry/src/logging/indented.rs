@@ -1,5 +1,5 @@
-//! Sets the further lines of an entry of the log in from its first one. What a target or another process has said may stand
-//! in an entry, and would otherwise forge others with a line break.
+//! Indents the continuation lines of a log entry. An entry may contain text from a target or another process, which
+//! could otherwise forge entries with a line break.
 
 use std::borrow::Cow;
 use std::io::{self, Write};

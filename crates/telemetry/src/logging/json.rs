@@ -59,7 +59,7 @@ fn line(at: Timestamp, level: Level, target: &str, mut fields: Fields, context: 
     line
 }
 
-/// What an event says.
+/// The fields of a tracing event.
 #[derive(Debug, Default)]
 struct Fields {
     message: String,

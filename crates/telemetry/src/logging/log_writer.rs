@@ -42,7 +42,7 @@ pub(super) struct LogWriter {
     is_stuck: Arc<AtomicBool>,
 }
 
-/// Something to do, and whom to tell when it is done.
+/// A task for the log thread, with the channel for its result.
 struct Task {
     what: What,
     done: SyncSender<io::Result<()>>,
@@ -51,7 +51,7 @@ struct Task {
 enum What {
     Append(Vec<u8>),
     Reopen,
-    /// Tells that all before is done.
+    /// A barrier: its completion shows that all earlier tasks are done.
     Nothing,
 }
 
@@ -94,7 +94,7 @@ impl LogWriter {
                     count.fetch_add(1, Ordering::Relaxed);
                 }
                 answers.store(false, Ordering::Relaxed);
-                // Nobody may wait for it any more.
+                // The caller may have stopped waiting for the result.
                 let _ = done.send(result);
             }
         };
@@ -110,7 +110,7 @@ impl LogWriter {
         self.carry_out(What::Reopen).unwrap_or_else(|| Err(io::ErrorKind::TimedOut.into()))
     }
 
-    /// Waits until all lines are written, also those that nobody has waited for, but not for ever.
+    /// Waits, with a timeout, until all lines are written, including those that their callers did not wait for.
     pub(super) fn finish(&self) {
         let (done, is_done) = sync_channel(1);
         // If too much waits, nothing is written any more.

@@ -5,7 +5,7 @@
 //! - `json`: an object a line, for programs
 //! - `context`: the fields that such a line has about the process
 //! - `recent_lines`: the last lines, kept in memory
-//! - `indented`: tells the lines of an entry from entries
+//! - `indented`: indents continuation lines, to distinguish them from new entries
 
 mod context;
 mod indented;
@@ -46,8 +46,8 @@ pub enum LoggingError {
     Started(#[from] tracing_subscriber::util::TryInitError),
 }
 
-/// What says who did what is told under this name. It goes to the log alone: a user who may look on reads the last
-/// lines on the web pages, and only operators may read the audit.
+/// The tracing target of audit events. They go only to the log: viewers can read the recent lines in the web UI, but
+/// only operators may read the audit.
 pub const AUDIT: &str = "akrida::audit";
 
 /// What writes the log of this process.
@@ -59,8 +59,7 @@ pub fn has_file() -> bool {
     WRITER.get().is_some_and(|writer| writer.has_file)
 }
 
-/// Opens the log file by its name again, for programs that move log files away, and says so there. Nothing is lost in
-/// between.
+/// Reopens the log file by name, for log rotation tools, and logs that it did. No line is lost in between.
 pub fn reopen_file() {
     match WRITER.get().filter(|writer| writer.has_file).map(LogWriter::reopen) {
         Some(Ok(())) => tracing::info!("reopened the log file"),
@@ -71,7 +70,7 @@ pub fn reopen_file() {
     }
 }
 
-/// Waits until the last lines are written, but not for long: nobody may read them. Called at the end of the process.
+/// Waits briefly until the last lines are written: the output may have no reader. Called when the process exits.
 pub fn finish() {
     if let Some(writer) = WRITER.get() {
         writer.finish();
@@ -109,8 +108,8 @@ pub fn start(
     // A directive matches by prefix, so this covers every crate of the workspace.
     let own = format!("akrida={level}");
     let filter = EnvFilter::new([&["warn", quiet, printed, &own][..], apart].concat().join(","));
-    // Without `log_internal_errors(false)` a line that cannot be written would be told to standard error, and a process
-    // whose standard error is gone would panic on that.
+    // Without `log_internal_errors(false)`, a failed write would be reported on standard error, which panics if
+    // standard error is closed.
     let lines = layer().with_writer(Indented(move || writer)).log_internal_errors(false);
     let lines = match config.format {
         LogFormat::Text => lines.with_ansi(has_colours).with_target(false).boxed(),

@@ -1,7 +1,7 @@
 //! Which runs have metrics, and which of their series carry the labels `run` and `scenario`.
 //!
-//! With one run at a time no series has them. A counter keeps its labels for the life of its run: it would jump if it
-//! passed from one run to another.
+//! With one run at a time no series has them. A counter keeps its labels for the duration of its run: it would jump if
+//! it passed from one run to another.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The figures of a master or worker that monitoring shows.
+//! The metrics of a master or worker, as plain data.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,14 +11,12 @@ use akrida_state::webhooks::WebhookStatus;
 
 use super::exported_runs::ExportedRun;
 
-/// The figures of a master or worker.
 #[derive(Clone, Debug)]
 pub enum NodeMetrics {
     Master(Box<MasterMetrics>),
     Worker(Box<WorkerMetrics>),
 }
 
-/// The figures of a master.
 #[derive(Clone, Debug, Default)]
 pub struct MasterMetrics {
     /// Whether it leads.
@@ -33,18 +31,17 @@ pub struct MasterMetrics {
     pub commit_index: u64,
     /// The last entry that it has applied.
     pub applied_index: u64,
-    /// How often it has heard of another leader than before since it started; a return of the same one in a later term
-    /// counts too.
+    /// How many leader changes it has seen since it started; re-election of the same leader in a later term counts too.
     pub leader_changes: u64,
     /// Connections of workers.
     pub connections: u64,
     /// The most connections of workers and masters that it takes.
     pub connections_max: u64,
-    /// The disk under its data directory, if the system tells.
+    /// The disk that holds its data directory, if the system reports on it.
     pub disk: Option<DiskMetrics>,
     /// What its process uses and may use.
     pub process: ProcessMetrics,
-    /// What only the leader tells: on another master it would be old, or told twice.
+    /// Only the leader reports these: on another master they would be stale or duplicated.
     pub leader: Option<LeaderMetrics>,
 }
 
@@ -58,7 +55,7 @@ pub struct DiskMetrics {
     pub size_bytes: u64,
 }
 
-/// What a process uses and may use, beyond what the system tells of each process.
+/// A process's usage and limits, beyond the standard process metrics from the system.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct ProcessMetrics {
     /// The memory that it may use.
@@ -73,7 +70,7 @@ pub struct ProcessMetrics {
     pub certificate_expires_unix_s: Option<i64>,
 }
 
-/// What only a leader tells.
+/// The metrics that only the leader reports.
 #[derive(Clone, Debug, Default)]
 pub struct LeaderMetrics {
     /// Workers that a run waits for when it starts by itself.
@@ -121,13 +118,12 @@ pub struct PeerObservation {
     pub match_index: Option<u64>,
     /// Entries that it lacks; known when `match_index` is.
     pub lag: Option<u64>,
-    /// Whether it was heard within an election timeout.
+    /// Whether a message from it arrived within the election timeout.
     pub is_healthy: bool,
-    /// How long ago it was heard; `None` if it never was.
+    /// Time since its last message; `None` if there was none.
     pub heard_ago: Option<Duration>,
 }
 
-/// The figures of a worker.
 #[derive(Clone, Debug)]
 pub struct WorkerMetrics {
     /// Users that it runs.

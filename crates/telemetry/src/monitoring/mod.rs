@@ -1,12 +1,12 @@
 //! Monitoring of masters and workers: `/metrics` for Prometheus on one port, `/health` and `/ready` for supervisors and
 //! balancers on another.
 //!
-//! - [`Watched`]: what is asked of the process; `akrida-node` knows the answers
-//! - [`metrics`]: the figures of a process, as plain data
-//! - `exposition`: figures as Prometheus reads them
+//! - [`Watched`]: the queries that a process must answer; `akrida-node` implements them
+//! - [`metrics`]: the metrics of a process, as plain data
+//! - `exposition`: metrics in the Prometheus text format
 //! - `server`: the two ports
-//! - [`resources`]: what a process uses, held against what it may use
-//! - [`ServiceReports`]: what systemd hears
+//! - [`resources`]: a process's resource usage, compared with its limits
+//! - [`ServiceReports`]: notifications to systemd
 
 pub mod exported_runs;
 mod exposition;

@@ -26,14 +26,14 @@ pub trait Watched: Send + Sync + 'static {
     /// What there is to see.
     fn figures(&self) -> Answering<'_, Option<NodeMetrics>>;
 
-    /// Whether it lives, or should be restarted.
+    /// Liveness: false if the process should be restarted.
     fn is_alive(&self) -> Answering<'_, bool>;
 
     /// Whether it can do its work.
     fn is_ready(&self) -> Answering<'_, bool>;
 }
 
-/// The metrics of a process in the text format of Prometheus. What it does not tell in time is left out.
+/// The metrics of a process in the Prometheus text format. Those that it does not report in time are omitted.
 pub async fn metrics_text(watched: &dyn Watched) -> Vec<u8> {
     let figures = timeout(limits::MONITORING_ANSWER_WAIT, watched.figures()).await.ok().flatten();
     exposition::text(figures.as_ref())

@@ -1,4 +1,4 @@
-//! Reports to systemd, for a process that it started as `Type=notify`: that it is up, that it lives, and how it is.
+//! Notifies systemd of the readiness, liveness and status of a process that it started as `Type=notify`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{NodeMetrics, Watched};
 use crate::limits;
 
-/// Speaks to the service manager until it is dropped, and says then that the process ends.
+/// Reports to the service manager until it is dropped, and then notifies it that the process is stopping.
 #[derive(Debug)]
 pub struct ServiceReports(Option<JoinHandle<()>>);
 
@@ -32,7 +32,7 @@ impl Drop for ServiceReports {
     }
 }
 
-/// The watchdog is fed only while the process says itself that it lives, which takes all of its loops.
+/// The watchdog is fed only while the process passes its own liveness check, which requires all of its loops to run.
 async fn report(watched: Arc<dyn Watched>, watchdog: Option<Duration>) {
     let every = watchdog.map_or(limits::SERVICE_REPORT_EVERY, |limit| limits::SERVICE_REPORT_EVERY.min(limit / 3));
     let latest_start = Instant::now() + limits::SERVICE_START_WAIT;

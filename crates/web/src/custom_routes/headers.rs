@@ -19,7 +19,7 @@ const HOP_BY_HOP: [&str; 11] = [
     "expect",
 ];
 
-/// What masters say to each other begins so.
+/// The prefix of the headers that masters send to each other.
 const INTERNAL_PREFIX: &str = "x-akrida-";
 
 /// The headers of a request, without the caller's credentials. Other cookies stay.

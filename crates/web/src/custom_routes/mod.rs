@@ -131,7 +131,7 @@ async fn pass_on(
     let mut request = app.client.request(relayed.method.clone(), forward::url(app, master, relayed)).no_decompress();
     let own = relayed.caller.headers(relayed.path(), app.cluster().access().relay_key());
     let (session, own): (Vec<_>, Vec<_>) = own.into_iter().partition(|(name, _)| name == COOKIE);
-    // The other master might believe this one what a client says of its address.
+    // The other master may trust this one as a proxy, and would then accept an address that the client forged.
     for header in headers.iter().filter(|(name, _)| name != "x-forwarded-for" && name != "x-real-ip") {
         request = request.append_header(header.clone());
     }

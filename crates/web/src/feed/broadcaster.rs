@@ -16,7 +16,7 @@ use crate::cluster_handle::ClusterHandle;
 use crate::limits;
 use crate::setup::WebSetup;
 
-/// The picture, and what tells feeds to look at it.
+/// Holds the snapshot that feeds send, and notifies them when to send it.
 #[derive(Debug)]
 pub(crate) struct Broadcaster {
     shown: Mutex<FeedState>,
@@ -30,7 +30,7 @@ pub(crate) struct Broadcaster {
 #[derive(Debug)]
 struct FeedState {
     picture: FeedSnapshot,
-    /// What was said of it, by what the other side knew: feeds at the same entry are told the same.
+    /// The events built from the snapshot, by the client's last known entry: feeds at the same entry share one event.
     made: BTreeMap<Option<LogIndex>, Event>,
 }
 
@@ -40,7 +40,7 @@ impl FeedState {
     }
 }
 
-/// That there is something to say.
+/// Notifies a feed that an event is due.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Tick {
     /// Whether it is the last, because this master is about to end.
@@ -80,7 +80,7 @@ impl Broadcaster {
         Arc::clone(&self.places).try_acquire_owned().ok()
     }
 
-    /// Tells when there is something to say.
+    /// Subscribes to the notifications that an event is due.
     pub(super) fn beats(&self) -> watch::Receiver<Tick> {
         self.beats.subscribe()
     }
@@ -104,7 +104,7 @@ impl Broadcaster {
         self.shown.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes the picture, and says whether that is worth telling at once.
+    /// Updates the snapshot, and returns whether the change should be sent immediately.
     fn change(&self, change: impl FnOnce(&mut FeedSnapshot) -> bool) -> bool {
         let mut shown = self.shown();
         shown.made.clear();
@@ -112,9 +112,9 @@ impl Broadcaster {
     }
 }
 
-/// Keeps the picture true for as long as it is used, and tells all feeds to look.
+/// Keeps the snapshot up to date while the broadcaster is in use, and notifies all feeds when an event is due.
 pub(crate) async fn follow(used: Weak<Broadcaster>, mut views: PlacedViewReceiver, cluster: ClusterHandle) {
-    // What was published before is worth a look, too.
+    // Also process the view that was published before this task started.
     views.mark_changed();
     let mut look = interval(limits::WEB_FEED_POLL_INTERVAL);
     look.set_missed_tick_behavior(MissedTickBehavior::Skip);

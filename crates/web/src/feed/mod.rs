@@ -3,12 +3,12 @@
 //! Nothing is asked of the leader, so that its loss cuts no page on another master. Each event has the entry of the log
 //! that it takes in; a client that lost a connection asks another master for what came `after` it.
 //!
-//! - `snapshot`: what an event says, of what a master knows and what the other side knows
-//! - `broadcaster`: keeps the picture that all feeds of a master show, and tells them when to look
+//! - `snapshot`: builds an event from the master's state and the client's last known entry
+//! - `broadcaster`: holds the snapshot that all feeds of a master share, and notifies them when an event is due
 //! - `run_views`: the views of a run that a feed names
-//! - `throttle`: when that is
-//! - `catch_up`: how long a client that knows more than this master waits for it
-//! - `session`: one connection, an actor; nothing else knows of `actix-web-actors`
+//! - `throttle`: decides when an event is due
+//! - `catch_up`: how long a client that is ahead of this master waits for it
+//! - `session`: one connection, an actor; the only module that uses `actix-web-actors`
 
 mod broadcaster;
 mod catch_up;

@@ -1,5 +1,5 @@
-//! Makes the views of a named run for its feeds. The coordinator publishes only those of the default run, so that a run
-//! that nobody watches costs none.
+//! Builds the views of a named run for its feeds. The coordinator publishes only those of the default run, so that an
+//! unwatched run costs no views.
 
 use akrida_coordinator::{PlacedView, PlacedViewReceiver};
 use akrida_model::ids::RunId;

@@ -29,7 +29,7 @@ struct Session {
     number: u64,
     /// Since when the other side has an event to take.
     unanswered: Option<Instant>,
-    /// Whether there was something to say meanwhile.
+    /// Whether an event was due while the last one was unacknowledged.
     has_skipped: bool,
     _counted: GaugeGuard,
     visit: Visit,
@@ -120,7 +120,7 @@ impl Actor for Session {
 impl StreamHandler<Tick> for Session {
     fn handle(&mut self, beat: Tick, context: &mut Self::Context) {
         if beat.is_last {
-            // The other side is to look for another master.
+            // The client should reconnect to another master.
             context.close(Some(CloseReason::from(CloseCode::Restart)));
             return context.stop();
         }

@@ -11,15 +11,15 @@ use serde_json::{Value, json};
 use crate::cluster_handle::{Leadership, Role};
 use crate::setup::Renderers;
 
-/// What a master knows and tells.
+/// The state that a master's feeds send.
 #[derive(Debug)]
 pub(super) struct FeedSnapshot {
     name: Arc<str>,
     renderers: Renderers,
     leadership: Leadership,
     view: Option<Arc<RunView>>,
-    /// The run of the view as JSON, once it was asked for: views come more often than events, and to masters whom
-    /// nobody listens to.
+    /// The view's run as JSON, rendered on demand: views arrive more often than events are sent, and also on masters
+    /// that have no feed clients.
     run: Option<Value>,
     changes: SeriesChanges,
     current: CurrentRuns,
@@ -47,7 +47,7 @@ impl FeedSnapshot {
         }
     }
 
-    /// Takes a view in, and says whether it is worth telling at once.
+    /// Updates the view, and returns whether the change should be sent immediately.
     pub(super) fn look(&mut self, index: LogIndex, view: Option<Arc<RunView>>) -> bool {
         let history = view.as_ref().map(|view| &view.history[..]).unwrap_or_default();
         self.changes.look(index, view.as_ref().map(|view| view.run.id), history);
@@ -56,12 +56,12 @@ impl FeedSnapshot {
         is_news
     }
 
-    /// Takes in which runs there are, and says whether it is worth telling at once.
+    /// Updates the list of runs, and returns whether the change should be sent immediately.
     pub(super) fn list(&mut self, current: CurrentRuns) -> bool {
         std::mem::replace(&mut self.current, current) != self.current
     }
 
-    /// Takes in who leads, and says whether it is worth telling at once.
+    /// Updates the leader, and returns whether the change should be sent immediately.
     pub(super) fn lead(&mut self, leadership: Leadership) -> bool {
         let (before, now) = (leader(&self.leadership, &self.name), leader(&leadership, &self.name));
         let is_news = (before, self.leadership.term) != (now, leadership.term);
@@ -74,8 +74,8 @@ impl FeedSnapshot {
         self.changes.index()
     }
 
-    /// The event for a client that knows everything up to an entry, or nothing. A client that is ahead of this master
-    /// hears nothing of the run until the master has caught up.
+    /// The event for a client that has everything up to the entry `after`, or nothing yet. A client that is ahead of
+    /// this master receives only heartbeats until the master has caught up.
     pub(super) fn event(&mut self, after: Option<LogIndex>) -> Event {
         // A master that has applied nothing knows nothing of the run, not that there is none.
         if self.index() == LogIndex::default() || after >= Some(self.index()) {

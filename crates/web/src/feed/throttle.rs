@@ -4,11 +4,11 @@ use tokio::time::Instant;
 
 use crate::limits;
 
-/// Decides when all feeds are to say something: news as they come, and that there are none after some silence.
+/// Decides when all feeds send an event: updates as they arrive, and a heartbeat after a period without any.
 ///
-/// Statistics come once a second, but now and then sooner. A feed that kept the second between two events would tell
-/// those late, and all that follow. So there is an allowance instead: each event uses up `limits::WEB_FEED_NEWS_EVERY`
-/// of it, and up to `limits::WEB_FEED_NEWS_AT_ONCE_MAX` events are saved.
+/// Statistics arrive once a second, but occasionally sooner. A feed that enforced a second between two events would
+/// deliver those late, and all that follow. So this is a token bucket: it gains a token every
+/// `limits::WEB_FEED_NEWS_EVERY`, and holds up to `limits::WEB_FEED_NEWS_AT_ONCE_MAX`.
 #[derive(Debug)]
 pub(super) struct FeedThrottle {
     said: Instant,
@@ -18,17 +18,17 @@ pub(super) struct FeedThrottle {
 }
 
 impl FeedThrottle {
-    /// Nothing was said yet, and there are no news.
+    /// Starts with a full bucket and no pending update.
     pub(super) fn new(now: Instant) -> Self {
         Self { said: now, whole: now, has_news: false }
     }
 
-    /// There is something that feeds have not said.
+    /// Records that an update is pending.
     pub(super) fn hear(&mut self) {
         self.has_news = true;
     }
 
-    /// Whether to say something now; then it counts as said. What is urgent does not wait for the allowance.
+    /// Whether to send an event now; if so, it is recorded as sent. An urgent event does not wait for a token.
     pub(super) fn says(&mut self, is_urgent: bool, now: Instant) -> bool {
         let (every, most) = (limits::WEB_FEED_NEWS_EVERY, limits::WEB_FEED_NEWS_AT_ONCE_MAX);
         let tells = is_urgent || self.has_news && now + every * (most - 1) >= self.whole;
@@ -50,8 +50,7 @@ mod tests {
 
     use super::*;
 
-    /// How late each of these news is told by a feed that looks every 10 ms, and how many events there were, in
-    /// milliseconds.
+    /// The delay of each of these updates in milliseconds, for a feed that polls every 10 ms, and the number of events.
     fn told(news_ms: impl IntoIterator<Item = u64>) -> (Vec<u64>, usize) {
         let (began, mut news) = (Instant::now(), news_ms.into_iter().peekable());
         let (mut pace, mut waiting, mut late_ms, mut events) = (FeedThrottle::new(began), Vec::new(), Vec::new(), 0);

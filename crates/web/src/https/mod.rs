@@ -1,7 +1,7 @@
 //! The web port over TLS.
 //!
-//! - `identity`: the certificate that it shows, which can be replaced while it runs
-//! - `port`: speaks TLS, and tells clients that do not where to go
+//! - `identity`: the server certificate, which can be replaced at run time
+//! - `port`: serves TLS, and directs plain HTTP clients to HTTPS
 //!
 //! Masters ask each other over it, too. They believe what browsers do, the authority of the cluster, the certificate that
 //! they have themselves, and others for a name that is on it.

@@ -1,4 +1,4 @@
-//! A port that speaks HTTPS, and says so to clients that speak HTTP.
+//! An HTTPS port that directs plain HTTP clients to HTTPS.
 
 use std::fmt::Debug;
 use std::io;
@@ -25,7 +25,7 @@ use crate::limits;
 /// What a connection of TLS begins with: the type of its first record.
 const HANDSHAKE: u8 = 22;
 
-/// The first lines of a request that are looked at.
+/// The most bytes of a request's head that are read.
 const HEAD_BYTES_MAX: usize = 8_192;
 
 /// Serves an application on a port that is open. HTTP/1.1 only, so that the bounds of slow and large requests are those of
@@ -88,7 +88,7 @@ async fn let_tls_in(connection: TcpStream) -> Result<TcpStream, ()> {
     match timeout(WEB_HEAD_WAIT, connection.peek(&mut first)).await {
         Ok(Ok(1)) if first == [HANDSHAKE] => Ok(connection),
         Ok(Ok(1)) => {
-            // A client that is too slow, or gone, hears nothing.
+            // A client that is too slow, or has disconnected, gets no response.
             let _ = timeout(WEB_HEAD_WAIT, send_away(connection)).await;
             Err(())
         }
@@ -110,8 +110,8 @@ async fn send_away(mut connection: TcpStream) -> io::Result<()> {
     Ok(())
 }
 
-/// The answer to a request without TLS: browsers are sent to the same page with it, programs are told. A master that does
-/// not speak TLS yet holds what it passed on, as if this one did not lead.
+/// The response to a request without TLS: GET and HEAD are redirected to the same URL over HTTPS, and other requests
+/// get an error. A master that does not use TLS yet holds the request it forwarded, as if this one were not the leader.
 fn answer_to(head: &[u8]) -> String {
     let reason = "this port speaks HTTPS: put https:// before its address".to_owned();
     let body = serde_json::to_string(&ApiError { error: "https".to_owned(), reason }).unwrap_or_default();

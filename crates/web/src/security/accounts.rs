@@ -84,7 +84,7 @@ impl Accounts {
         Some(BASE64_URL_SAFE_NO_PAD.encode(mac.finalize().into_bytes()))
     }
 
-    /// The role of the user whose password this is. It takes a while, the same for names that nobody has.
+    /// The user's role, if the password is correct. The check is slow, and takes equally long for unknown names.
     pub(super) fn role_by_password(&self, name: &str, given: &str) -> Option<Role> {
         let person = self.by_name.get(name);
         let is_right = match person.map(|person| &person.proof) {

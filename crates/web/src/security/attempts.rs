@@ -112,7 +112,7 @@ impl Attempts {
     }
 }
 
-/// The name that an attempt counts for. Names that nobody has are counted as well, and must not fill the memory.
+/// The name under which an attempt is counted. Unknown names are counted too, and must not exhaust memory.
 fn counted_name(account: &str) -> String {
     account.chars().take(USER_NAME_CHARS_MAX).collect()
 }

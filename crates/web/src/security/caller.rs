@@ -12,7 +12,7 @@ use akrida_state::owner::Owner;
 use super::client_address::{Client, WORD_OF_MASTER};
 use super::credential::Credential;
 
-/// Length of what the audit says of a request.
+/// The maximum length of a request's description in the audit.
 const WHAT_CHARS_MAX: usize = 200;
 
 /// Who makes a request, and what they may do.
@@ -27,7 +27,7 @@ pub(crate) struct Caller {
 }
 
 impl Caller {
-    /// A client that did not have to say who they are.
+    /// An anonymous client, which did not have to authenticate.
     pub(super) fn anybody(client: Client) -> Self {
         Self { who: ANYBODY.into(), role: Role::Operator, client, credential: None }
     }

@@ -13,7 +13,7 @@ use akrida_state::access::RelayKey;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
-/// The header in which a master says for whom it passes a request on.
+/// The header in which a master identifies the client whose request it forwards.
 pub(crate) const WORD_OF_MASTER: &str = "x-akrida-client";
 
 /// Who speaks to the masters.
@@ -69,7 +69,7 @@ impl Client {
         Network::from_address(self.address)
     }
 
-    /// What a master says of this client to the one that it passes a request for this path on to.
+    /// The signed header value that identifies this client when a request for this path is forwarded to another master.
     pub(super) fn word(self, path: &str, key: &RelayKey) -> String {
         let said = format!("{} {}", self.address, if self.is_https { "https" } else { "http" });
         let mark = mark_of(&said, path, key).finalize().into_bytes();
@@ -93,8 +93,8 @@ fn read_forwarded_by_master(headers: &HeaderMap, path: &str, key: &RelayKey) -> 
     Some(Client { address: address.parse().ok()?, is_https: scheme == "https" })
 }
 
-/// What a proxy says of the client that speaks to it. Each proxy adds the one before it at the end, so that the last
-/// one that is no proxy of ours is the client; what stands before it anybody may have written.
+/// The client according to a trusted proxy's headers. Each proxy appends the address of its peer, so the last address
+/// that is not a trusted proxy is the client's; any earlier one may be forged.
 fn read_forwarded_by_proxy(headers: &HeaderMap, peer: IpAddr, proxies: &[TrustedProxy]) -> Option<Client> {
     let is_ours = |address: &IpAddr| proxies.iter().any(|proxy| proxy.contains(*address));
     if !is_ours(&peer) {

@@ -105,7 +105,7 @@ pub(super) fn cookie(secret: Option<&str>, is_https: bool) -> Cookie<'static> {
     cookie.http_only(true).secure(is_https).same_site(SameSite::Strict).finish()
 }
 
-/// A secret that nobody can guess, in letters, digits, `-` and `_`.
+/// An unguessable secret of letters, digits, `-` and `_`.
 pub fn new_secret() -> String {
     BASE64_URL_SAFE_NO_PAD.encode(random_bytes())
 }
@@ -120,14 +120,14 @@ pub(super) fn hash_of(secret: &str) -> SecretHash {
     SecretHash(Sha256::digest(secret).into())
 }
 
-/// 256 bits that nobody can guess.
+/// 256 cryptographically secure random bits.
 pub(super) fn random_bytes() -> [u8; 32] {
     let mut bytes = [0; 32];
     crypto_provider().secure_random.fill(&mut bytes).expect("a system that runs gives random numbers");
     bytes
 }
 
-/// Whether two texts are the same; how long it takes says nothing of where they differ, nor of how long they are.
+/// Constant-time comparison: its duration reveals neither where the inputs differ nor how long they are.
 pub(super) fn same(known: &[u8], given: &[u8]) -> bool {
     let pairs = std::iter::zip(Sha256::digest(known), Sha256::digest(given));
     pairs.fold(0, |different, (a, b)| different | (a ^ b)) == 0

@@ -4,8 +4,8 @@ use actix_web::http::Method;
 use actix_web::http::header::{ACCEPT, LOCATION};
 use actix_web::{HttpRequest, HttpResponse};
 
-/// For a user who opens a page: where the form is, and what was wanted. Both are said from where the page is, because a
-/// proxy may have put a path before it.
+/// Redirects a user who opens a page to the login form, with the requested page as `next`. Both URLs are relative,
+/// because a proxy may have added a path prefix.
 pub(super) fn way_from(request: &HttpRequest) -> Option<HttpResponse> {
     let accept = request.headers().get(ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
     let path = request.path();

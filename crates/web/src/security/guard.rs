@@ -1,4 +1,4 @@
-//! Admits or refuses requests, before anything else looks at them.
+//! Admits or rejects requests before any handler runs.
 
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
@@ -21,7 +21,7 @@ use crate::cluster_handle::Role as MasterRole;
 use crate::failure::Failure;
 use crate::relayed::Relayed;
 
-/// Notes who makes a request, or refuses it: programs are told so, people are shown the form to sign in.
+/// Identifies the caller, or rejects the request: programs get an error, and browsers are sent to the login form.
 pub(crate) async fn admit(
     request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
@@ -51,7 +51,7 @@ pub(crate) async fn admit(
 }
 
 impl AppState {
-    /// Who makes a request for a path that is open, if they may at least look.
+    /// The caller of a request for an open path, if they have at least the viewer role.
     pub(crate) async fn viewer(&self, request: &HttpRequest) -> Result<Caller, Failure> {
         self.caller(request, Need::Somebody(Role::Viewer)).await
     }
@@ -82,7 +82,7 @@ impl AppState {
             role = Role::Viewer;
         }
         if role < needed {
-            // Also some looks are for operators, such as that at the tokens.
+            // Some reads need the operator role too, such as listing the tokens.
             let reason = if credential.is_read_only() {
                 "this session is read-only, because it was opened without a quorum".to_owned()
             } else if role == Role::Tester {
@@ -118,7 +118,8 @@ impl AppState {
             }
         };
         known.ok_or_else(|| {
-            // A session that has ended is that of a page that was left open. Who has passed a request on says it itself.
+            // An expired session only means that a page was left open. A master that forwarded a request logs it
+            // itself.
             if matches!(credential, Credential::Token(_)) && !was_forwarded {
                 self.security.log_refusal("(a token)", &client, "ended_or_none");
             }
@@ -126,8 +127,9 @@ impl AppState {
         })
     }
 
-    /// Whose session or token this is, as this master has applied it. Nobody's once its time is over by this master's clock,
-    /// unless that has jumped lately: the log ends it when the leader's clock has been steady for a while.
+    /// The owner of this session or token, as this master has applied it. `None` once it has expired by this master's
+    /// clock, unless that clock jumped recently: the log expires it once the leader's clock has been steady for a
+    /// while.
     fn known(&self, credential: &Credential, hash: SecretHash) -> Option<Identity> {
         let (access, now_ms) = (self.cluster().access(), now_unix_ms());
         // Asked after the time was read, so that no jump lies between them.

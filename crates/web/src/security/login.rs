@@ -22,7 +22,8 @@ use crate::to_leader::Local;
 
 type Answer = Result<HttpResponse, Failure>;
 
-/// What a leader tells the master that passed a login on: that one knows how the browser came, and makes the cookie.
+/// The leader's response to the master that forwarded a login: that master knows how the browser connected, and sets
+/// the cookie.
 #[derive(Serialize, Deserialize)]
 struct Opened {
     secret: String,
@@ -107,7 +108,7 @@ impl AppState {
                 return Err(Failure::from(denied).into());
             }
         };
-        // Until the first leader has drawn the key, nobody can sign in; it does so at once.
+        // Logins fail until the first leader has generated the key, which it does immediately.
         let access = self.cluster().access();
         let secret = access.relay_key().and_then(|key| self.security.new_session(&user, key));
         let secret = secret.ok_or(ControlError::Unavailable)?;
@@ -117,7 +118,7 @@ impl AppState {
     }
 }
 
-/// What an answer says that a leader gave, here or elsewhere.
+/// Parses the body of the leader's response, whether local or forwarded.
 pub(super) fn read<T: DeserializeOwned>(answer: HttpResponse) -> Option<T> {
     serde_json::from_slice(&answer.into_body().try_into_bytes().ok()?).ok()
 }

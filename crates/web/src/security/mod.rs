@@ -1,9 +1,9 @@
 //! Access control of the web port.
 //!
-//! A user whom the configuration names signs in with a password and gets a session; programs have API tokens. Sessions
-//! and tokens are in the replicated state, as hashes, so that each master knows them. A master that passes a request on
-//! sends along what it came with, and the leader looks at it again: no master believes another one about who somebody
-//! is.
+//! A user named in the configuration signs in with a password and gets a session; programs have API tokens. Sessions
+//! and tokens are in the replicated state, as hashes, so that each master knows them. A master that forwards a request
+//! includes its credentials, and the leader verifies them again: no master trusts another one about a caller's
+//! identity.
 //!
 //! - `rules`: what a request needs
 //! - `credential`: what a request brings
@@ -67,7 +67,7 @@ pub(super) struct Security {
 /// What a request may be refused for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Denied {
-    /// The name or the password is wrong; which of them is not said.
+    /// The name or the password is wrong; which one is not disclosed.
     Wrong,
     /// There were too many of those; in so many seconds it may be tried again.
     TooMany { seconds: u64 },
@@ -96,7 +96,7 @@ impl Security {
         })
     }
 
-    /// Whether anybody has to say who they are.
+    /// Whether authentication is enabled.
     pub(super) fn asks(&self) -> bool {
         !self.accounts.is_empty()
     }
@@ -106,7 +106,7 @@ impl Security {
         self.accounts.role_of(user)
     }
 
-    /// The name that may be told of a user who was rejected. What was typed may be anything, also a password.
+    /// The name that is safe to log for a rejected user. The input may be anything, even a password.
     fn name_to_tell<'t>(&self, typed: &'t str) -> &'t str {
         if self.role_of(typed).is_some() { typed } else { "(unknown)" }
     }
@@ -130,7 +130,7 @@ impl Security {
         })
     }
 
-    /// Says in the log who was rejected, but not each time: programs try again.
+    /// Logs a failed authentication; rate-limited, since programs retry.
     fn log_refusal(&self, who: &str, client: &Client, why: &str) {
         let caller = format!("{who} from {client}");
         let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
@@ -141,8 +141,7 @@ impl Security {
 
     async fn role_by(&self, user: &str, password: &str, client: &Client) -> Result<Role, Denied> {
         let network = client.network();
-        // A client that is kept out does not wait for a turn: how long that takes would tell whether the password is
-        // right.
+        // A locked-out client does not wait for a permit: the delay would reveal whether the password is correct.
         self.attempts().allow(user, network, self.started.elapsed()).map_err(Denied::until)?;
         let known = self.accounts.role_by_earlier_check(user, password);
         let _turn = if known.is_none() { Some(self.turn().await?) } else { None };

@@ -1,8 +1,8 @@
-//! Finds out from which page a browser makes a request. Scripts do not say.
+//! Determines from which page a browser makes a request. Scripts do not send this information.
 
 use actix_web::http::header::{HOST, HeaderMap, HeaderValue, ORIGIN, REFERER, USER_AGENT};
 
-/// Whether a page that is none of ours makes this request. Browsers say so; an older one says only where it is from.
+/// Whether a page of another origin makes this request. Browsers report that; older ones send only the page's origin.
 pub(crate) fn is_elsewhere(headers: &HeaderMap) -> bool {
     is_elsewhere_by(headers, |page, host| page == host)
 }
@@ -12,16 +12,16 @@ pub(crate) fn is_on_other_host(headers: &HeaderMap) -> bool {
     is_elsewhere_by(headers, |page, host| host_name(page).eq_ignore_ascii_case(host_name(host)))
 }
 
-/// Whether a browser makes this request and does not say from where. Over plain HTTP browsers do not tell of what site a
-/// page is that makes a GET; one of this site tells its address.
+/// Whether a browser makes this request without identifying its origin. Over plain HTTP, browsers do not report the
+/// site of a page that makes a GET request; a page of this site sends its address in `Referer`.
 pub(crate) fn is_unsaid(headers: &HeaderMap) -> bool {
     let is_browser = headers.get(USER_AGENT).is_some_and(|agent| agent.as_bytes().starts_with(b"Mozilla/"));
     let says_from_where = headers.contains_key("sec-fetch-site") || headers.contains_key(ORIGIN);
     is_browser && !says_from_where && !headers.get(REFERER).is_some_and(|page| is_of(page, headers, |a, b| a == b))
 }
 
-/// Whether a link or a script of a page leads a browser here, also of an own one: the form to sign in leads wherever a
-/// link to it says. Who types an address comes from no page.
+/// Whether a page's link or script navigated the browser here. Our own pages count too, because the login form
+/// redirects to any target that a link to it specifies. An address that the user types comes from no page.
 pub(crate) fn is_led(headers: &HeaderMap) -> bool {
     let says = |name: &str, what: &str| headers.get(name).is_some_and(|said| said == what);
     says("sec-fetch-mode", "navigate") && !says("sec-fetch-site", "none")

@@ -8,8 +8,8 @@ use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
 
 impl AppState {
-    /// Refuses a tester who does not own a run, or names one that is unknown. The owner of an id never changes, so any
-    /// master can tell.
+    /// Rejects a tester who does not own a run, or names an unknown one. The owner of an id never changes, so any
+    /// master can decide this.
     pub(crate) async fn check_owner(&self, caller: &Caller, run: RunId) -> Result<(), ControlError> {
         let author = caller.author("");
         if !author.is_restricted {

@@ -6,7 +6,7 @@ use argon2::{Algorithm, Argon2, Params, Version};
 
 const MEMORY_KIB: u32 = 47_104;
 
-/// A hash that no password is known for. A client that gives a name that nobody has waits as long as everybody else.
+/// A hash with no known password, so that a login with an unknown name takes as long as any other.
 pub(super) const OF_NOBODY: &str =
     "$argon2id$v=19$m=47104,t=1,p=1$YWtyaWRhLW5vYm9keQ$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
@@ -26,7 +26,7 @@ pub(super) fn is_usable(hash: &str) -> bool {
     hash.starts_with("$argon2id$") && PasswordHash::new(hash).is_ok_and(|hash| hash.hash.is_some())
 }
 
-/// Whether this is the password. It takes as long as the hash says, whatever comes of it.
+/// Verifies a password. The duration depends on the hash's parameters, not on the result.
 pub(super) fn is_right(password: &str, hash: &str) -> bool {
     PasswordHash::new(hash).is_ok_and(|hash| Argon2::default().verify_password(password.as_bytes(), &hash).is_ok())
 }

@@ -16,8 +16,8 @@ pub(super) enum Need {
 /// Paths that change something also with GET, for scripts that know them so.
 const CHANGED_BY_GET: [&str; 2] = ["/stop", "/stats/reset"];
 
-/// What may be looked at by any client that comes: health, for balancers, and what a browser needs to show the form to
-/// sign in.
+/// Paths that need no authentication: health checks for load balancers, and what a browser needs to show the login
+/// form.
 const OPEN: [&str; 9] = [
     "/health",
     "/health/live",
@@ -30,7 +30,7 @@ const OPEN: [&str; 9] = [
     "/favicon.ico",
 ];
 
-/// The directory of the files of the pages.
+/// The path prefix of the web UI's assets.
 const FILES: &str = "/assets/";
 
 /// What shows secrets, or who did what, or takes a master the time to write all of its state.
@@ -71,7 +71,7 @@ pub(crate) fn changes(method: &Method, path: &str) -> bool {
     !method.is_safe() || changes_by_get(method, path)
 }
 
-/// Whether a request changes something although its method says that it does not.
+/// Whether a request changes state although its method is a safe one.
 pub(crate) fn changes_by_get(method: &Method, path: &str) -> bool {
     method.is_safe() && CHANGED_BY_GET.contains(&path)
 }

@@ -21,7 +21,7 @@ type Answer = Result<HttpResponse, Failure>;
 
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
 
-/// Lists the tokens; what they are nobody can tell any more.
+/// Lists the tokens, without their secrets, which cannot be recovered.
 pub(crate) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
     app.listed(&request, |app| {
         let access = app.cluster().access();
@@ -36,8 +36,8 @@ pub(crate) async fn sessions(request: HttpRequest, app: Data<AppState>) -> Answe
         .await
 }
 
-/// Makes a token. It is told once, so no key makes a repeat of the request the same: the name is taken then, also when
-/// nobody has heard the first answer.
+/// Creates a token. Its secret is returned only once, so an idempotency key does not apply: a retry finds the name
+/// taken, even if the client never received the first response.
 pub(crate) async fn make(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, WEB_BODY_BYTES_MAX).await?;
     let relayed = Relayed { key: None, ..relayed };

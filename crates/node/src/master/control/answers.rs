@@ -151,7 +151,7 @@ impl MasterControl for Control {
                 other => other,
             };
             let given = answered(self.coordinator.send(Submit { order, request: key })).await?;
-            // A client that is answered looks at the views next.
+            // The client reads the views right after the response, so they must include the change.
             answered(self.published.catch_up()).await?;
             given.map_err(control_error)
         })
@@ -302,7 +302,7 @@ impl MasterControl for Control {
     fn snapshot(&self) -> Answering<'_, Bytes> {
         Box::pin(async {
             let raft = self.raft.status().borrow().clone();
-            // What a master without a cluster knows is nothing, and nobody must take it for a backup.
+            // A master without a cluster has no state, and an empty one must not be mistaken for a backup.
             let (Some(cluster), Some(group)) = (raft.cluster, raft.group) else {
                 return Err(ControlError::Unavailable);
             };

@@ -53,7 +53,7 @@ impl Control {
         if self.supports_encryption().await? {
             return Ok(false);
         }
-        // Only the leader raises the version, so another master cannot tell.
+        // Only the leader raises the cluster version, so another master cannot decide this.
         if self.published.leads.borrow().is_none() {
             return Err(ControlError::Unavailable);
         }

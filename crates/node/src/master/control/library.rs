@@ -138,7 +138,7 @@ impl LibraryControl for Control {
 }
 
 impl Control {
-    /// Gives a run the figures of its scenario's baseline.
+    /// Attaches the statistics of the scenario's pinned baseline to a run.
     pub(in crate::master) async fn with_pinned_baseline(
         &self,
         spec: Box<RunSpec>,

@@ -52,16 +52,16 @@ mod library;
 /// How long the coordinator or the raft thread may take to answer before the master counts as stuck.
 const STUCK_AFTER: Duration = Duration::from_secs(10);
 
-/// How long a master that is no member any more is still called: it has to hear that it was removed.
+/// How long the link to a removed master is kept: it must receive notice of its removal.
 const CALLED_LONGER: Duration = Duration::from_secs(10);
 
 /// How long a master that ends waits for another one to lead.
 const HAND_OVER_WAIT: Duration = Duration::from_secs(3);
 
-/// How long the start of a hosted run waits for masters that have never said which version they know.
+/// How long the start of a hosted run waits for masters that have not yet announced the version they support.
 const PEER_VERSION_WAIT: Duration = Duration::from_secs(2);
 
-/// How often it looks for them meanwhile.
+/// How often those masters are checked for during that wait.
 const PEER_VERSION_POLL: Duration = Duration::from_millis(20);
 
 /// A running master, as its web port and its regular work use it.
@@ -103,7 +103,7 @@ pub(crate) struct Control {
 
 /// What a master knows of the links with others.
 pub(crate) struct PeerStatus {
-    /// What it says of itself.
+    /// The hello that this master announces to its peers.
     pub(crate) own: watch::Receiver<PeerHello>,
     pub(crate) peers: Peers,
     pub(crate) rejected_peers: RejectedPeers,
@@ -209,7 +209,7 @@ impl Control {
         self.raft.status()
     }
 
-    /// How long ago another master was heard; `None` if it never was.
+    /// Time since the last message from another master; `None` if there was none.
     pub(crate) fn heard_ago(&self, master: &str) -> Option<Duration> {
         self.raft.heard_ago(master)
     }
@@ -220,7 +220,7 @@ impl Control {
         (Arc::clone(&own.name), own.incarnation)
     }
 
-    /// The masters that are there, this one among them, as they have said of themselves.
+    /// The hellos of the masters that are present, including this one.
     pub(crate) fn there(&self) -> Vec<PeerHello> {
         let own = self.peer_status.own.borrow().clone();
         self.peer_status.peers.present().into_iter().chain([own]).collect()
@@ -273,7 +273,7 @@ impl Control {
         self.quorum.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Has log lines say the term, and the active run if there is only one.
+    /// Adds the term to the log context, and the active run if there is exactly one.
     pub(crate) fn note_in_log(&self) {
         let term = self.raft.status().borrow().group.as_ref().map(|group| group.term);
         let run = match self.published.current_runs.borrow().active[..] {
@@ -310,7 +310,7 @@ impl Control {
         let Some(group) = status.group.filter(|group| group.leads && !group.is_changing) else { return };
         let wanted = roster::reconcile(&group.members, &members::configured(&self.nodes), &known);
         if wanted != known {
-            // If it fails, the next look finds the difference again.
+            // On failure, the next reconciliation finds the difference again.
             let _ = self.propose(Command::ChangeMembers { seen: known, wanted }).await;
         }
         self.raise_version(&group.members).await;
@@ -332,8 +332,8 @@ impl Control {
         is_raised
     }
 
-    /// Raises the version now, so that the first run of a new cluster does not depend on when the reconciler looks. A
-    /// master that has not connected yet gets a moment to do so.
+    /// Raises the version now, so that the first run of a new cluster does not depend on the reconciler's timing. Waits
+    /// briefly for a master that has not connected yet.
     async fn await_newest_version(&self) -> bool {
         let deadline = Instant::now() + PEER_VERSION_WAIT;
         while self.look(|snapshot| snapshot.state.cluster_version() < cluster_version::NEWEST).await == Ok(true) {
@@ -359,8 +359,8 @@ impl Control {
         called.values().map(|(peer, _)| peer.clone()).collect()
     }
 
-    /// Whether a run may be started now. After a change of leader that is known once the workers were heard of, which
-    /// takes a moment.
+    /// Whether a run may be started now. After a leader change, that is known only once the workers have contacted the
+    /// new leader, which takes a moment.
     pub(crate) async fn may_start(&self) -> Result<(), ControlError> {
         if let Some(shortage) = self.resource_usage.shortage() {
             return Err(ControlError::Impossible(shortage));
@@ -390,7 +390,7 @@ impl Control {
         answered(self.coordinator.send(Dismiss)).await
     }
 
-    /// Looks at the state.
+    /// Runs a closure on the coordinator's snapshot of the state.
     pub(crate) async fn look<T: Send + 'static>(
         &self,
         look: impl FnOnce(CoordinatorSnapshot<'_>) -> T + Send + 'static,

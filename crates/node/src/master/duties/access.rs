@@ -27,7 +27,7 @@ impl Control {
                 None => return,
             },
         };
-        // If it fails, the next look finds the same.
+        // On failure, the next reconciliation retries.
         let _ = self.propose(Command::Access { change, author: Author::default() }).await;
     }
 }

@@ -1,4 +1,4 @@
-//! Notes in the replicated state who leads, so that every master can tell later.
+//! Records each leader in the replicated state, so that every master can report it later.
 
 use akrida_state::command::Command;
 
@@ -13,7 +13,7 @@ impl Control {
             self.look(move |snapshot| snapshot.state.elections().next_back().is_some_and(|last| last.term >= term));
         if matches!(is_noted.await, Ok(false)) {
             let (leader, _) = self.life();
-            // If it fails, the next look finds it missing again.
+            // On failure, the next reconciliation finds the record missing and retries.
             let _ = self.propose(Command::NoteLeader { term, leader }).await;
         }
     }

@@ -13,7 +13,7 @@ use crate::limits;
 use crate::master::control::Control;
 use crate::master::files::Files;
 
-/// Looks after the large files of a master until it is dropped.
+/// Maintains a master's large files until it is dropped.
 #[derive(Debug)]
 pub(crate) struct FilesReconciler(JoinHandle<()>);
 

@@ -1,4 +1,4 @@
-//! The regular work of a master: it says who it is, connects to the others, and has the state list the masters.
+//! A master's periodic tasks: announcing its identity, connecting to its peers, and listing the masters in the state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,10 +16,10 @@ use super::event_log::EventLog;
 use super::{otlp, schedules};
 use crate::master::control::Control;
 
-/// How often it looks when nothing happens.
+/// How often the reconciler runs when nothing changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Looks after a master until it is dropped.
+/// Runs a master's periodic tasks until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Reconciler([JoinHandle<()>; 5]);
 
@@ -54,14 +54,14 @@ async fn reconcile(control: Arc<Control>, own: watch::Sender<PeerHello>) {
         control.note_own_term().await;
         let now_ms = now_unix_ms();
         control.reconcile_access(now_ms, control.has_steady_clock()).await;
-        // It is enough to look again when something has changed, or now and then.
+        // It is enough to reconcile on each change, and periodically.
         if let Ok(Err(_)) = timeout(POLL_INTERVAL, status.changed()).await {
             return;
         }
     }
 }
 
-/// Says who this master is, once that is written, and which cluster it belongs to, once it does.
+/// Announces this master's Raft id once it is persisted, and its cluster once it has joined one.
 fn introduce(control: &Control, own: &watch::Sender<PeerHello>) {
     let status = control.raft_status();
     let (id, cluster) = {
@@ -69,7 +69,7 @@ fn introduce(control: &Control, own: &watch::Sender<PeerHello>) {
         (status.id, status.cluster.map(|cluster| cluster.0))
     };
     own.send_if_modified(|hello| {
-        // Until the raft thread has begun, what the data directory says is known better.
+        // Until the raft thread has started, keep the id that was read from the data directory.
         let id = if id == RaftId(0) { hello.raft_id } else { id };
         let cluster = cluster.or(hello.cluster);
         let changed = hello.raft_id != id || hello.cluster != cluster;

@@ -111,7 +111,7 @@ impl WatchedMaster {
         }
     }
 
-    /// What it knows as the leader; nothing if it does not say so in time.
+    /// The leader's metrics; `None` if the coordinator does not respond in time.
     async fn leader(&self, raft: &RaftStatus) -> Option<LeaderMetrics> {
         let seen = self.control.look(|snapshot| {
             let now = Now { mono_us: snapshot.now_us, unix_ms: 0 };

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::master::control::Control;
 
-/// How often the leader looks at the state.
+/// How often the leader polls the state.
 const POLL: Duration = Duration::from_millis(200);
 
 /// How long masters that exit after their run stay for the first attempts.

@@ -35,7 +35,7 @@ pub fn member_of(node: &NodeConfig, id: RaftId) -> Member {
     Member { id, name, host, port: *port, web_port: *web_port, priority: *priority }
 }
 
-/// Where the master of this name is, with this id: as the configuration says, or else the state.
+/// Finds the address of the master with this name and id: in the configuration, or else in the state.
 pub(crate) fn find(name: &str, id: RaftId, nodes: &[NodeConfig], known: &[Member]) -> Option<Member> {
     roster::find(name, id, &configured(nodes), known)
 }

@@ -1,4 +1,4 @@
-//! Polls the [`Starter`] of a master that was told to start a run, and starts or cancels the run when it says so.
+//! Polls the [`Starter`] of a master that is configured to start a run, and starts or cancels the run as it decides.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::master::control::Control;
 
 const POLL_EVERY: Duration = Duration::from_millis(100);
 
-/// What a master was told to start.
+/// The run that a master is configured to start.
 #[derive(Debug)]
 pub(crate) struct AutostartRequest {
     pub(crate) spec: RunSpec,

@@ -72,7 +72,8 @@ struct AutostartRun {
 }
 
 impl RunMode {
-    /// What the options ask for. The scenario is read here, so that what is wrong with it is said before anything starts.
+    /// Derives the mode from the options. The scenario is read here, so that its errors are reported before anything
+    /// starts.
     pub(crate) fn new(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Self> {
         let node_options = master_side::options_of(&role.config);
         let Loaded { options, process } = test.load(&role.options, purpose(role), &node_options)?;
@@ -178,13 +179,13 @@ impl RunMode {
         Ok(())
     }
 
-    /// How the process ends if it is told to before a run can be started.
+    /// The exit status if the process is asked to shut down before a run can be started.
     pub(crate) fn left(&self) -> Exit {
         if self.own.is_some() { left_early() } else { Exit::Passed }
     }
 
-    /// Does the rest, until the master is to end. On one machine, the run of an earlier incarnation is nobody's any
-    /// more.
+    /// Hosts and follows runs until the master must shut down. On a single machine, the run of an earlier incarnation
+    /// is orphaned.
     pub(crate) async fn play(
         &mut self,
         control: &Arc<Control>,
@@ -319,10 +320,10 @@ impl AutostartRun {
         Ok(Self { scenario, autostart, outputs: Outputs::open(test, options)?, warnings })
     }
 
-    /// Follows the run to its end, and says whether it was stopped from here; `None` if this master left before. The only
-    /// master stops the run when it is told to end, as without a cluster; of several, one that is told to end leaves the
-    /// run to the others. With `--autostart`, the operator who ended the run from here wants the end of the process,
-    /// too: `signals` reports that.
+    /// Follows the run to its end, and returns whether it was stopped from here; `None` if this master left earlier.
+    /// When asked to shut down, a single master stops the run, as without a cluster, while one of several leaves the
+    /// run to the others. With `--autostart`, an operator who stopped the run from here wants the process to exit too:
+    /// `signals` reports that.
     async fn followed(
         &mut self,
         run: RunId,
@@ -346,7 +347,7 @@ impl AutostartRun {
                 // It ends anyway, and those that stopped the run are no request that it end at once.
                 *signals = Signals::listen()?;
             } else if ended.as_ref().is_none_or(|view| group.is_stopped_from_here(view)) {
-                // A live view hears keys, which are no signals.
+                // The live view handles key presses, which raise no signal.
                 *signals = Signals::after_first_signal()?;
             }
             ended
@@ -368,7 +369,7 @@ impl AutostartRun {
     }
 }
 
-/// The same for all masters that were told the same.
+/// A hash that is equal on all masters that were given the same run.
 fn fingerprint(spec: &RunSpec) -> u64 {
     // Masters of earlier versions must get the same.
     let spec = RunSpec {

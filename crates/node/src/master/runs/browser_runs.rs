@@ -1,5 +1,5 @@
-//! The runs that people start in the browser on one machine. As in Locust, the files that were asked for follow them, and
-//! when the program is told to end, the last run is printed, written and judged.
+//! Runs started from the web UI on a single machine. As in Locust, the requested output files follow each run, and on
+//! shutdown the last run is printed, written and evaluated.
 
 use std::sync::Arc;
 
@@ -37,8 +37,8 @@ impl BrowserRuns {
         Ok(Self { scenario: Arc::clone(scenario), outputs: Outputs::open(test, options)? })
     }
 
-    /// Follows all but the earlier one until the process is told to end. A run that goes on is stopped then; told once more,
-    /// the process does not wait for its result.
+    /// Follows every run except `earlier` until the process is asked to shut down, and then stops the active run. On a
+    /// second request, the process does not wait for that run's result.
     pub(crate) async fn follow(
         &mut self,
         control: &Arc<Control>,
@@ -78,7 +78,8 @@ impl BrowserRuns {
         }
     }
 
-    /// Looks at the scenario of the last run, which may have other classes and tasks than that of the options.
+    /// Switches to the scenario of the last run, whose classes and tasks may differ from those of the options'
+    /// scenario.
     fn take_over(&mut self, bundle: Option<&Bundle>, control: &Arc<Control>) {
         let scenario = bundle.map(|bundle| kinds::unpack(bundle, &large_files(control)));
         match scenario {

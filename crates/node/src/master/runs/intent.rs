@@ -1,4 +1,4 @@
-//! Polls the [`IntentKeeper`] of a master that was told to start a run, and proposes what it asks for.
+//! Polls the [`IntentKeeper`] of a master that is configured to start a run, and proposes the commands it returns.
 
 use std::sync::Arc;
 use std::time::Duration;

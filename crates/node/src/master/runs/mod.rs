@@ -23,7 +23,7 @@ pub(super) fn large_files(control: &Arc<Control>) -> ReadLarge {
     Arc::new(move |file| files.read(file))
 }
 
-/// How runs use workers that do not say so themselves.
+/// The worker policy for runs that specify none.
 pub(super) fn distribution(config: &MasterConfig) -> WorkerPolicy {
     WorkerPolicy { strategy: config.strategy, on_loss: config.on_loss, ..WorkerPolicy::default() }
 }

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use crate::master::control::Control;
 
-/// How often it is looked whether this master leads.
+/// How often to check whether this master is the leader.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Gives the cluster a scenario as soon as this master leads. A master that is alone has the last word; in a cluster of

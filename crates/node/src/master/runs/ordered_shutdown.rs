@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 use crate::master::control::Control;
 use crate::master::duties::webhooks;
 
-/// How often it is looked who is still there.
+/// How often to check which workers and masters are still present.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long workers may take to go. One that cannot be reached finds no master any more.
@@ -18,14 +18,14 @@ const WORKERS_WAIT: Duration = Duration::from_secs(5);
 /// something else.
 const MASTERS_WAIT: Duration = Duration::from_secs(5);
 
-/// Tells the workers that the masters end, if this master leads.
+/// Notifies the workers that the masters are shutting down, if this master is the leader.
 pub(crate) async fn dismiss(control: &Arc<Control>) {
     if control.dismiss().await.is_err() {
         tracing::debug!("the coordinator does not answer");
     }
 }
 
-/// Waits until this master may end without anybody missing it.
+/// Waits until no worker or other master needs this master, so that it can exit.
 pub(crate) async fn farewell(control: &Arc<Control>) {
     webhooks::await_first_attempts(control).await;
     let until = Instant::now() + WORKERS_WAIT;
@@ -39,7 +39,7 @@ pub(crate) async fn farewell(control: &Arc<Control>) {
     }
 }
 
-/// Whether all have said goodbye, and that is in the log.
+/// Whether all workers have deregistered, according to the replicated log.
 async fn workers_are_gone(control: &Arc<Control>) -> bool {
     let left = control.look(|snapshot| snapshot.state.workers().filter(|(_, worker)| worker.is_present).count());
     left.await.is_ok_and(|left| left == 0)

@@ -20,7 +20,7 @@ use super::links::RaftOutbound;
 
 type Opened = oneshot::Receiver<std::io::Result<(RaftHandle, RaftThread)>>;
 
-/// Starts the coordinator; it opens the log when it is there to hear of it.
+/// Starts the coordinator, which opens the log once it is ready to receive the log's events.
 pub(crate) fn start(
     config: &MasterConfig,
     store: Box<dyn LogStore>,
@@ -65,8 +65,8 @@ fn settings(config: &MasterConfig) -> Settings {
     }
 }
 
-/// Starts the actor on an arbiter of its own. If it panics, the process ends: the arbiter would drop it alone, and the
-/// raft threads would go on, so that this master kept leadership of workers that nobody looks after.
+/// Starts the actor on its own arbiter. If it panics, the process exits: otherwise the arbiter would drop only the
+/// actor, the raft threads would continue, and this master would stay leader without coordinating any worker.
 fn start_actor(coordinator: CoordinatorActor) -> Addr<CoordinatorActor> {
     let (sender, receiver) = channel(COORDINATOR_MAILBOX);
     Arbiter::new().handle().spawn_fn(move || {

@@ -27,7 +27,7 @@ use crate::worker::within_master;
 /// it.
 const NAMES: [&str; 2] = ["standalone", "standalone-2"];
 
-/// How often it is looked whether the master has got so far.
+/// How often to check whether the master has reached the awaited state.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A worker that its master has taken.
@@ -73,7 +73,7 @@ impl EmbeddedWorker {
         self.earlier_run
     }
 
-    /// Has its users end gracefully, unless the process is told to end once more.
+    /// Stops the worker's users gracefully, unless the process receives another shutdown signal.
     pub(crate) async fn retire(self, signals: &mut Signals) {
         self.address.do_send(Retire);
         // It gives up by itself after `RETIRE_WAIT`; this is for one that no longer answers.
@@ -85,8 +85,8 @@ impl EmbeddedWorker {
     }
 }
 
-/// Waits until the master leads, and gives up the workers that an earlier incarnation of this process left in its data.
-/// The run that they were in ends with them, so that it does not go on by itself. Tells what there was.
+/// Waits until the master is the leader, then marks as lost the workers that an earlier incarnation of this process
+/// left in its data. Their run ends with them, so that it does not resume by itself. Returns what was found.
 async fn forget_earlier(control: &Control) -> Earlier {
     let mut workers = Vec::new();
     loop {

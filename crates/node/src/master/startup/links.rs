@@ -1,4 +1,5 @@
-//! Joins the links between masters with the Raft group: what is heard goes to the raft thread, what it says goes out.
+//! Connects the links between masters to the Raft group: passes inbound messages to the raft thread, and sends its
+//! outbound ones.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -17,9 +18,9 @@ use tokio::sync::watch;
 use crate::master::files::Files;
 use crate::master::host_router::HostRouter;
 
-/// What this master says of itself. What its data directory says of it is known before anybody else hears of it: a link
-/// that was made without would carry messages of another cluster. `command` is a hash of the run that it is to start by
-/// itself.
+/// This master's hello. It has the identity from the data directory before any peer receives it: a link established
+/// without that would carry messages of another cluster. `command` is a hash of the run that the master is to
+/// autostart.
 pub(crate) fn own_hello(
     node: &NodeConfig,
     identity: Option<Identity>,
@@ -39,7 +40,7 @@ pub(crate) struct RaftInbound {
     raft: OnceLock<RaftHandle>,
     files: OnceLock<Arc<Files>>,
     hosts: OnceLock<Arc<HostRouter>>,
-    /// Which incarnation of each other master was heard last.
+    /// The last known incarnation of each other master.
     lives: Mutex<BTreeMap<Arc<str>, Incarnation>>,
 }
 
@@ -50,7 +51,7 @@ impl RaftInbound {
         let _ = (self.raft.set(raft), self.files.set(files), self.hosts.set(hosts));
     }
 
-    /// Whether another incarnation of this master was heard before.
+    /// Whether a different incarnation of this peer was seen before.
     fn is_restarted(&self, peer: &PeerHello) -> bool {
         let mut lives = self.lives.lock().unwrap_or_else(PoisonError::into_inner);
         lives.insert(Arc::clone(&peer.name), peer.incarnation).is_some_and(|before| before != peer.incarnation)

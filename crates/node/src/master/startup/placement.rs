@@ -1,5 +1,5 @@
-//! Where a master has its data, and who may come in: of a run on one machine nothing needs to outlive the process, and
-//! nobody else takes part.
+//! Decides where a master stores its data, and who may connect: for a run on a single machine, nothing needs to outlive
+//! the process and no other node takes part.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Notices that the data of a running master was deleted, moved away or covered by something else. The master can go on
-//! with the files that it has open, and would say nothing until it is started again, with an empty directory.
+//! Detects that the data of a running master was deleted, moved or hidden by something else. The master can continue
+//! with its open files, so the loss would otherwise go unnoticed until it restarts with an empty directory.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -13,13 +13,13 @@ use akrida_storage::store::LOG;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
-/// How often it looks.
+/// How often the log file is checked.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Which file it is, whatever it is called: its device and its number there.
 type Identity = (u64, u64);
 
-/// The log of a master, and whether it is still where the next start will look for it.
+/// A master's log file, and whether it is still at the path that the next start will open.
 #[derive(Debug)]
 pub(crate) struct DataInPlace {
     master: String,
@@ -46,7 +46,7 @@ impl DataInPlace {
         self.warning.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Looks now and then. A disk that does not answer keeps one thread, and nobody else.
+    /// Checks the file periodically. An unresponsive disk blocks only one thread of the blocking pool.
     pub(crate) async fn watch(&self) {
         while self.open.is_some() {
             let log = self.log.clone();
@@ -78,7 +78,7 @@ impl DataInPlace {
     }
 }
 
-/// The file of this name; `None` within if there is none, and `None` if nobody knows.
+/// The identity of the file at this path; `Some(None)` if there is no such file, and `None` if the check fails.
 fn found(log: &Path) -> Option<Option<Identity>> {
     match fs::metadata(log) {
         Ok(data) => Some(Some((data.dev(), data.ino()))),

@@ -11,7 +11,7 @@ use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
-/// How long a disk may take to answer. The caller that asks has other figures to tell, and little time.
+/// How long a disk may take to respond. The caller has other metrics to report, and little time.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 /// The disk under a directory.
@@ -27,8 +27,8 @@ impl Disk {
         Self { directory: directory.to_owned(), wait_max: PATIENCE, turn: Arc::new(Semaphore::new(1)) }
     }
 
-    /// What the directory takes and what is left for it; `None` where the system does not tell, or not in time. The
-    /// calling thread is not kept: there may be many files, or a disk that does not answer.
+    /// The directory's size and free space; `None` if the system does not report them, or not in time. It does not
+    /// block the calling thread: there may be many files, or the disk may be unresponsive.
     pub(crate) async fn figures(&self) -> Option<DiskMetrics> {
         self.told_by(measured).await
     }

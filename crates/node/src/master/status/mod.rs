@@ -56,14 +56,14 @@ pub(crate) struct Links {
     pub(crate) refused: Vec<RefusedCaller>,
 }
 
-/// What the configuration of this master says.
+/// The parts of this master's configuration that its status needs.
 pub(crate) struct Configured<'a> {
     /// Which of the masters it is.
     pub(crate) own: &'a NodeConfig,
     pub(crate) nodes: &'a [NodeConfig],
     /// How many workers a run that starts by itself waits for.
     pub(crate) workers: usize,
-    /// What its clock says.
+    /// Its wall clock time.
     pub(crate) clock_unix_ms: u64,
     pub(crate) drills_enabled: bool,
     pub(crate) is_standalone: bool,

@@ -1,4 +1,4 @@
-//! Tells an outage from an election, and remembers until when each leader was seen.
+//! Distinguishes an outage from an election, and records when each leader was last seen.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

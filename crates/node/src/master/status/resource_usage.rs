@@ -52,7 +52,7 @@ impl ResourceUsage {
         shortage(&self.of_runs())
     }
 
-    /// What an operator should look at.
+    /// Warnings about limits that need an operator's attention.
     pub(crate) fn warnings(&self) -> Vec<String> {
         self.uses().iter().filter_map(|one| one.warning(WHO)).collect()
     }

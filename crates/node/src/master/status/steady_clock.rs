@@ -12,9 +12,9 @@ const DRIFT_MS_MAX: u64 = 10_000;
 #[derive(Debug)]
 pub(crate) struct SteadyClock {
     started: Instant,
-    /// What the wall clock would have said at the start, in milliseconds since the Unix epoch.
+    /// The start time that the wall clock implies, in milliseconds since the Unix epoch.
     start_unix_ms: u64,
-    /// Since when it would have said so.
+    /// Since when it has implied that start time.
     since: Instant,
 }
 
@@ -32,7 +32,7 @@ impl SteadyClock {
         now - self.since >= STEADY_FOR
     }
 
-    /// Whether it has jumped in the last minutes, as far as it was looked at. To be asked often.
+    /// Whether the clock has jumped in the last minutes. Call it often: jumps are detected only when the clock is read.
     pub(crate) fn has_jumped_lately(&mut self, now: Instant, unix_ms: u64) -> bool {
         !self.is_steady(now, unix_ms) && self.since != self.started
     }

@@ -50,7 +50,7 @@ fn of_group(raft: &RaftStatus, nodes: &[NodeConfig], troubles: &BTreeMap<Arc<str
         }));
         warnings.extend(quorum(raft, members));
         warnings.extend(even_number(members));
-        // A leader hears everybody. Without one, a master that cannot be reached may be the cause.
+        // The leader is in contact with every master. Without a leader, an unreachable master may be the cause.
         let (leads, hears_none) = (raft.leads(), raft.leader().is_none());
         let silent = members.iter().filter(|member| hears_none || (leads && !member.is_healthy));
         let known = silent.filter_map(|member| troubles.get_key_value(member.name.as_deref()?));
@@ -73,7 +73,7 @@ fn of_joiners(raft: &RaftStatus, members: &[MemberStatus], troubles: &BTreeMap<A
     }
     let one = |name: &str| match troubles.get(name) {
         None => format!("{name} waits with an empty data directory; run 'akrida cluster replace {name}'"),
-        // It calls, and would be admitted, but never hear of it.
+        // It can connect and would be admitted, but would never be notified of that.
         Some(why) => format!(
             "{name} waits with an empty data directory, and {0} cannot reach it at its address: {why}; if it has \
              moved, write its new address into the configuration of all masters, and restart them one at a time",

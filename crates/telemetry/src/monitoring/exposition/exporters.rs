@@ -1,5 +1,5 @@
-//! The names under which `locust_exporter` and the exporter of boomer tell of Locust, so that dashboards made for them
-//! work. Times are in milliseconds there.
+//! The metric names that `locust_exporter` and boomer's exporter use for Locust, so that dashboards made for them work.
+//! Their times are in milliseconds.
 
 use std::fmt::Write as _;
 
@@ -8,10 +8,10 @@ use akrida_results::view::{EndpointView, RunView, Status};
 use super::metric_set::MetricSet;
 use crate::monitoring::metrics::{LeaderMetrics, WorkerObservation};
 
-/// A figure of an endpoint.
+/// Reads one metric of an endpoint.
 type Value = fn(&EndpointView) -> f64;
 
-/// Figures of endpoints: the end of their names, what they are, and their values.
+/// The per-endpoint metrics: name suffix, help text and value.
 const OF_ENDPOINTS: [(&str, &str, Value); 9] = [
     ("num_requests", "Requests.", |line| line.requests as f64),
     ("num_failures", "Failed requests.", |line| line.failures as f64),
@@ -73,7 +73,7 @@ impl MetricSet {
         self.boomer_run(run);
     }
 
-    /// What only the exporter of boomer tells. The total has a method of its own there.
+    /// The metrics that only boomer's exporter has. There, the total has its own `method` label.
     fn boomer_run(&mut self, run: &RunView) {
         self.gauge("locust_fail_ratio", "Failures per request of the whole run.", run.total.fail_ratio());
         let state = ([("state", run.status.as_str())], 1.0);

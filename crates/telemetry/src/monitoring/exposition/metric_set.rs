@@ -1,11 +1,11 @@
-//! The figures of one answer, as Prometheus' own types.
+//! The metrics of one scrape, as the Prometheus client's types.
 
 use akrida_model::stats::histogram::Histogram;
 use prometheus::proto::{self, Metric, MetricFamily, MetricType};
 
 use crate::monitoring::exported_runs::{ExportedRun, Labelling};
 
-/// Upper bounds of the buckets that latencies are told in, in microseconds.
+/// Upper bounds of the latency histogram's buckets, in microseconds.
 const BOUNDS_US: [u64; 16] = [
     1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000, 200_000, 500_000, 1_000_000, 2_000_000, 5_000_000,
     10_000_000, 20_000_000, 30_000_000, 60_000_000,
@@ -14,7 +14,7 @@ const BOUNDS_US: [u64; 16] = [
 /// Names and values of labels.
 pub(super) type Labels<'a, const N: usize> = [(&'a str, &'a str); N];
 
-/// What one answer says.
+/// The metric families of one scrape.
 #[derive(Default)]
 pub(super) struct MetricSet {
     pub(super) families: Vec<MetricFamily>,
@@ -41,7 +41,7 @@ impl MetricSet {
         }
     }
 
-    /// A figure that goes up and down.
+    /// Adds a gauge without labels.
     pub(super) fn gauge(&mut self, name: &str, help: &str, value: f64) {
         self.gauges(name, help, [([], value)]);
     }
@@ -56,7 +56,7 @@ impl MetricSet {
         self.count(name, help, value.into());
     }
 
-    /// Figures that go up and down, one for each set of labels; nothing at all without one.
+    /// Adds a gauge with one series per label set; adds nothing if there is none.
     pub(super) fn gauges<'a, const N: usize>(
         &mut self,
         name: &str,
@@ -73,12 +73,12 @@ impl MetricSet {
         self.family(MetricType::GAUGE, name, help, values.into_iter().map(metric).collect());
     }
 
-    /// A figure that only grows.
+    /// Adds a counter without labels.
     pub(super) fn counter(&mut self, name: &str, help: &str, value: u64) {
         self.counters(name, help, [([], value)]);
     }
 
-    /// Figures that only grow, one for each set of labels.
+    /// Adds a counter with one series per label set.
     pub(super) fn counters<'a, const N: usize>(
         &mut self,
         name: &str,

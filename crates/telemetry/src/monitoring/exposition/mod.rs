@@ -1,11 +1,11 @@
-//! Writes figures in the text format of Prometheus.
+//! Writes metrics in the Prometheus text format.
 //!
-//! What is not known is left out, and so is what the leader tells on other masters: an alert on it must not fire because a
-//! follower says 0.
+//! Unknown values are omitted, and so are the leader's metrics on other masters: an alert on one must not fire because
+//! a follower reports 0.
 //!
-//! - `metric_set`: the figures of one answer, as Prometheus' own types
-//! - `master`, `worker`, `run`: what there is of each
-//! - `exporters`: the names under which exporters for Locust tell the same, for dashboards that were made for them
+//! - `metric_set`: the metrics of one scrape, as the Prometheus client's types
+//! - `master`, `worker`, `run`: the metrics of each
+//! - `exporters`: the same values under the names that Locust exporters use, for dashboards made for those
 
 mod active_runs;
 mod custom;
@@ -34,7 +34,7 @@ pub fn set_commit(commit: &'static str) {
     COMMIT.get_or_init(|| commit);
 }
 
-/// Everything that is known, in the text format: these figures, and what the parts of this process count by themselves.
+/// All known metrics in the text format: the given ones, and those in this process's default registry.
 pub(super) fn text(figures: Option<&NodeMetrics>) -> Vec<u8> {
     let mut metric_set = MetricSet::default();
     let help = "Always 1; the labels identify the build.";

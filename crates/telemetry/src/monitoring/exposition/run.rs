@@ -12,7 +12,7 @@ pub(super) const PERCENTILES: [(&str, f64); 3] = [("50", 0.5), ("95", 0.95), ("9
 const LOSSES: [LossReason; 3] = [LossReason::Goodbye, LossReason::Silence, LossReason::Died];
 
 impl MetricSet {
-    /// A run that goes on has users and rates; the figures of one that has ended stay, its users and rates do not.
+    /// Only an active run has users and rates; the other metrics of a run remain after it ends.
     pub(super) fn run(&mut self, run: &RunView) {
         let is_active = !matches!(run.status, Status::Ready | Status::Stopped);
         let while_active = |value: u64| if is_active { value } else { 0 };
