@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-/// How long an arbiter waits at least between two looks at the arrivals that are due.
+/// Minimum interval between two checks for due arrivals on an arbiter.
 pub const ARRIVAL_TURN: Duration = Duration::from_micros(250);
 
 /// Arrivals that an arbiter hands out before it lets its users run.
 pub const ARRIVALS_PER_TURN_MAX: usize = 1_000;
 
-/// How often a worker looks whether its log says anything new.
+/// How often a worker checks its log for new lines.
 pub const WORKER_LOG_EVERY: Duration = Duration::from_secs(5);
 
-/// How often a worker looks whether it has memory for more users.
+/// How often a worker checks whether it has memory for more users.
 pub const WORKER_MEMORY_EVERY: Duration = Duration::from_millis(100);
 
 /// The interval over which a worker measures its CPU use.

@@ -176,7 +176,7 @@ impl Stub {
             other => other,
         };
         if let Some((uplink, _)) = self.leader.and_then(|(_, link)| self.links.get(&link)) {
-            // What a full link does not take is said again.
+            // The worker resends what a full link drops.
             let _ = uplink.try_send(SendToMaster(message));
         }
     }

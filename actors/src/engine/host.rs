@@ -20,7 +20,7 @@ pub(super) struct UserHost {
     pub(super) context: SharedContext,
     program: Rc<Program>,
     pub(super) users: HashMap<UserIndex, Addr<UserActor>>,
-    /// Users that were told to stop because there is no room for them.
+    /// Users that are stopping because they exceed the user limit.
     leaving: HashSet<UserIndex>,
     pub(super) load: Option<OpenLoad>,
     /// Whether no arrivals are admitted for now.
@@ -30,8 +30,8 @@ pub(super) struct UserHost {
     pub(super) timer: Option<SpawnHandle>,
     /// How busy users stop for which a move of slots or an edit leaves no room.
     pub(super) trim_mode: StopMode,
-    /// Users that were told to stop and whose place has a new user already. A move of slots does not wait for those of an
-    /// open model: while classes take turns there are always some.
+    /// Users that are stopping and have been replaced already. In an open model a slot move does not wait for them:
+    /// while classes take turns there are always some.
     pub(super) replaced: Vec<(UserIndex, Addr<UserActor>)>,
     pub(super) waiting: StopWaiters,
 }
@@ -64,19 +64,19 @@ impl UserHost {
         self.replaced.extend(self.users.insert(spec.index, address).map(|before| (spec.index, before)));
     }
 
-    /// Users that were not told to leave.
+    /// The number of users that are not stopping.
     pub(super) fn staying(&self) -> u64 {
         (self.users.len() - self.leaving.len()) as u64
     }
 
-    /// Tells a user to leave whose place a new one gets at once.
+    /// Stops a user that a new one replaces immediately.
     pub(super) fn replace(&mut self, user: UserIndex) {
         self.let_go(user, StopMode::Now);
         self.leaving.remove(&user);
         self.replaced.extend(self.users.remove(&user).map(|address| (user, address)));
     }
 
-    /// Tells a user to leave: others may have its place from now on.
+    /// Stops a user. Its place is available to other users from now on.
     fn let_go(&mut self, user: UserIndex, mode: StopMode) {
         let Some(address) = self.users.get(&user) else { return };
         Self::stop(address, mode);
@@ -84,7 +84,8 @@ impl UserHost {
         self.context.dispatcher.iter().for_each(|dispatcher| dispatcher.expect_no_more(user));
     }
 
-    /// Lets users go for which slots that were lost leave no room, idle ones first, and says when the others fit.
+    /// Stops the users that exceed the limit after slots were lost, idle ones first. Notifies the waiters once the
+    /// remaining users fit.
     pub(super) fn make_users_fit(&mut self) {
         let Some(users_max) = self.load.as_ref().filter(|load| !load.is_changing()).map(OpenLoad::users_max) else {
             return;
@@ -101,7 +102,7 @@ impl UserHost {
             self.let_go(user, self.trim_mode);
         }
         if users_max == 0 {
-            // Nobody will serve what waits here.
+            // No user is left to serve the waiting arrivals.
             self.drop_waiting_arrivals();
         }
         if self.users.len() as u64 <= users_max {

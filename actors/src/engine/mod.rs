@@ -3,14 +3,14 @@
 //! Arbiters live as long as the engine. For a run, each gets a host, which starts and stops users, and a stats
 //! collector, which drains what they record; both share the arbiter's context and its thread.
 //!
-//! - [`Engine`]: gets a run ready, which may take its time: its scenario is compiled, once and then for each arbiter
-//! - [`user_pool`]: the users of a run as their worker sees them; `running` are those of the engine, but another program may
-//!   run them, too, with the help of `services`
+//! - [`Engine`]: prepares a run, which may be slow: its scenario is compiled once, and then for each arbiter
+//! - [`user_pool`]: a run's users as their worker sees them; `running` implements it for the engine, and `services`
+//!   supports other programs that run users
 //! - `capture`: sets up the samples and the request log of a run
 //! - `hooks`: runs a setup, a refresh or a teardown
-//! - `loads`: a plan of several loads has such users for each
-//! - `host`: does so on one arbiter; `host_orders` is what it is told, `host_arrivals` how it serves the arrivals of an
-//!   `OpenLoad` in an open model, `timer` wakes it for them in time, `waiting` who waits for users to end
+//! - `loads`: a user pool for each load of a plan that has several
+//! - `host`: runs users on one arbiter; `host_orders` handles its commands, `host_arrivals` serves the arrivals of an
+//!   `OpenLoad` in an open model, `timer` wakes it for them on time, `waiting` tracks who waits for users to stop
 
 mod capture;
 mod cpu;
@@ -72,7 +72,7 @@ pub struct Engine {
 /// What the users of a run have to do with the rest of the worker.
 #[derive(Clone, Debug)]
 pub struct RunLinks {
-    /// Is told when nothing is left for users to do, as when data runs out that ends the run.
+    /// Notified when users have nothing left to do, such as when a feeder that stops the run is exhausted.
     pub exhausted: Recipient<RunExhausted>,
     /// Is asked for rows that the leader leases.
     pub rows: Recipient<AskRows>,

@@ -58,7 +58,7 @@ pub type CompileFn = dyn Fn(&Bundle) -> Result<Prepared, String> + Send + Sync;
 /// Where the rows of `unique` feeders come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RowOrigin {
-    /// They are all this process's: nobody else takes part in its runs.
+    /// This process owns all rows: no other process takes part in its runs.
     #[default]
     Own,
     /// The leader leases them.

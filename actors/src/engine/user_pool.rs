@@ -19,7 +19,7 @@ use futures_util::future::LocalBoxFuture;
 
 use super::{EngineServices, RunLinks};
 
-/// Resolves when an order was taken, or executed where that is said.
+/// Resolves when a command is accepted, or when it has been executed if the method documents that.
 pub type Acknowledgement = LocalBoxFuture<'static, ()>;
 
 /// The users of a run. They are gone when it is dropped.
@@ -37,8 +37,8 @@ pub trait UserPool: fmt::Debug {
     /// time on. Done when no user is left in other slots.
     fn move_slots(&mut self, slots: SlotSet, at_us: u64, mode: StopMode) -> Acknowledgement;
 
-    /// In an open model: arrivals come as this plan says from an instant of plan time on; users that are then too many
-    /// stop. Who knows no arrivals has nothing to change.
+    /// In an open model: switches to this arrival plan at an instant of plan time, and stops surplus users. The default
+    /// does nothing, for pools without arrivals.
     fn change_arrivals(&self, arrivals: Arc<ArrivalPlan>, at_us: u64, mode: StopMode) -> Acknowledgement {
         drop((arrivals, at_us, mode));
         Box::pin(ready(()))
@@ -67,7 +67,7 @@ pub trait UserPool: fmt::Debug {
         drop(reply);
     }
 
-    /// Resident memory of the processes that the worker has started for them, in bytes, as far as they have told it.
+    /// Resident memory, in bytes, of the processes that the worker started for the users, as they last reported it.
     fn memory_bytes(&self) -> u64 {
         0
     }

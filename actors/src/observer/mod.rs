@@ -142,8 +142,8 @@ impl Shared {
         }
     }
 
-    /// An answer has the time of the query, not that of its samples. Any server tells their age for a plain selector. For any
-    /// query, one that knows the lookback leaves out the samples from before the run.
+    /// A result carries the time of the query, not that of its samples. For a plain selector, every server reports the
+    /// samples' age. For any query, a server that supports the lookback parameter omits samples from before the run.
     async fn probe_freshness(&self, query: &str, since_start: Duration) -> Freshness {
         let is_older = |(_, offset_s): &(_, Fixed)| offset_s.to_f64() < -since_start.as_secs_f64();
         match self.server.query(&format!("timestamp({query}\n) - time()"), Some(since_start)).await {

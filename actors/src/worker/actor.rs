@@ -30,8 +30,8 @@ use crate::limits;
 
 /// Runs users for a leader, whichever of the masters that is.
 ///
-/// Nothing here waits for a master: what cannot be said is said again, so that a slow or lost leader delays reports and
-/// never users.
+/// The actor never blocks on a master: a message that cannot be sent is resent later, so a slow or lost leader delays
+/// reports but never users.
 pub struct WorkerActor {
     core: WorkerCore,
     id: WorkerId,
@@ -54,7 +54,7 @@ pub struct WorkerActor {
     cpu_quota: QuotaMeter,
     measured: Arc<WorkerTotals>,
     memory_limit_bytes: Option<u64>,
-    /// Why the leader did not want this worker, as it said last.
+    /// The leader's latest reason for rejecting this worker.
     put_off: Option<Arc<str>>,
     log: LogTail,
     /// Of the last run that was prepared.
@@ -95,7 +95,7 @@ impl WorkerActor {
         }
     }
 
-    /// The same with what it says of itself.
+    /// Sets the profile that the worker reports to the leader.
     #[must_use]
     pub fn with_profile(self, profile: WorkerProfile) -> Self {
         Self { core: WorkerCore::new(self.id.clone(), self.incarnation, profile), ..self }
@@ -114,7 +114,7 @@ impl WorkerActor {
         Self { memory_limit_bytes: bytes, ..self }
     }
 
-    /// The same with a log of which it tells the leader the last lines.
+    /// Sets the log whose last lines the worker sends to the leader.
     #[must_use]
     pub fn with_log(self, read: ReadLog) -> Self {
         Self { log: LogTail::new(read), ..self }
@@ -160,7 +160,7 @@ impl WorkerActor {
             // Before the deltas, the last of which may end the run.
             self.repeat_warnings();
         }
-        // Before users hear of anything: those that stop may send what they need for it.
+        // Update the permit before users get any command: stopping users may need to send requests.
         self.permit.set_until_us(self.core.may_send_until_us());
         for output in outputs {
             self.carry_out(output, context);
@@ -190,7 +190,7 @@ impl WorkerActor {
         link
     }
 
-    /// Tells a leader that knows this worker what is new in the log.
+    /// Sends the log tail if it has changed and the leader has accepted this worker.
     fn send_log(&mut self) {
         let Some(term) = self.masters.leader_term().filter(|_| self.core.is_welcomed()) else { return };
         if let Some(news) = self.log.news_for(term) {
@@ -246,7 +246,7 @@ impl WorkerActor {
         }
     }
 
-    /// The same reason again and again is said once, until a run begins.
+    /// Logs a rejection. A repeated reason is a warning only once, until a run begins.
     fn log_put_off(&mut self, reason: Arc<str>) {
         if self.put_off.as_ref() == Some(&reason) {
             tracing::debug!(%reason, "the leader has not accepted this worker yet");
@@ -302,7 +302,7 @@ impl WorkerActor {
         context.wait(actix::fut::wrap_future::<_, Self>(taken).map(|(), _, _| ()));
     }
 
-    /// Tells the core when something has been done.
+    /// Passes an event to the core when `done` completes.
     fn then<T: 'static>(
         run: RunId,
         done: Completion<T>,
@@ -436,7 +436,7 @@ impl WorkerActor {
 /// Waits until all runs that were given up are gone. No two are on at once, and none is prepared beside another one: what
 /// runs the users may be there for one run after the other.
 async fn all_gone(mut leaving: watch::Receiver<usize>) {
-    // An error means that the actor that would tell it is gone with them.
+    // An error means that the actor that owns the sender is gone, and the runs with it.
     let _ = leaving.wait_for(|runs| *runs == 0).await;
 }
 

@@ -8,7 +8,7 @@ use akrida_wire::FromWorker;
 /// Gives the last lines of the log of this process, oldest first.
 pub type ReadLog = fn() -> Vec<String>;
 
-/// What of the log was told to whom.
+/// The log tail that was sent last, and the term of the leader that received it.
 #[derive(Debug, Default)]
 pub(super) struct LogTail {
     read: Option<ReadLog>,
@@ -20,7 +20,7 @@ impl LogTail {
         Self { read: Some(read), told: None }
     }
 
-    /// What to tell a leader of this term: nothing if it knows all of it.
+    /// The message for the leader of this term; `None` if that leader has the current tail.
     pub(super) fn news_for(&mut self, term: u64) -> Option<FromWorker> {
         let all = self.read?();
         let last = &all[all.len().saturating_sub(WORKER_LOG_LINES_MAX)..];

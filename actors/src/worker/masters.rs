@@ -27,14 +27,14 @@ pub(super) struct Masters {
 
 #[derive(Debug, Default)]
 struct Link {
-    /// Where what the worker says goes; `None` while the link is down.
+    /// Where the worker's messages go; `None` while the link is down.
     way: Option<Way>,
-    /// The term since which its master leads, if it says so.
+    /// The term in which this link's master reports being leader.
     leads: Option<u64>,
     is_given_up: bool,
 }
 
-/// Where what a worker says goes.
+/// The destination of a worker's messages.
 #[derive(Clone, Debug)]
 pub(super) enum Way {
     /// To a link actor.
@@ -44,7 +44,7 @@ pub(super) enum Way {
 }
 
 impl Masters {
-    /// This many masters, none of which was heard of.
+    /// Starts with `count` masters, none of them connected yet.
     pub(super) fn new(count: usize) -> Self {
         Self {
             count,
@@ -61,7 +61,7 @@ impl Masters {
             LinkEvent::Up { master, uplink } => {
                 tracing::info!(%master, "connected");
                 self.reconnects += u64::from(self.links.contains_key(&link));
-                // Whether it leads it says itself, again after each interruption.
+                // The master announces whether it is leader, again after each reconnect.
                 self.links.insert(link, Link { way: Some(Way::Link(uplink)), ..Link::default() });
                 self.settle()
             }
@@ -74,7 +74,7 @@ impl Masters {
             }
             LinkEvent::Says(Downlink::Leads { term }) => self.leads(link, Some(term)),
             LinkEvent::Says(Downlink::Follows { .. }) => self.leads(link, None),
-            // Links look after it themselves.
+            // The links handle the list of masters themselves.
             LinkEvent::Says(Downlink::Masters(_)) => Vec::new(),
             LinkEvent::Down => {
                 self.links.insert(link, Link::default());
@@ -104,14 +104,14 @@ impl Masters {
         self.to_leader.subscribe()
     }
 
-    /// A master in this process is there. It leads until it says otherwise.
+    /// Connects a master in this process. It counts as leader until it reports otherwise.
     pub(super) fn connect(&mut self, uplink: Recipient<Uplink>) -> Vec<Input> {
         let link = self.links.entry(LOCAL).or_insert_with(|| Link { leads: Some(0), ..Link::default() });
         link.way = Some(Way::Local(uplink));
         self.settle()
     }
 
-    /// Says something to the leader, if there is one and its link has room. What matters is said again later.
+    /// Sends a message to the leader, if there is one and its link has capacity. Important messages are resent later.
     pub(super) fn say(&self, worker: &WorkerId, incarnation: Incarnation, message: FromWorker) {
         let link = self.leader.link().and_then(|leader| self.links.get(&leader));
         let sent = match link.and_then(|link| link.way.as_ref()) {

@@ -12,13 +12,14 @@ use super::actor::WorkerActor;
 use super::masters::LOCAL;
 use super::warnings::RunWarning;
 
-/// Connects the worker to a master in the same process, which leads until it says otherwise: the worker says hello.
+/// Connects the worker to a master in the same process, which counts as leader until it reports otherwise. The worker
+/// then sends `Hello`.
 #[derive(Debug, Message)]
 #[rtype(result = "()")]
 pub struct Connect(pub Recipient<Uplink>);
 
-/// Asks the worker to leave gracefully: it stops its users, waits until its last delta is safe and says goodbye.
-/// [`AwaitEnd`] tells when that is done.
+/// Asks the worker to shut down gracefully: it stops its users, waits until its last delta is safe and sends `Goodbye`.
+/// [`AwaitEnd`] resolves when that is done.
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "()")]
 pub struct Retire;
@@ -28,8 +29,8 @@ pub struct Retire;
 #[rtype(result = "()")]
 pub struct Drain;
 
-/// Asks the worker to end because no master is to be reached, which it does only if nothing is lost by it; answered with
-/// whether it does. [`AwaitEnd`] tells when that is done.
+/// Asks the worker to shut down because no master is reachable. It does so only if nothing would be lost; the reply is
+/// whether it does. [`AwaitEnd`] resolves when that is done.
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "bool")]
 pub struct GiveUp {

@@ -5,7 +5,7 @@
 //! - `load`: the run that it has got ready, and its users
 //! - `log_tail`: sends the last lines of its log to the leader
 //! - `masters`: its links, and which master leads
-//! - `measured`: what it has measured since it started, in a few figures
+//! - `measured`: summary statistics since the worker started
 //! - `relay`: segments of the run's master side; `warnings`: warnings for the run's report
 //! - `snapshot`: its status, for monitoring
 

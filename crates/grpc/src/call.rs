@@ -337,7 +337,7 @@ impl Call {
         self.reads_in_a_row = 0;
         match self.stream.as_mut().map(|stream| stream.poll_writable(cx)) {
             Some(Poll::Ready(true)) => Poll::Ready(Ok(Progress::Writable)),
-            // If nothing can be sent any more, the response says why.
+            // If sending is no longer possible, the response carries the reason.
             _ => self.poll_reply(cx),
         }
     }

@@ -33,7 +33,7 @@ fn prefix_for(length: usize) -> Vec<u8> {
 /// A message as it came.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Frame {
-    /// Whether it is compressed, as `grpc-encoding` says.
+    /// Whether the message is compressed with the algorithm in `grpc-encoding`.
     pub is_compressed: bool,
     /// Its bytes; none if they are not kept.
     pub payload: Bytes,

@@ -94,8 +94,8 @@ impl Protos {
         Self::load(&files.iter().map(|(name, _)| *name).collect::<Vec<_>>(), &[""], &read)
     }
 
-    /// Compiles files and what they import. An import is looked for in the import paths, then in the directory of each
-    /// file and those above it.
+    /// Compiles files and their imports. An import is resolved in the import paths first, then in each file's directory
+    /// and its ancestors.
     pub(crate) fn load(
         files: &[&str],
         import_paths: &[&str],

@@ -1,8 +1,8 @@
 //! The transport on awc. No type of awc leaves this module.
 //!
-//! awc keeps the connections and speaks HTTP/1.1; names, TCP and TLS are ours ([`crate::connect`]), because awc's own
-//! connector neither measures nor reports them. It is therefore always given the scheme `http`, and our connector
-//! encrypts where the [`Meter`] says so.
+//! awc pools the connections and implements HTTP/1.1. DNS, TCP and TLS are ours ([`crate::connect`]), because awc's
+//! connector neither measures nor reports them. awc therefore always gets the scheme `http`, and our connector uses TLS
+//! when the [`Meter`] specifies it.
 
 use std::cell::{Cell, RefCell};
 use std::io::ErrorKind;
@@ -160,7 +160,7 @@ impl AwcTransport {
         self.servers.set(self.servers.get() + 1);
     }
 
-    /// Drops all connections once the rules say so of any of them.
+    /// Drops all connections once any of them may have reached the limit on age or requests.
     fn drop_worn_connections(&self) {
         let age = self.renewed.get().map_or(Duration::ZERO, |renewed| renewed.elapsed());
         if self.connector.rules.is_worn(age, self.requests.get()) {

@@ -177,7 +177,7 @@ impl<T: Transport> Session<T> {
             let response = self.exchange(request, method, target, last.redirect.as_deref(), &mut last.cookie).await?;
             let next = if request.redirects_max == 0 { None } else { next_hop(&response, method, target)? };
             let Some(mut next) = next else {
-                // Only that of the last response matters: nobody reads what a redirect says.
+                // Only the last response's body matters: a redirect's body is never read.
                 let is_unreadable = response.is_undecodable && request.keep_body;
                 return if is_unreadable { Err(HttpError::UndecodableBody) } else { Ok(response) };
             };

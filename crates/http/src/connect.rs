@@ -93,8 +93,8 @@ pub(super) struct UserConnector {
 }
 
 impl UserConnector {
-    /// Opens a connection, encrypted if the [`Meter`] says so. Through a proxy a plain one is one to the proxy; for a
-    /// WebSocket it is a tunnel, and never one of HTTP/2.
+    /// Opens a connection, with TLS if the [`Meter`] specifies it. With a proxy, a plaintext connection goes to the
+    /// proxy itself. A WebSocket's connection is tunnelled instead, and never uses HTTP/2.
     ///
     /// Every connection is opened here and is reused only for its own server, so this is where hosts are restricted.
     pub(super) async fn connect(&self, server: &Authority, port: u16, websocket: bool) -> Result<Stream, HttpError> {
@@ -144,7 +144,7 @@ impl UserConnector {
                     return Ok(stream);
                 }
                 Err(fault) if fault.is_generator_fault() => return Err(fault),
-                // Addresses that cannot be reached from here say less of the server than one that was.
+                // Keep the earlier error: an address that is unreachable from here reveals less about the server.
                 Err(HttpError::Unreachable | HttpError::NoSource) if failure.is_some() => {}
                 Err(error) => failure = Some(error),
             }
@@ -192,8 +192,8 @@ impl UserConnector {
     }
 }
 
-/// Why there is no connection. The kernel says the same where ports have run out and where this machine has no address
-/// that the other one could answer to, as containers without IPv6 have none for that.
+/// Classifies a connect error. The kernel returns the same error when local ports are exhausted and when this machine
+/// has no source address that the peer could reply to, as with IPv6 in a container that lacks it.
 fn failure_to_reach(error: &io::Error, has_way: impl Fn() -> bool) -> HttpError {
     match HttpError::from_io(error) {
         HttpError::Generator(GeneratorFault::LocalPorts) if !has_way() => HttpError::Unreachable,

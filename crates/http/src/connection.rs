@@ -1,5 +1,4 @@
-//! A connection that tells a [`Meter`] what goes over it, for an implementation of HTTP that does its own reading and
-//! writing.
+//! A connection that reports its traffic to a [`Meter`], for an HTTP implementation that does its own I/O.
 //!
 //! The measuring sits above TLS, so that a flush is one of the request and not of a handshake.
 

@@ -35,7 +35,7 @@ impl HttpCounts {
     }
 }
 
-/// A run gets ready: what was wanted in the one before says nothing of it.
+/// Resets the peak counts before a run: those of the previous run do not apply to it.
 pub(super) fn run_begins() {
     NAMES_MOST.store(0, Ordering::Relaxed);
     KEPT_MOST.store(0, Ordering::Relaxed);

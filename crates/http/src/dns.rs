@@ -1,4 +1,4 @@
-//! Resolves names: once, every so often, or for each connection, as the rules of a user class say.
+//! Resolves names once, periodically or for each connection, as the rules of a user class specify.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,8 +17,7 @@ use crate::error::{GeneratorFault, HttpError};
 /// Addresses by name, shared by the arbiters of a process.
 pub type KnownAddresses = Arc<BTreeMap<Box<str>, Vec<IpAddr>>>;
 
-/// How long a failed look-up is the answer for the connections that follow, so that a thousand users do not queue for
-/// the same failure.
+/// How long a failed DNS lookup is cached, so that a thousand users do not queue for the same failure.
 const FAILURE_KEPT: Duration = Duration::from_secs(1);
 
 /// Looks up names at the start of a run.
@@ -40,13 +39,13 @@ pub async fn look_up_all(names: &BTreeSet<String>) -> Result<KnownAddresses, Htt
 /// The addresses of the names that the users of one arbiter connect to.
 #[derive(Debug)]
 pub struct Resolver {
-    /// What counts whatever the rules say.
+    /// Overrides the policy of every user class.
     policy: Option<DnsPolicy>,
     known: KnownAddresses,
     known_at: Instant,
     /// Names whose answers are kept; beyond it the caches start again.
     names_max: usize,
-    /// By policy, so that users who look a name up once stay with its address when others look it up again.
+    /// One cache per policy, so that users that resolve a name once keep its address when others resolve it again.
     caches: RefCell<BTreeMap<DnsPolicy, Cache>>,
 }
 

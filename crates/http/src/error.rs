@@ -29,7 +29,7 @@ pub enum HttpError {
     /// What comes over a WebSocket, or opens it, breaks the protocol or is too long.
     #[error("invalid WebSocket message")]
     InvalidWebSocket,
-    /// The server ended a WebSocket, with this code if it said goodbye.
+    /// The server closed a WebSocket, with this code if it sent a Close frame.
     #[error("WebSocket closed by the server{}", .0.map(|code| format!(" (code {code})")).unwrap_or_default())]
     WebSocketClosed(Option<u16>),
     /// Nothing came over a WebSocket for so long after a ping.
@@ -41,7 +41,7 @@ pub enum HttpError {
     /// The server broke an exchange over HTTP/2 off.
     #[error("HTTP/2: {0}")]
     Http2(Box<str>),
-    /// The server says that it did nothing with a request over HTTP/2, and why.
+    /// The server reports that it did not process an HTTP/2 request, with this reason.
     #[error("HTTP/2: request refused ({0:?})")]
     RequestRefused(h2::Reason),
     /// The name servers gave no answer.
@@ -80,7 +80,7 @@ pub enum HttpError {
     /// The connection ended within the response.
     #[error("response ended early")]
     EndedEarly,
-    /// The body is not what its `Content-Encoding` says.
+    /// The body does not match its `Content-Encoding`.
     #[error("response body cannot be decoded")]
     UndecodableBody,
     /// An event of a stream, or a line of it, exceeds the limit.
@@ -276,8 +276,8 @@ impl HttpError {
 fn text_of(error: &io::Error) -> String {
     match (error.raw_os_error(), error.get_ref()) {
         (Some(code), _) => Errno::from_raw(code).desc().to_lowercase(),
-        // An error of TLS after the handshake. With version 1.3, a server looks at a client's certificate only then.
-        // In the library's words: over HTTP/2 nothing else is left of it, and both are to have one line in the statistics.
+        // A TLS error after the handshake: with TLS 1.3, a server verifies the client's certificate only then.
+        // Use the library's text: HTTP/2 preserves nothing else, and both protocols must share a row in the statistics.
         (None, Some(inner)) if error.kind() == io::ErrorKind::InvalidData => inner.to_string(),
         (None, _) => error.kind().to_string(),
     }

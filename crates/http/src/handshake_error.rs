@@ -1,4 +1,4 @@
-//! Names the likely cause of a failed TLS handshake with a target. Servers tell little: one alert stands for many causes.
+//! Names the likely cause of a failed TLS handshake with a target. Servers report little: one alert covers many causes.
 
 use akrida_tls::fault;
 use rustls::{AlertDescription as Alert, CertificateError, Error, PeerIncompatible};

@@ -7,7 +7,7 @@ use std::rc::Rc;
 #[derive(Clone, Debug)]
 pub struct HeaderName {
     spelling: Spelling,
-    /// Identifies a name that the client looks for in every request, without comparing text; else [`OTHER`].
+    /// Identifies a name that the client checks for in every request, without a string comparison; else [`OTHER`].
     id: u8,
 }
 

@@ -38,7 +38,7 @@ pub(super) struct Http2Transport {
     pool: Rc<Pool>,
 }
 
-/// Bytes that a server may send before it is told that they were read.
+/// Flow-control window: bytes that a server may send before the client acknowledges reading them.
 const WINDOW_BYTES: u32 = 1024 * 1024;
 
 /// What h2 may charge for unread small frames, at 256 bytes each: a whole window of the smallest gRPC messages. With its
@@ -259,7 +259,7 @@ fn failure(error: &h2::Error, meter: &Meter) -> HttpError {
     if let Some(reason) = error.reason().filter(is_refusal)
         && !has_answered
     {
-        // It says that it did nothing (RFC 9113, sections 6.8 and 8.7).
+        // The server reports that it did not process the request (RFC 9113, sections 6.8 and 8.7).
         meter.on_unprocessed();
         return HttpError::RequestRefused(reason);
     }

@@ -65,12 +65,12 @@ impl Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        // By itself it would first say goodbye, to a server that may have stopped listening.
+        // Otherwise the driver would first send GOAWAY, to a server that may have stopped reading.
         self.driver.abort();
     }
 }
 
-/// While it lives, other requests to the server wait for the connection that its owner opens.
+/// While this guard is held, other requests to the server wait for the connection that its owner opens.
 pub(super) type Opening = Option<OwnedMutexGuard<()>>;
 
 impl Pool {

@@ -33,8 +33,8 @@
 //! was written in full. Therefore an idle connection is asked for a pending end of stream right before it is used again
 //! ([`stream`]), which leaves a window of one round trip; within it the retried request counts twice.
 //!
-//! Over HTTP/2 a request is written in full when its last frame was handed to the connection. One that the server says
-//! it has not looked at (GOAWAY, or a stream that it refused) was not sent.
+//! Over HTTP/2 a request is written in full when its last frame was handed to the connection. A request that the server
+//! reports as unprocessed (GOAWAY, or a refused stream) counts as not sent.
 
 pub mod allowed_hosts;
 pub mod awc_client;
@@ -93,7 +93,7 @@ pub const USER_AGENT: &str = concat!("akrida/", env!("CARGO_PKG_VERSION"));
 pub struct HttpOptions {
     /// TLS settings, built by [`akrida_tls::client::build`]; without them an `https` URL is a failure.
     pub tls: Option<Arc<rustls::ClientConfig>>,
-    /// When names are looked up, whatever the rules of a user class say.
+    /// When names are resolved. Overrides the rules of every user class.
     pub dns: Option<DnsPolicy>,
     /// Addresses that were looked up before the start, by [`dns::look_up_all`].
     pub addresses: KnownAddresses,
@@ -101,7 +101,7 @@ pub struct HttpOptions {
     pub allowed: Option<Arc<[AllowedHost]>>,
     /// Servers whose addresses are given.
     pub pinned: Arc<[PinnedAddresses]>,
-    /// The Unix socket that every connection goes to, whatever the rules of a user class say.
+    /// The Unix socket that every connection goes to. Overrides the rules of every user class.
     pub unix_socket: Option<Arc<str>>,
     /// How much is kept for later.
     pub kept: KeptMax,

@@ -56,8 +56,8 @@ pub const INTERIM_RESPONSES_MAX: u32 = 16;
 /// Length of the line before a chunk: its size and extensions.
 pub const CHUNK_LINE_BYTES_MAX: usize = 4_096;
 
-/// Servers to which one user keeps an idle connection unless the configuration says otherwise.
+/// Default number of servers to which one user keeps an idle connection.
 pub const IDLE_SERVERS_MAX: usize = 8;
 
-/// Names whose addresses an arbiter remembers unless the configuration says otherwise; with one more it starts again.
+/// Default number of names in an arbiter's DNS cache. One more clears the cache.
 pub const RESOLVED_NAMES_MAX: usize = 1_024;

@@ -20,7 +20,7 @@ pub struct Meter {
     tls: Cell<Option<Duration>>,
     first_byte: Cell<Option<Instant>>,
     began: Cell<Option<Instant>>,
-    /// When the request began, or when the peer was last heard.
+    /// When the request began, or when the peer last sent something.
     latest: Cell<Option<Instant>>,
     /// Whether the exchange is to be encrypted; read by the connector.
     https: Cell<bool>,
@@ -86,7 +86,7 @@ impl Meter {
         self.exchanges_over.get()
     }
 
-    /// Time spent on establishing connections in this request, name look-up included.
+    /// Time spent establishing connections in this request, including DNS lookups.
     #[must_use]
     pub fn connect(&self) -> Option<Duration> {
         self.connect.get()
@@ -104,8 +104,8 @@ impl Meter {
         self.first_byte.get()
     }
 
-    /// When a part of a response last came, be it its end; before that, when the request began. Spares a look at
-    /// the clock to those who come right after.
+    /// When part of a response, or its end, last arrived; before that, when the request began. Saves a clock read for
+    /// callers that run right afterwards.
     #[must_use]
     #[inline]
     pub fn latest(&self) -> Instant {
@@ -212,14 +212,14 @@ impl Meter {
         }
     }
 
-    /// The peer said that it did nothing with the request: it counts as never sent.
+    /// The peer reported that it did not process the request, which therefore counts as never sent.
     pub(super) fn on_unprocessed(&self) {
         self.wrote.set(false);
         self.counts.set(false);
     }
 
     pub(super) fn on_read(&self, bytes: usize) {
-        // What arrives before the request was written answers nothing: it is a leftover that the pool looks for.
+        // Bytes that arrive before the request is written are not a response but leftovers, which the pool checks for.
         if !self.wrote.get() {
             return;
         }

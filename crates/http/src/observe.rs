@@ -1,5 +1,4 @@
-//! Events of a watched user, for people who debug a scenario. Without an observer nothing of this costs anything but
-//! one look at an empty option.
+//! Events of a watched user, for debugging a scenario. Without an observer they cost one `Option` check.
 
 use std::borrow::Cow;
 use std::fmt::Debug;
@@ -26,7 +25,7 @@ pub trait Observer: Debug {
 /// Something that a user does or that happens to it.
 #[derive(Debug)]
 pub enum Event<'a> {
-    /// A part of its life begins: `on_start`, a task, `on_stop`.
+    /// A lifecycle phase of the user begins: `on_start`, a task or `on_stop`.
     Begins(&'a str),
     /// A request goes out; each hop of a redirected one, and each repeat.
     Sends(&'a Sent<'a>),
@@ -99,7 +98,7 @@ pub struct Sent<'a> {
 /// How long the parts of an exchange took.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Took {
-    /// The connection, name look-up included; none on a connection that was kept.
+    /// Connect time, including the DNS lookup; `None` on a reused connection.
     pub connect: Option<Duration>,
     /// The TLS handshake.
     pub tls: Option<Duration>,

@@ -44,7 +44,7 @@ impl Connections {
     }
 }
 
-/// A connection, counted for as long as it lives: at first as one on which a request is under way.
+/// Counts a connection until dropped, initially as one with a request in flight.
 #[derive(Debug)]
 pub(super) struct ConnectionGuard {
     is_idle: Cell<bool>,

@@ -46,7 +46,7 @@ pub(super) async fn open_tunnel(
         let known = head::parse(&answer, true).map_err(|_| no_http())?;
         match known.map(|head| (head.status, head.bytes)) {
             Some((100..=199, bytes)) => drop(answer.drain(..bytes)),
-            // Otherwise nobody speaks in a new tunnel before we do.
+            // Otherwise the client sends first, so a new tunnel must not contain any bytes yet.
             Some((200..=299, bytes)) => return if answer.len() == bytes { Ok(()) } else { Err(no_http()) },
             Some((status, _)) => return Err(refusal(status)),
             None if read_more(stream, &mut answer, server_may_begin).await.map_err(broken)? == 0 => {

@@ -32,7 +32,7 @@ pub fn is_idempotent(method: &Method) -> bool {
     matches!(*method, Method::GET | Method::HEAD | Method::PUT | Method::DELETE | Method::OPTIONS | Method::TRACE)
 }
 
-/// Whether a request of this method without a body says so with `Content-Length: 0` (RFC 9110, section 8.6).
+/// Whether a request of this method sends `Content-Length: 0` when it has no body (RFC 9110, section 8.6).
 #[must_use]
 pub fn expects_body(method: &Method) -> bool {
     matches!(*method, Method::POST | Method::PUT | Method::PATCH)

@@ -22,7 +22,7 @@ pub struct Response {
     pub body: Bytes,
     /// Whether the body was longer than what is kept.
     pub body_cut: bool,
-    /// Whether the body is not what its `Content-Encoding` says; nothing is kept of it then.
+    /// Whether the body does not match its `Content-Encoding`. Such a body is discarded.
     pub(super) is_undecodable: bool,
     /// Length of the whole body as it was sent, before any decoding.
     pub content_bytes: u64,
@@ -84,7 +84,7 @@ pub struct ResponseHeaders(Repr);
 
 #[derive(Clone, Debug)]
 enum Repr {
-    /// Looked up when asked for.
+    /// Raw header bytes, searched on demand.
     Block { block: HeaderBlock, sets_cookies: bool },
     /// Boxed: it is large, and a response changes hands often.
     Map(Box<HeaderMap>),
@@ -126,7 +126,7 @@ impl ResponseHeaders {
         }
     }
 
-    /// Where a redirect leads, if it says so. What is no text is written as in a URL, as browsers do.
+    /// The redirect target, if the response has one. A value that is not UTF-8 is percent-encoded, as in browsers.
     pub(super) fn location(&self) -> Option<Cow<'_, str>> {
         let value = self.values(LOCATION.as_str()).next().filter(|value| !value.is_empty())?;
         Some(std::str::from_utf8(value).map_or_else(|_| percent_encode(value, &AsciiSet::EMPTY).into(), Cow::Borrowed))

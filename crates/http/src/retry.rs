@@ -33,7 +33,7 @@ pub(crate) async fn may_retry(error: &HttpError, exchange: &Exchange<'_>, meter:
     if is_prompt && (*error == HttpError::ConnectionReset || meter.idle() >= IDLE_TIMEOUT_MIN) {
         return true;
     }
-    // A reset after the close shows unread bytes, however late a busy worker looks. They may be just those of a body.
+    // A reset after the close proves unread bytes, however late a busy worker checks. They may be only the body's.
     let has_body = exchange.with_body && exchange.request.body.is_some();
     if let Some(socket) = socket.filter(|_| is_prompt || !has_body)
         && is_reset_within(socket, meter.round_trip() + RESET_MARGIN).await

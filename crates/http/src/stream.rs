@@ -49,7 +49,7 @@ impl Stream {
         let mut buffer = [MaybeUninit::uninit(); TLS_ALERT_BYTES_MAX];
         match (SockRef::from(self.tcp()).peek(&mut buffer), self) {
             (Ok(0), _) => true,
-            // Over plain HTTP an answer that nobody asked for makes the connection unusable.
+            // Over plain HTTP an unsolicited response makes the connection unusable.
             (Ok(_), Self::Plain(_)) => true,
             (Ok(waiting), Self::Tls(_)) => waiting < TLS_ALERT_BYTES_MAX,
             (Err(error), _) => error.kind() != io::ErrorKind::WouldBlock,

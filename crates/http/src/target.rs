@@ -97,7 +97,7 @@ impl Target {
         self.https
     }
 
-    /// Server, port and path, with the scheme `http` whatever the URL said.
+    /// Server, port and path. The scheme is always `http`, regardless of the URL's.
     #[must_use]
     pub fn uri(&self) -> &Uri {
         &self.uri

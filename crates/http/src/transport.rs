@@ -31,8 +31,8 @@ pub(crate) struct Exchange<'a> {
     pub(crate) cookie: Option<&'a HeaderValue>,
 }
 
-/// A user's connections. It does not follow redirects, keep cookies, send twice or time out; it tells its
-/// [`Meter`] what happens on the wire, and keeps at most one idle connection a server.
+/// A user's connections. A transport does not follow redirects, keep cookies, retry or time out. It reports wire events
+/// to its [`Meter`], and keeps at most one idle connection per server.
 pub(super) trait Transport {
     /// Sends a request and reads the response to its end. May be dropped at any time; then its connection is closed.
     async fn exchange(&self, exchange: &Exchange<'_>) -> Result<Response, HttpError>;

@@ -1,8 +1,8 @@
 //! The timeouts of a user's requests: one timer for all of them.
 //!
-//! Arming and disarming a timer for each request costs about a tenth of the request. This one stays armed: it is moved
-//! only to an earlier time, and when it goes off before the deadline of the current request it is armed again for that.
-//! While it is armed and knows whom to wake, nobody looks at it.
+//! Arming and disarming a timer for each request costs about a tenth of the request, so this timer stays armed. It is
+//! moved only to an earlier time, and is re-armed when it fires before the current request's deadline. While it is
+//! armed and holds the right waker, it is not polled.
 
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
@@ -22,7 +22,7 @@ pub(super) struct Watchdog(Option<Timer>);
 #[derive(Debug)]
 struct Timer {
     sleep: Pin<Box<Sleep>>,
-    /// Whom it wakes when it goes off; `None` if it was not asked to wake anybody since it was last set.
+    /// The waker that the timer holds; `None` if none was registered since the timer was last set.
     wakes: Option<Waker>,
 }
 
@@ -60,7 +60,7 @@ impl Timer {
         !self.sleep.is_elapsed() && self.wakes.as_ref().is_some_and(|known| known.will_wake(cx.waker()))
     }
 
-    /// Ready once the deadline has passed. Until then the task is woken when there is reason to look again.
+    /// Ready once the deadline has passed. Until then the task is woken when it needs to poll again.
     fn poll(&mut self, cx: &mut Context<'_>, deadline: Instant) -> Poll<Elapsed> {
         while self.sleep.as_mut().poll(cx).is_ready() {
             if Instant::now() >= deadline {
@@ -68,7 +68,7 @@ impl Timer {
             }
             self.set(deadline);
         }
-        // A task that has used up its turn is told to wait before the timer hears of it.
+        // A task without cooperative budget gets `Pending` before the timer registers its waker.
         self.wakes = coop::has_budget_remaining().then(|| cx.waker().clone());
         Poll::Pending
     }

@@ -108,7 +108,7 @@ pub(super) async fn open(
         if let Some(observer) = &connector.network.observer
             && let Ok(response) = wire::read_rest(&mut stream, &input).await
         {
-            // What the server says about it. Without anybody who looks on, it is not waited for.
+            // The response may explain the rejection. Its body is awaited only if there is an observer.
             let first_byte = meter.first_byte().map(|at| at.saturating_duration_since(began));
             let took = Took { connect: meter.connect(), tls: meter.tls(), first_byte, total: began.elapsed() };
             observer.see(&Event::Receives(&response, took));

@@ -78,7 +78,7 @@ impl Control {
         }
         let errors: Value = serde_json::from_slice(&body).unwrap_or_default();
         let message = join_lines(errors["errors"][0]["detail"].as_str().ok_or_else(|| unanswered(&response.status()))?);
-        // The API tells no exit code.
+        // The API does not return an exit code.
         let known = [
             ("setup() execution timed out", SETUP_TIMED_OUT),
             ("teardown() execution timed out", TEARDOWN_TIMED_OUT),

@@ -63,7 +63,7 @@ impl Runner {
         options["executionSegment"] = format!("{first}/{total}:{}/{total}", first + 1).into();
         options["executionSegmentSequence"] =
             Vec::from_iter((0..=total).map(|at| format!("{at}/{total}"))).join(",").into();
-        // They tell which requests have failed, and whose iterations were interrupted.
+        // These tags identify failed requests and the VUs whose iterations were interrupted.
         if let Some(tags) = options["systemTags"].as_array_mut() {
             tags.extend(["expected_response", "vu"].map(Into::into));
         }
@@ -105,7 +105,7 @@ impl ExternalRunner for Runner {
         for flag in self.ignored_flags.iter().chain(of_run.iter().flatten()) {
             links.warnings.do_send(RunWarning { run, text: format!("{flag} has no effect on a k6 script") });
         }
-        // Said once, and only if there is a second segment.
+        // Warn once, and only if there is a second segment.
         if processes.is_some_and(|numbers| numbers.first == 1) {
             self.script
                 .find_segment_caveats()

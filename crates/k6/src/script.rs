@@ -160,7 +160,7 @@ impl Script {
         Ok(outline)
     }
 
-    /// k6 tells a metric's type only with its first sample, but it allows `count` for counters alone.
+    /// k6 reports a metric's type only with its first sample, but it accepts a `count` threshold only for counters.
     fn is_counter(&self, metric: &str) -> Result<bool, RuntimeError> {
         if ["checks", "http_req_failed"].contains(&metric) {
             return Ok(false);

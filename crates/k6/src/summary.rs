@@ -95,7 +95,7 @@ fn to_gauge(counts: impl IntoIterator<Item = u64>) -> MetricValues {
     gauge
 }
 
-/// For a metric without samples: each type has its own figures.
+/// Infers the type of a metric without samples from a threshold: each type has its own aggregations.
 fn infer_kind(threshold: &ScriptThreshold, outline: &Outline) -> MetricKind {
     match threshold.expression.trim_start().split(|next: char| !next.is_alphabetic()).next() {
         Some("rate") if !outline.counters.contains(strip_tags(&threshold.metric)) => MetricKind::Rate,

@@ -70,7 +70,7 @@ pub struct HostedRun<'a> {
     pub bundle: Option<&'a Bundle>,
     /// The way to its leader.
     pub link: HostLink,
-    /// Its figures.
+    /// The run's statistics.
     pub views: ViewReceiver,
 }
 

@@ -1,4 +1,4 @@
-//! Starts logging as the options say.
+//! Sets up logging from the options.
 
 use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,8 +9,7 @@ use akrida_telemetry::logging::{self, LoggingError};
 
 use crate::options::Log;
 
-/// Leaves out what the master of a run on one machine says of itself and of who did what, except for what becomes of
-/// runs.
+/// In a single-machine run, filters out the master's own status and audit lines, except for run events.
 const OF_ONE_MACHINE: [&str; 4] = [
     "akrida_storage=warn",
     "akrida::audit=warn",
@@ -18,7 +17,7 @@ const OF_ONE_MACHINE: [&str; 4] = [
     "akrida_node::master::duties::event_log=info",
 ];
 
-/// Starts logging as the options say; `fallback` takes the lines when no file is named. Only the first call has an effect.
+/// Starts logging as configured; `fallback` receives the lines if no file is set. Only the first call has an effect.
 pub fn start(log: &Log, fallback: impl Write + Send + 'static) -> anyhow::Result<()> {
     static HAS_STARTED: AtomicBool = AtomicBool::new(false);
     if log.skip || HAS_STARTED.swap(true, Ordering::Relaxed) {

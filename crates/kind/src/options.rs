@@ -44,7 +44,7 @@ pub struct RunOptions {
     pub load_flags: Vec<&'static str>,
     /// What happens around the run.
     pub mode: StartMode,
-    /// What to tell the user before the run.
+    /// Notices to show the user before the run.
     pub notices: Vec<String>,
     /// What is written.
     pub outputs: Outputs,
@@ -56,7 +56,7 @@ pub struct RunOptions {
     pub exclude_tags: Vec<String>,
     /// The user classes to run; all if there are none.
     pub user_classes: Vec<String>,
-    /// User classes otherwise than the scenario says.
+    /// Overrides of the scenario's user classes.
     pub class_changes: Vec<ClassChange>,
     /// Ignore the weights of user classes and tasks.
     pub equal_weights: bool,
@@ -130,13 +130,13 @@ pub struct LocustOptions {
 pub struct NetworkOptions {
     /// How certificates are judged and shown.
     pub tls: Tls,
-    /// When names are resolved, if not as the scenario says.
+    /// When names are resolved. Overrides the scenario.
     pub dns: Option<DnsPolicy>,
     /// The hosts that requests may go to; any if there are none.
     pub allowed_hosts: Vec<AllowedHost>,
     /// Servers whose addresses are given.
     pub pinned_addresses: Vec<PinnedAddresses>,
-    /// The Unix socket that every connection goes to, if not as the scenario says.
+    /// The Unix socket that every connection goes to. Overrides the scenario.
     pub unix_socket: Option<Arc<str>>,
     /// `--observe-url`, with its login.
     pub observed_server: Option<ServerAccess>,
@@ -151,7 +151,7 @@ pub enum StartMode {
     Headless,
     /// Starts at once with the web UI, stays after the run.
     Autostart {
-        /// How long to stay; `None` until it is told to quit.
+        /// How long to keep running; `None` means until a request to quit.
         autoquit: Option<Duration>,
     },
 }
@@ -166,7 +166,7 @@ pub enum LocustClient {
     Stock,
 }
 
-/// The workers that a run waits for, as far as the options say so.
+/// The workers that a run waits for, as far as the options specify them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ExpectedWorkers {
     pub count: Option<u64>,
@@ -204,7 +204,7 @@ pub struct Outputs {
     pub summary_json: Option<PathBuf>,
     /// The file for thresholds and verdict as JUnit test cases.
     pub junit: Option<PathBuf>,
-    /// Verdict, findings and main figures as Markdown.
+    /// Verdict, findings and main statistics as Markdown.
     pub markdown: Option<PathBuf>,
     /// Where metrics are exported to.
     pub otlp: Otlp,
@@ -246,7 +246,7 @@ pub struct Log {
     pub config: LoggingConfig,
     /// Leave logging alone.
     pub skip: bool,
-    /// Say nothing of the master that a run on one machine has, as long as nothing is wrong with it.
+    /// Suppresses the master's log lines in a single-machine run, unless something is wrong with it.
     pub is_for_one_machine: bool,
 }
 

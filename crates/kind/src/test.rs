@@ -24,7 +24,7 @@ pub trait FileKind {
     /// The test of a process that was given such a file. Nothing is read yet.
     fn create_test(&self) -> Arc<dyn Test>;
 
-    /// What `akrida check` says of a file. `runtime` is the interpreter that was named.
+    /// The result of `akrida check` for a file. `runtime` is the interpreter that the user specified.
     fn check(&self, file: &Path, runtime: Option<&Path>) -> anyhow::Result<Checked>;
 }
 

@@ -37,7 +37,7 @@ impl ChosenClasses {
         (!choices.is_empty()).then(|| Self { plan: plan.clone(), choices })
     }
 
-    /// The class of a user that exists at an instant of plan time; `None` if nobody has chosen it.
+    /// The class of a user that exists at an instant of plan time; `None` if the load shape has not chosen one.
     #[must_use]
     pub fn class_of(&self, user: u64, now_us: u64) -> Option<usize> {
         let since_us = self.plan.stage_that_started(user, now_us).map_or(now_us, |stage| stage.starts_at_us);

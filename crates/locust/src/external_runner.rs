@@ -43,7 +43,7 @@ const UNHOSTED: &str = "no process runs the master-side code of the locustfile d
 
 const UNTRACED: &str = "--trace-context has no effect on Locust workers behind a bridge; use 'akrida --worker -f -'";
 
-/// Tells a process how to connect to the socket of its run. `worker.py` reads it.
+/// Specifies how a process connects to its run's socket. `worker.py` reads it.
 const LINK_VARIABLE: &str = "AKRIDA_RUN_LINK";
 
 /// Runs the users of a run in Locust.
@@ -51,7 +51,7 @@ const LINK_VARIABLE: &str = "AKRIDA_RUN_LINK";
 pub struct LocustRunner {
     /// Who runs them.
     pub processes: Processes,
-    /// Options that the code of the locustfile may look at, and `tags` and `exclude_tags`.
+    /// Options that the locustfile's code may read, plus `tags` and `exclude_tags`.
     pub options: BTreeMap<String, Value>,
     /// How its user classes are in the run, and perhaps others.
     pub settings: Vec<ClassSettings>,
@@ -169,7 +169,7 @@ impl ExternalRunner for LocustRunner {
     }
 }
 
-/// What code may look at of Locust's own options, by their names there. Only the processes that we start take them.
+/// Locust's own options that a locustfile may read, under Locust's names. Only the processes that we start apply them.
 fn options_of_run(plan: &Plan, host: Option<&str>) -> [(String, Value); 4] {
     let rate_per_s = plan.stages().first().map(|stage| stage.rate.as_per_second());
     let run_time = plan.ends_at_us().map(|end_us| end_us.div_ceil(1_000_000));
@@ -208,7 +208,7 @@ impl LocustUsers {
     }
 }
 
-/// Tells the bridge something; done when it has answered.
+/// Sends a message to the bridge; resolves when it has replied.
 fn tell<M>(bridge: &Addr<Bridge>, message: M) -> Acknowledgement
 where
     M: Message<Result = ()> + Send + 'static,
@@ -265,7 +265,7 @@ impl UserPool for LocustUsers {
         if !matches!(mode, StopMode::AfterTask(timeout) if timeout < self.stop_timeout) {
             return tell(&self.bridge, EndRun);
         }
-        // The order to end does not say how long users have. The one that leaves a process without users does.
+        // The command that ends a run carries no stop timeout. A spawn command for zero users does, so it goes first.
         let (stopped, bridge) = (Self::stop(self, Leaving::All, mode, true), self.bridge.clone());
         Box::pin(async move {
             stopped.await;

@@ -2,14 +2,14 @@
 //!
 //! Akrida's bridge to Locust: unmodified Python locustfiles run as one worker of a cluster.
 //!
-//! To its masters the bridge is a worker like any other, with the same shares, leases and numbered deltas. To Locust's own
-//! worker processes it is a Locust master: it tells them how many users of which class to have, and takes their reports.
+//! To its masters the bridge is an ordinary worker, with the same shares, leases and numbered deltas. To Locust's
+//! worker processes it is a Locust master: it assigns them a number of users per class and receives their reports.
 //!
 //! - [`external_runner`]: the users of a run, as the worker sees them; [`chosen_classes`]: those of a load shape
 //! - [`bridge`]: the actor between the two
 //! - [`session`]: the master half of Locust's protocol, without clock and socket
 //! - [`report`]: Locust's statistics as ours; [`log_line`]: its log in ours
-//! - [`message`]: what both sides say; [`zmtp`] carries it
+//! - [`message`]: the messages of both sides; [`zmtp`] carries it
 //! - [`client`]: the connections of `self.client`
 //! - `extensions`: the open model, and rows of data files
 //! - [`host`]: connects the process that has a `LocalRunner` or a `MasterRunner` with runs

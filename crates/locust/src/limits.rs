@@ -8,10 +8,10 @@ pub const IDENTITY_BYTES_MAX: usize = 255;
 /// Longest message that is taken from a Locust process: a report of some thousand names.
 pub const MESSAGE_BYTES_MAX: usize = 64 * 1_024 * 1_024;
 
-/// Longest message that is taken before a peer has said who it is.
+/// Longest message that is accepted before a peer has identified itself.
 pub const HANDSHAKE_BYTES_MAX: usize = 4 * 1_024;
 
-/// How long a peer may take to say who it is.
+/// How long a peer may take to identify itself.
 pub const HANDSHAKE_WAIT: Duration = Duration::from_secs(10);
 
 /// Connections of Locust processes at once.
@@ -26,7 +26,7 @@ pub const MAILBOX: usize = 1_024;
 /// Shortest time between two changes of the users of a process: Locust gives up the last one to begin with the next.
 pub const SPAWN_EVERY: Duration = Duration::from_millis(200);
 
-/// How long after a change a process may have other users than it should before it is told again.
+/// How long after a change a process may report the wrong user counts before the spawn command is resent.
 pub const SPAWN_AGAIN: Duration = Duration::from_secs(1);
 
 /// How long the users of a process whose connection has ended wait for it to come back before others take them over.
@@ -39,7 +39,7 @@ pub const JOIN_WAIT: Duration = Duration::from_secs(60);
 /// Time for the tasks of the users that they had.
 pub const JOIN_STOP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long a connected process may be silent. Locust says something every second, unless its code never waits.
+/// How long a connected process may be silent. Locust sends a message every second, unless its code never yields.
 pub const SILENCE_MAX: Duration = Duration::from_secs(30);
 
 /// Time between two reports of a process, of which there is one each second, from which on it stalled.
@@ -51,7 +51,8 @@ pub const GENERATOR_ERROR_KINDS_MAX: usize = 32;
 /// Longest such kind; the rest is cut.
 pub const GENERATOR_ERROR_CHARS_MAX: usize = 200;
 
-/// How long Locust processes get to load their file and to connect. A leader waits longer for its workers, and so hears why.
+/// How long Locust processes get to load their file and connect. The leader waits longer for its workers, so it
+/// receives the reason for a failure.
 pub const READY_WAIT: Duration = Duration::from_secs(50);
 
 /// How long a run waits for a first Locust worker to connect to a bridge that has none.
@@ -105,7 +106,7 @@ pub const HELD_LINES_MAX: usize = 1_000;
 /// How long the last lines of a process that has ended are waited for. They are in its pipe by then.
 pub const LAST_LINES_WAIT: Duration = Duration::from_secs(1);
 
-/// Last lines of a process that are kept to say why it failed.
+/// How many of a process's last lines are kept to explain a failure.
 pub const LAST_LINES: usize = 80;
 
 /// Longest line of a process that is logged.

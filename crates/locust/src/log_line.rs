@@ -11,7 +11,7 @@ const PRINTED: &str = "akrida_locust::printed";
 const BETWEEN_TRACEBACKS: [&str; 2] =
     ["During handling of the above exception", "The above exception was the direct cause"];
 
-/// Logs what a process says, one line after the other.
+/// Logs a process's output line by line.
 #[derive(Debug, Default)]
 pub struct LogLines {
     /// The level of the last line that named one, or of the traceback that followed; `None` after other lines.

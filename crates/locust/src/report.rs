@@ -1,10 +1,10 @@
 //! Translates a report of Locust into measurements of a worker.
 //!
-//! Locust rounds response times before it counts them: to 1 ms below 100 ms, to 10 ms below a second, and so on, or as a
-//! process was told. They enter the histograms as the values that it tells, and are counted as rounded, so that reports say
-//! so; count, sum, minimum and maximum are exact.
-//! Locust does not tell which of them belong to failed requests. Processes that we start do; of others, failures get an
-//! even share of all times.
+//! Locust rounds response times before it counts them: to 1 ms below 100 ms, to 10 ms below a second, and so on, or as
+//! the process was configured. The histograms record the reported values and count them as rounded, so that reports can
+//! state that; count, sum, minimum and maximum are exact.
+//! Locust does not report which times belong to failed requests. Processes that we start do; for other processes,
+//! failures get an even share of all times.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ type Counts = Vec<(u64, u64)>;
 /// The times of failed requests by name and method. There may be thousands, where names hold ids.
 type FailedTimesOf<'r> = BTreeMap<(&'r str, &'r str), Counts>;
 
-/// What a report tells, which came at an instant of plan time.
+/// The measurements in a report that arrived at an instant of plan time.
 #[must_use]
 pub fn measurements(report: &Report, now_us: u64) -> Measurements {
     let mut measured = Measurements::default();
@@ -63,14 +63,14 @@ fn error_key(failure: &Failure) -> ErrorKey {
     ErrorKey::bounded(key(&failure.method, &failure.name), unwrapped(&failure.error))
 }
 
-/// What a locustfile said of a response, without the exception that Locust wraps it in.
+/// A locustfile's failure message for a response, without the exception that Locust wraps it in.
 pub(crate) fn unwrapped(error: &str) -> &str {
     let said = error.strip_prefix("CatchResponseError(").and_then(|rest| rest.strip_suffix(')'));
     let between = |quote: char| said.and_then(|said| said.strip_prefix(quote)?.strip_suffix(quote));
     between('\'').or_else(|| between('"')).unwrap_or(error)
 }
 
-/// The times of failed requests, if they are told.
+/// The response times of failed requests, if the report includes them.
 fn failed_times(report: &Report) -> Option<FailedTimesOf<'_>> {
     let told = report.failed_response_times.as_ref()?;
     Some(told.iter().map(|FailedTimes(name, method, times)| ((&**name, &**method), in_us(times))).collect())
@@ -89,7 +89,7 @@ fn endpoint(entry: &Entry, failed_times: Option<&Counts>) -> EndpointMeasurement
     let total = timed.saturating_add(untimed);
     let failures = entry.num_failures.min(total);
     let sum_us = us(entry.total_response_time);
-    // The failures whose times are not told have none.
+    // Failures that are missing from `failed_times` have no response time.
     let fits = |failed: &&Counts| (failures.saturating_sub(untimed)..=failures).contains(&count_of(failed));
     let told = failed_times.filter(fits).and_then(|failed| Some((without(&counts, failed)?, failed.clone())));
     let told = told.map(|(passed, failed)| (sum_of(&failed).min(sum_us), passed, failed));
@@ -165,7 +165,7 @@ pub(crate) fn us(ms: f64) -> u64 {
     (ms * 1e3).round() as u64
 }
 
-/// Users per class in the order of a run, of what a worker says by name. No class has more than a run may.
+/// Converts a worker's user counts by class name to the run's class order. Each count is capped at a run's maximum.
 #[must_use]
 pub fn in_order(classes: &[Arc<str>], counts: &BTreeMap<String, u64>) -> Vec<u64> {
     classes.iter().map(|class| counts.get(&**class).map_or(0, |users| USERS_MAX.min(*users))).collect()

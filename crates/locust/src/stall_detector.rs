@@ -1,4 +1,4 @@
-//! Notices that a Locust process stalled: its users sent nothing meanwhile, and no other figure tells that.
+//! Detects that a Locust process stalled: its users sent nothing meanwhile, and no other metric shows that.
 
 use akrida_model::stats::measurements::Measurements;
 
@@ -16,7 +16,7 @@ pub(crate) struct StallDetector {
 }
 
 impl StallDetector {
-    /// Adds to what a report of a run tells what the process would have sent while it stalled, at its last pace.
+    /// Adds to a report's measurements the requests that the process would have sent during a stall, at its last rate.
     pub(crate) fn add_unsent(&mut self, node: &str, report: &Report, measured: &mut Measurements) {
         let pause_s = report.seconds_since_report.unwrap_or(0.0).min(limits::SILENCE_MAX.as_secs_f64());
         let requests = measured.requests();
@@ -24,7 +24,7 @@ impl StallDetector {
             self.pace_per_s = (requests as f64 / pause_s.max(1.0)).round() as u64;
             return;
         }
-        // Without a pace, what it tells stands for one second: that is the longest that it runs without a report.
+        // Without a known rate, assume that the report covers one second: the longest that a process runs without one.
         let pace_per_s = if self.pace_per_s == 0 { requests } else { self.pace_per_s };
         let unsent = ((pause_s * pace_per_s as f64) as u64).saturating_sub(requests);
         if unsent == 0 {

@@ -1,4 +1,4 @@
-//! What Locust is told of the user classes of a run. How many users there are of each is no matter of its own.
+//! The user class settings that a run sends to Locust. Locust does not decide how many users each class has.
 
 use akrida_locust::python::outline::{Class, Outline};
 use akrida_locust::session::class_settings::ClassSettings;

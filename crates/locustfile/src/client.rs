@@ -31,7 +31,7 @@ pub(crate) fn options_of(options: &RunOptions) -> ClientOptions {
     }
 }
 
-/// Checks a run against the options that say where requests go, and logs what `--allow-host` does not cover.
+/// Checks a run against the options that control where requests go, and logs what `--allow-host` does not cover.
 ///
 /// # Errors
 /// If the host of a user class is not allowed, or requests are meant for a Unix socket.

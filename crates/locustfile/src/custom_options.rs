@@ -14,7 +14,7 @@ pub(crate) fn describe(option: &CustomOption, outline: &Outline) -> Value {
         "help": option.help,
         "choices": option.choices,
         "is_secret": option.is_secret,
-        // What is not shown need not be said again.
+        // A hidden value does not have to be entered again.
         "is_required": option.is_required && (may_be_shown || !has_one),
         "is_multiple": option.is_multiple || value.is_array(),
         "is_shown": option.is_shown,

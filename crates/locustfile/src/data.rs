@@ -40,7 +40,7 @@ fn feeders(files: &[DataFile], read: impl Fn(&DataFile) -> io::Result<Vec<u8>>) 
     if files.is_empty() {
         return Ok(Vec::new());
     }
-    // One line for each, so that a problem's line tells whose it is.
+    // One line per file, so that a problem's line number identifies the file.
     let entry = |(at, file): (usize, &DataFile)| {
         let mut keys = file.options.clone();
         keys.insert("file".to_owned(), file.file.as_str().into());

@@ -1,6 +1,6 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
-//! Scenarios that are Python locustfiles: Locust says what is in them, and runs their users.
+//! Scenarios that are Python locustfiles: Locust describes their contents and runs their users.
 
 mod advice;
 mod classes;
@@ -38,7 +38,7 @@ use anyhow::{Context, anyhow, ensure};
 pub use self::kind::LocustfileKind;
 pub use self::workers::open_bridge;
 
-/// What `-f` says on a worker that runs the locustfiles which its masters send.
+/// The value of `-f` on a worker that runs the locustfiles that its masters send.
 pub const SENT_LOCUSTFILE: &str = "-";
 
 /// Whether a scenario is one for Locust: a Python file, a directory of them, or several of both with commas between
@@ -59,7 +59,7 @@ fn with_feeders(mut scenario: Scenario, feeders: Vec<Feeder>) -> Scenario {
     Scenario { feeders, ..scenario }
 }
 
-/// What the options ask for, and the user classes that only Locust can tell from values of the file's options.
+/// The options' selection, plus the user classes that only Locust can distinguish from values of the file's options.
 fn selection_of(outline: &Outline, options: &RunOptions) -> BundleSelection {
     let mut selection = options.selection();
     selection.classes.extend(outline.user_classes.iter().cloned());
@@ -71,7 +71,7 @@ fn bundled(bundle: &Bundle) -> anyhow::Result<Arc<Scenario>> {
     select_classes(&outline_in(bundle)?, &bundle.name, &bundle.selection).map(|selected| Arc::new(selected.scenario))
 }
 
-/// What a bundle says of its locustfile.
+/// The locustfile's outline, as stored in a bundle.
 fn outline_in(bundle: &Bundle) -> anyhow::Result<Outline> {
     serde_json::from_str(&bundle.text).with_context(|| format!("{}: invalid description", bundle.name))
 }
@@ -113,7 +113,7 @@ fn select_classes(outline: &Outline, name: &str, selection: &BundleSelection) ->
         all.host = Some(host.trim_end_matches('/').into());
         all.classes.iter_mut().for_each(|class| class.host = None);
     }
-    // Locust has looked at the tags, and its classes have the attributes.
+    // Locust has applied the tags already, and its classes have the attributes.
     let mut rest = BundleSelection { tags: Vec::new(), exclude_tags: Vec::new(), host: None, ..selection.clone() };
     for change in &mut rest.changes {
         let (class, most) = (&change.class, limits::CLASS_ATTRIBUTES_MAX);

@@ -123,7 +123,7 @@ pub(super) fn apply(changes: &InitChanges, options: &mut RunOptions) {
     }
 }
 
-/// Locust names an option that nobody knows, but not the line of the file that sets it.
+/// Adds source locations: Locust names an unrecognized option, but not the line of the file that sets it.
 fn with_places(error: &anyhow::Error, of_files: &[Problem]) -> anyhow::Error {
     let text = format!("{error:#}");
     let (_, refused) = text.split_once("unrecognized arguments: ").unwrap_or_default();

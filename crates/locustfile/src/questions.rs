@@ -8,18 +8,18 @@ use akrida_model::bundle::BundleSelection;
 use akrida_model::limits;
 use serde_json::{Value, json};
 
-/// So much of a load shape without a run time is looked at; what it wants last goes on.
+/// How much of a load shape without a run time is evaluated. Its last stage continues after that.
 const SHAPE_LOOKED_AT: Duration = Duration::from_secs(24 * 3_600);
 
 /// Locust's name for how long a run lasts.
 pub(super) const RUN_TIME: &str = "run_time";
 
-/// A run time as Locust has it, in whole seconds. Of a part of a second, a shape says something, too.
+/// A run time in whole seconds, as in Locust. Rounded up, because a shape also covers a partial second.
 pub(super) fn seconds(run_time: Option<Duration>) -> Option<u64> {
     run_time.map(|time| time.as_secs_f64().ceil() as u64)
 }
 
-/// What is asked of a locustfile for a run with these parameters and this selection. Nobody says arguments yet.
+/// The outline request for a run with these parameters and this selection. It specifies no arguments yet.
 pub(super) fn build_request(params: &RunParams, selection: &BundleSelection) -> OutlineRequest {
     let run_time = seconds(params.run_time);
     let tags = |tags: &[String]| if tags.is_empty() { Value::Null } else { json!(tags) };

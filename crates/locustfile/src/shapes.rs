@@ -1,4 +1,4 @@
-//! The load shape of a run: which one it is, and what it says to the options of this run.
+//! Selects a run's load shape, and evaluates it for the run's options.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -81,14 +81,14 @@ mod tests {
 
     use super::*;
 
-    /// A shape that has looked at these options.
+    /// A shape that has read these options.
     fn shape<const N: usize>(name: &str, seen: [(&str, Value); N]) -> Shape {
         let stages = vec![ShapeStage { users: 1, spawn_rate: 1.0, ..ShapeStage::default() }];
         let seen = seen.map(|(name, value)| (name.to_owned(), value)).into();
         Shape { name: name.to_owned(), stages, seen, ..Shape::default() }
     }
 
-    /// A locustfile with a shape that has looked at the users, and one that has looked at nothing.
+    /// A locustfile with one shape that has read the `users` option and one that has read none.
     fn bundle(code: &str) -> Arc<Bundle> {
         bundle_of(code, vec![shape("Scaled", [("users", json!(5))]), shape("Held", [])])
     }

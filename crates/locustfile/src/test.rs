@@ -24,7 +24,7 @@ use crate::{
     advice, bundle, client, data, loading, project, questions, select_classes, selection_of, settings, with_feeders,
 };
 
-/// Keeps what Python has said, so that the file's code runs once.
+/// Caches Python's results, so that the file's code runs once.
 #[derive(Default)]
 pub(crate) struct Locustfile {
     /// The process that has decided the contested options, and what it was started with.

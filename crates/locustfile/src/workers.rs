@@ -1,6 +1,6 @@
 //! Workers for locustfiles: with Locust processes of their own, or as a bridge to those that connect.
 //!
-//! A worker that is given a locustfile refuses other tests, so that nobody mixes the two without knowing.
+//! A worker that is given a locustfile rejects other tests, so that an operator cannot mix the two by accident.
 
 use std::sync::Arc;
 

@@ -12,7 +12,7 @@ pub struct Space {
     pub size_bytes: u64,
 }
 
-/// That of the file system which has this path; `None` where the system does not tell.
+/// The space on the file system that contains this path; `None` if the system does not report it.
 #[must_use]
 pub fn read_space(path: &Path) -> Option<Space> {
     let disk = statvfs(path).ok()?;

@@ -1,7 +1,7 @@
 //! Receives SIGINT and SIGTERM for the whole process, and drops duplicates.
 //!
-//! Under a wrapper that forwards signals, one Ctrl-C arrives twice. A thread of its own times them, so that it does not
-//! matter when a listener was made or gets to look.
+//! Under a wrapper that forwards signals, one Ctrl-C arrives twice. A dedicated thread timestamps the signals, so it
+//! does not matter when a listener was created or is polled.
 
 use std::io;
 use std::sync::{Mutex, PoisonError, mpsc};

@@ -19,10 +19,10 @@ pub mod wall_clock;
 
 pub use system::{LocalAddress, PreciseTimer, create_memory_file, enlarge_pipe, is_hangup_ignored};
 
-/// The exit code of a process that was killed, as shells tell it.
+/// The exit code that shells report for a killed process.
 const KILLED: i32 = 128 + 9;
 
-/// Ends the process at once, as if it had been killed: nobody is told, and nothing more is sent or written.
+/// Exits immediately, as if the process had been killed: no peer is notified, and nothing more is sent or written.
 pub fn die(why: &str) -> ! {
     tracing::error!("this process exits immediately: {why}");
     std::process::exit(KILLED)

@@ -1,4 +1,4 @@
-//! The clock on the wall: for what people read, and for what other machines are told.
+//! The wall clock: for times that people read or that are sent to other machines.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

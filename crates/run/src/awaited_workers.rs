@@ -1,4 +1,4 @@
-//! What is said of workers that a run waits for.
+//! Messages about the workers that a run waits for.
 
 /// How many there are of those that have all of these tags.
 pub fn waiting(there: u64, expected: u64, tags: &[String]) -> String {

@@ -153,7 +153,7 @@ async fn next_request(signals: &mut Signals, display: &mut Display) -> OperatorR
     OperatorRequest::Stop
 }
 
-/// Gives an order. One that is refused changes nothing, and the operator is told.
+/// Submits a command. A rejected command changes nothing, and is logged for the operator.
 async fn give(group: &impl RunGroup, order: OperatorCommand) -> anyhow::Result<()> {
     if let Err(refusal) = group.order(order).await? {
         tracing::warn!("{refusal}");

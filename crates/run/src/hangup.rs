@@ -11,8 +11,9 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::follow::Display;
 
-/// Opens the log file again on each SIGHUP in a run without a web UI, too. If its terminal is gone, it is told to end instead:
-/// nobody sees its load any more. A live view finds that out itself, and takes each SIGHUP for it.
+/// Reopens the log file on each SIGHUP in a run without a web UI, too. If the terminal is gone, the run is stopped
+/// instead, since the operator can no longer see its load. A live view detects that itself, and treats every SIGHUP as
+/// a lost terminal.
 ///
 /// # Errors
 /// When the signal cannot be listened for.

@@ -101,12 +101,12 @@ async fn run_scenario(
     hosting::attach(host, &group, run, None).await?;
     let Some(view) = follow(&group, Signals::listen()?, &mut outputs, display).await? else { return Ok(None) };
     let said = hosting::judge(host, &view).await;
-    // Nobody else knows of the run.
+    // No other client knows of the run, so only this process can have stopped it.
     conclude(&view, scenario, said, true, &mut outputs, options).map(Some)
 }
 
-/// Prints and writes the result, and judges it. `said` is the exit code that the code of a locustfile gives the run, and
-/// `is_stopped_from_here` whether it was this program that ended it, if anybody did.
+/// Prints, writes and evaluates the result. `said` is the exit code that a locustfile's code set for the run.
+/// `is_stopped_from_here` is whether this program stopped the run, if it was stopped.
 pub fn conclude(
     view: &RunView,
     scenario: &Scenario,

@@ -34,7 +34,7 @@ impl Outputs {
     pub fn open(test: &Arc<dyn Test>, options: &RunOptions) -> anyhow::Result<Self> {
         let wanted = &options.outputs;
         let otlp = Exporter::start(&wanted.otlp)?;
-        // A directory that bears figures of the run has no name yet.
+        // A directory whose name has placeholders for the run's values is not known yet.
         let html = wanted.html.as_ref().filter(|file| file.parent().is_none_or(|directory| !has_gaps(directory)));
         let at_the_end = [
             html,
@@ -111,7 +111,7 @@ pub fn write(file: Option<&Path>, content: impl FnOnce() -> anyhow::Result<Strin
     Ok(replace(file, content()?.as_bytes())?)
 }
 
-/// What stands for figures of the run in the name of its report.
+/// Placeholders for the run's values in the file name of its report.
 const GAPS: [&str; 3] = ["{u}", "{r}", "{t}"];
 
 fn has_gaps(name: &Path) -> bool {

@@ -24,7 +24,7 @@ impl OwnFile {
         Self { bundle: Some(bundle), is_local }
     }
 
-    /// Whether this master can host a run of a bundle. Nobody can have a master run other code than its own.
+    /// Whether this master can host a run of a bundle. A client cannot make a master run any code but the master's own.
     #[must_use]
     pub fn can_host(&self, bundle: &Bundle) -> bool {
         // What is too large to travel is known by its name alone.
@@ -35,7 +35,7 @@ impl OwnFile {
         self.bundle.as_ref().is_some_and(|own| own.kind == bundle.kind && (self.is_local || is_same(own)))
     }
 
-    /// Who claims the master side of a requested run first; `None` if it has none, or nobody can.
+    /// Who claims a requested run's master side first; `None` if it has none, or neither client nor master can host it.
     #[must_use]
     pub fn host_of(&self, bundle: &Bundle, start: &StartRun) -> Option<HostKind> {
         if start.hosts_master_side && kinds::features(bundle).has_master_side && !self.is_local {

@@ -1,5 +1,5 @@
-//! The tables that are printed while a run lasts, on threads of their own: the process that reads them may stop, and
-//! the run must hear all the same that it is to end.
+//! The tables that are printed during a run. They use their own threads: the process that reads them may stall, and the
+//! run must still respond to a request to stop.
 
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};

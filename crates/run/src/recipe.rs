@@ -33,7 +33,7 @@ enum Secret {
     Options(SecretOptions),
 }
 
-/// The provenance of a run of this bundle, as far as the bundle tells it.
+/// The provenance of a run of this bundle, as far as the bundle determines it.
 pub(crate) fn record(bundle: &Bundle, params: &RunParams, is_hosted: bool) -> Provenance {
     let version = Content::from_bundle(bundle).version();
     let (public, secrets) = split_secrets(bundle, version);

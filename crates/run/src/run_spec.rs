@@ -290,8 +290,8 @@ fn shares(scenario: &Scenario) -> Vec<ClassShare> {
 }
 
 fn unique_rows(feeder: &Feeder, has_arrivals: bool) -> Option<UniqueFeeder> {
-    // A row for the whole life of a user is drawn as soon as it is leased. An open model waits for no other worker: the
-    // arrivals of one without rows would be dropped meanwhile.
+    // A per-user row is drawn as soon as it is leased. An open model does not wait for other workers: a worker without
+    // rows would drop its arrivals meanwhile.
     let is_drawn_late = feeder.per == Per::Iteration && !has_arrivals;
     match feeder.pick {
         Pick::Unique(exhausted) => Some(UniqueFeeder {

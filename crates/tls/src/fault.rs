@@ -1,5 +1,5 @@
-//! What an error of TLS means, in words that stay the same however often it comes: without times, names or numbers. So
-//! it can be a key of statistics, and a log knows a reason that it has told already.
+//! Describes a TLS error with stable text, without times, names or numbers. The text can thus be a statistics key, and
+//! a logger can recognize a reason that it has logged already.
 
 use std::io;
 

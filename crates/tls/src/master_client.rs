@@ -1,8 +1,8 @@
 //! TLS for clients of the web port of masters.
 //!
-//! Certificates are checked as browsers do. Besides, one is believed that is known itself: one that nobody signed, or the
-//! one that this master shows, too. Names may be others than that of the host: masters often share the name of their
-//! balancer.
+//! Certificates are verified as in browsers. In addition, a pinned certificate is trusted: a self-signed one, or the
+//! one that this master also presents. Its names need not match the host: masters often share their load balancer's
+//! name.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub fn of_client(files: &[&Path]) -> Result<Arc<ClientConfig>, TlsError> {
     build(files, Arc::new(InFile(known.concat())))
 }
 
-/// TLS that believes the system's certificates, those of some files, and what `known` says.
+/// A TLS configuration that trusts the system's certificates, those in `files`, and those that `known` accepts.
 ///
 /// # Errors
 /// As [`of_client`].

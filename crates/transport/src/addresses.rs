@@ -1,4 +1,4 @@
-//! The addresses of masters: names are looked up before each attempt, and no two links go to one address or one master.
+//! The addresses of masters. Names are resolved before each attempt, and no two links go to the same address or master.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use crate::LinkId;
 use crate::error::LinkError;
 
-/// A master, or several behind one name, as a worker is told of it.
+/// The address that a worker is given for a master, or for several masters behind one name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct MasterAddress {
     /// A host name or address.
@@ -40,8 +40,8 @@ pub(super) fn masters_behind(addresses: &[SocketAddr]) -> usize {
     v4.max(addresses.len() - v4).max(1)
 }
 
-/// The masters, each as often as `count_behind` its name there are, with their places. All names are looked up at once:
-/// without a name server each of them takes until its timeout.
+/// Lists each address once per master behind its name (`count_behind`), with an index. All names are resolved
+/// concurrently: without a name server, each lookup runs until its timeout.
 pub(super) async fn places_of<'a, F: Future<Output = usize>>(
     masters: &'a [MasterAddress],
     count_behind: impl Fn(&'a MasterAddress) -> F,

@@ -1,4 +1,4 @@
-//! Counts how often a worker has tried in vain to reach its masters, and tells when it reaches one.
+//! Counts a worker's failed attempts to reach its masters, and signals when it reaches one.
 
 use std::sync::{Arc, Mutex, PoisonError};
 

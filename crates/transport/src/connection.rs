@@ -50,8 +50,8 @@ impl Connection {
         Ok(self.io.flush().await?)
     }
 
-    /// Says a last word. Waits for the other side to take it, since a connection that is closed with unread bytes loses
-    /// what it had sent.
+    /// Sends a final frame and waits for the peer to receive it, because closing a connection with unread bytes
+    /// discards data that was sent.
     pub(super) async fn close_with(mut self, last: &Frame) {
         let closing = async {
             self.write(last).await?;
@@ -60,7 +60,7 @@ impl Connection {
             while self.io.read(&mut rest).await? > 0 {}
             Ok::<_, LinkError>(())
         };
-        // That it cannot be told is no news: the reason is logged on this side.
+        // A failure to notify the peer is harmless: the reason is logged on this side.
         let _ = timeout(limits::REFUSED_LINGER, closing).await;
     }
 
@@ -68,7 +68,7 @@ impl Connection {
     pub(super) fn open(mut self, version: u8, idle: Duration) -> (FrameReader, FrameWriter) {
         self.decoder.allow(FRAME_BYTES_MAX);
         let (read, write) = tokio::io::split(self.io);
-        // One that waits is enough: whichever it is, the other side hears of this one.
+        // One queued keepalive is enough: either kind shows the peer that this side is alive.
         let ((keepalives, due), ping_after) = (mpsc::channel(1), ping_after(idle));
         let (decoder, out) = (self.decoder, BytesMut::new());
         let reader = FrameReader { io: read, decoder, version, idle, ping_after, keepalives, parts: None };

@@ -51,20 +51,20 @@ pub(super) enum LinkError {
     NoRandom,
     #[error("closed gracefully")]
     Finished,
-    /// The worker greets a follower once more, to hear which cluster that is.
+    /// The worker repeats the handshake with a follower, to learn which cluster it belongs to.
     #[error("the master belongs to a cluster by now")]
     Founded,
 }
 
 impl LinkError {
-    /// Whether the other host has said that nobody listens there.
+    /// Whether the other host refused the connection because no process listens on the port.
     pub(super) fn is_refused(&self) -> bool {
         matches!(self, Self::Io(error) if error.kind() == io::ErrorKind::ConnectionRefused)
     }
 }
 
-/// What the network says. Of TLS it says whose certificate is at fault, and always in the same words: each side logs a
-/// reason once, and connects again every second.
+/// The text of a network error. For TLS it names the side whose certificate is at fault, always in the same words: each
+/// side logs a reason once, and reconnects every second.
 fn text_of(error: &io::Error) -> String {
     use AlertDescription::{
         BadCertificate, CertificateExpired, CertificateRequired, CertificateRevoked, CertificateUnknown, UnknownCA,
@@ -114,7 +114,7 @@ mod tests {
 
     #[test]
     fn whoever_has_the_refused_certificate_is_told_so() {
-        // With TLS 1.3, a server looks at the certificate of its caller after the handshake.
+        // With TLS 1.3, a server verifies the client's certificate after the handshake.
         let error = LinkError::Io(tls(rustls::Error::AlertReceived(AlertDescription::CertificateExpired)));
         assert_eq!(error.to_string(), "the other side refuses the certificate of this one: CertificateExpired");
         let refused = LinkError::Io(io::Error::from_raw_os_error(nix::errno::Errno::ECONNREFUSED as i32));

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use crate::connection::Connection;
 use crate::error::LinkError;
 
-/// A number that nobody can guess.
+/// An unpredictable random value.
 pub(super) fn nonce() -> Result<Nonce, LinkError> {
     let mut nonce = Nonce::default();
     let random = akrida_tls::crypto_provider().secure_random;
@@ -19,7 +19,7 @@ pub(super) fn nonce() -> Result<Nonce, LinkError> {
     Ok(nonce)
 }
 
-/// Calls a master. It is told when this side refuses, for what `check` knows of it too.
+/// Runs the handshake with a master. If this side rejects it, also through `check`, the master is sent the reason.
 pub(super) async fn call(
     mut connection: Connection,
     role: Role,
@@ -50,8 +50,8 @@ pub(super) async fn call(
     }
 }
 
-/// Hears who calls, up to where the caller is verified. A caller that is refused has been told. `claimed` is who it says
-/// that it is.
+/// Runs the master's side of the handshake until the caller is verified. A rejected caller is sent the reason.
+/// `claimed` is set to the identity that the caller claims.
 pub(super) async fn hear(
     mut connection: Connection,
     mut master: Acceptor,
@@ -86,7 +86,7 @@ fn ping(version: u8) -> Frame {
     Frame { kind: FrameKind::Ping, version, body: Bytes::new() }
 }
 
-/// Tells a caller that it is not wanted.
+/// Sends a caller its rejection and closes the connection.
 pub(super) async fn refuse(connection: Connection, refusal: Refusal) -> LinkError {
     connection.close_with(&refusal.frame()).await;
     HandshakeError::Refuse(refusal).into()

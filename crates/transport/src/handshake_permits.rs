@@ -1,4 +1,4 @@
-//! The turns of handshakes: only so many are under way at once, and half-open connections keep nobody out.
+//! Limits concurrent handshakes, without letting half-open connections lock out other callers.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -36,8 +36,8 @@ impl Default for Handshakes {
 }
 
 impl Handshakes {
-    /// Waits for a turn. Handshakes that take long make room; ones that have just begun do not, or in a rush nobody
-    /// would get to the end.
+    /// Waits for a permit. Slow handshakes are aborted to make room; recent ones are not, or none would complete during
+    /// a burst.
     pub(super) async fn turn(&self) -> HandshakePermit {
         loop {
             let turn = Arc::clone(&self.turns).acquire_owned();

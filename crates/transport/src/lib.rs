@@ -8,7 +8,7 @@
 //! - [`server`]: the port of a master; each worker that connects gets a [`session`]
 //! - [`masters`]: a worker's links to all masters, each kept by a [`master_link`]
 //! - [`chunk_lines`]: a worker gets chunks of files from its masters; [`chunks`]: those on disk
-//! - [`peers`]: what masters say to each other, on the [`runtime`] of links
+//! - [`peers`]: messages between masters, on the [`runtime`] of links
 //! - [`rejected_peers`]: who was rejected
 //! - [`partition_switch`]: what all of them go through, for drills
 //! - [`tls`]: certificates of nodes
@@ -45,13 +45,13 @@ use actix::{Message, Recipient};
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_wire::{FromWorker, MasterEndpoint, ToWorker};
 
-/// What a master tells a worker that is attached to it. Every master announces who it is; only a leader has messages.
+/// A message from a master to an attached worker. Every master announces its role; only the leader sends `Message`.
 #[derive(Clone, Debug, PartialEq, Eq, Message)]
 #[rtype(result = "()")]
 pub enum Downlink {
     /// This master leads since this term and has applied its own first entry.
     Leads {
-        /// Its term. Of two masters that say so, the one with the higher term leads.
+        /// Its term. If two masters claim leadership, the one with the higher term is the leader.
         term: u64,
     },
     /// This master does not lead.
@@ -69,13 +69,13 @@ pub enum Downlink {
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
 pub struct Uplink {
-    /// Who says it.
+    /// The sender.
     pub worker: WorkerId,
     pub incarnation: Incarnation,
     pub message: FromWorker,
 }
 
-/// Connects a worker to a master: from now on it hears what the master says.
+/// Attaches a worker to a master: from now on it receives the master's messages.
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
 pub struct Attach {
@@ -95,7 +95,7 @@ pub struct Detach {
     pub incarnation: Incarnation,
     /// The link that ended.
     pub downlink: Recipient<Downlink>,
-    /// Whether its process is certainly gone: nobody listens any more where it did.
+    /// Whether the worker's process is certainly gone. Over TCP that is the case once it has sent `Goodbye`.
     pub died: bool,
 }
 
@@ -103,7 +103,7 @@ pub struct Detach {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LinkId(pub u16);
 
-/// What a link tells its worker.
+/// An event that a link reports to its worker.
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
 pub struct LinkMessage {
@@ -118,10 +118,10 @@ pub enum LinkEvent {
     Up {
         /// The master's name.
         master: Arc<str>,
-        /// Takes what the worker says.
+        /// Accepts the worker's messages.
         uplink: Recipient<SendToMaster>,
     },
-    /// The master says something.
+    /// The master has sent a message.
     Says(Downlink),
     /// It is down, and is being restored.
     Down,
@@ -129,7 +129,7 @@ pub enum LinkEvent {
     GivenUp { reason: Arc<str> },
 }
 
-/// What a worker says on a link.
+/// A message that a worker sends on a link.
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
 pub struct SendToMaster(pub FromWorker);

@@ -11,7 +11,7 @@ pub const CHUNK_ANSWER_WAIT: Duration = Duration::from_secs(10);
 /// How soon a worker asks its masters again for a chunk that none of them could give.
 pub const CHUNK_ASKED_AGAIN: Duration = Duration::from_millis(20);
 
-/// How long a worker looks for a chunk that no master gives it.
+/// How long a worker keeps requesting a chunk that no master provides.
 pub const CHUNK_SEARCH_MAX: Duration = Duration::from_secs(60);
 
 /// How long chunks are kept that nothing needs: a run that is repeated finds its files.
@@ -47,22 +47,22 @@ pub const HANDSHAKE_PATIENCE: Duration = Duration::from_secs(1);
 /// How long a refused connection stays, so that the reason gets to the other side.
 pub const REFUSED_LINGER: Duration = Duration::from_secs(1);
 
-/// Connections that a master takes unless the configuration says otherwise.
+/// Default limit on the connections that a master accepts.
 pub const CONNECTIONS_MAX: usize = 10_000;
 
 /// Connections that a master takes from one other master: two, and two more while those before them are dying.
 pub const PEER_CONNECTIONS_MAX: usize = 4;
 
-/// How long nothing may come on a link before it counts as broken, unless the configuration says otherwise.
+/// Default time without incoming data after which a link counts as broken.
 pub const LINK_IDLE: Duration = Duration::from_secs(15);
 
-/// How long after it heard of them a worker looks which masters it has no link to.
+/// Delay between receiving the list of masters and checking which of them the worker has no link to.
 pub const MASTER_LEARNED_AFTER: Duration = Duration::from_secs(1);
 
-/// How long a worker tries to connect to one address of a master, unless the configuration says otherwise.
+/// Default timeout for a worker's connection attempt to one address of a master.
 pub const LINK_CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Shortest pause between two attempts of a worker to reach a master, unless the configuration says otherwise.
+/// Default minimum interval between a worker's attempts to reach a master.
 pub const RECONNECT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Longest pause between two attempts, in shortest ones.
@@ -105,6 +105,6 @@ pub const LINK_CLOSE_WAIT: Duration = Duration::from_secs(2);
 /// Pause before a server accepts again after the system could not give it a connection.
 pub const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
-/// Messages of a worker that wait for its link: more than it may say at once, as what the link does not take is only said
-/// again after `SAY_AGAIN`.
+/// Capacity for a worker's messages that wait for its link. It exceeds the largest burst, because a message that does
+/// not fit is resent only after `SAY_AGAIN`.
 pub const UPLINK_MAILBOX: usize = 2 * DELTAS_IN_FLIGHT_MAX;

@@ -144,7 +144,7 @@ impl Keeper {
         }
     }
 
-    /// The same reason again and again is said once.
+    /// Logs a connection error. A repeated reason goes to the debug level.
     fn tell(&self, told: &mut Option<String>, error: &LinkError) {
         let is_other_cluster = matches!(
             error,
@@ -153,7 +153,7 @@ impl Keeper {
                     | HandshakeError::Refused(Refusal::OtherCluster { .. })
             )
         );
-        // It may hold samples of the other one, which nobody else has: so that is for an operator to decide.
+        // The worker may hold the only copy of samples for its current cluster, so an operator has to decide.
         let hint = if is_other_cluster { "; restart this worker if it is to join the other cluster" } else { "" };
         let error = format!("{error}{hint}");
         if told.as_ref() == Some(&error) {
@@ -188,7 +188,7 @@ impl Keeper {
         pause(shortest, longest, attempt, fastrand::u32(..=1_000))
     }
 
-    /// Looks the name up and tries its addresses, beginning with the one at its own place.
+    /// Resolves the name and tries its addresses, starting at this link's index.
     async fn connect(&self) -> Result<Line, LinkError> {
         let options = &self.group.options;
         let resolved = timeout(options.connect_timeout, resolve(&self.master.host, self.master.port)).await;
@@ -232,7 +232,7 @@ impl Keeper {
         Ok(Line { reader, writer, grant, _claims: claims })
     }
 
-    /// The first master to answer says which cluster the worker belongs to.
+    /// The first master to respond determines which cluster the worker belongs to.
     fn check_cluster(&self, grant: &Grant) -> Result<(), Refusal> {
         let Some(master) = grant.master.cluster else { return Ok(()) };
         let caller = *self.group.cluster.get_or_init(|| master);
@@ -241,7 +241,7 @@ impl Keeper {
 
     /// Carries messages both ways until the connection ends.
     async fn carry(&mut self, line: Line) -> LinkError {
-        // Held here too: a worker that has nothing to say on a link still listens to it.
+        // Hold a sender here too: a worker that has nothing to send on a link still receives on it.
         let (sender, waiting) = queue();
         let uplinker = Uplinker::open(sender.clone(), line.grant.protocol);
         let master = Arc::clone(&line.grant.master.name);
@@ -288,7 +288,7 @@ impl Keeper {
             let _ = timeout(limits::LINK_CLOSE_WAIT, writing).await;
         }
         if matches!(ended, LinkError::Finished | LinkError::Founded) {
-            // A connection that is closed with unread bytes may lose what was said last, so the master closes it.
+            // Closing a connection with unread bytes may discard the last data sent, so let the master close it.
             let _ = timeout(limits::LINK_CLOSE_WAIT, async { while reader.next().await.is_ok() {} }).await;
         }
         ended

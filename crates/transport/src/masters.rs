@@ -78,15 +78,15 @@ pub(super) struct LinkedMasters {
 }
 
 impl Group {
-    /// Whether the worker does not know its cluster, since its masters belonged to none when it greeted them. It would join
-    /// the next master that belongs to one, whichever that is. A single master has no others from which to tell it.
+    /// Whether the worker does not know its cluster, because its masters belonged to none at the handshake. It would
+    /// join the next master that belongs to any cluster. With a single master there are no others to confuse it with.
     pub(super) fn lacks_cluster(&self) -> bool {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         self.cluster.get().is_none() && known.links.len() > 1
     }
 
-    /// Masters have said where they all are. Starts links to those that none goes to after a while: a master that was
-    /// added since this worker was configured may become the leader.
+    /// Handles the list of all masters. After a delay, starts links to those that have none: a master that was added
+    /// after this worker was configured may become the leader.
     pub(super) async fn learn(&self, masters: Vec<MasterEndpoint>, listener: Recipient<LinkMessage>) {
         // A master may be configured here under another address than the others use. Its link is up by then.
         sleep(limits::MASTER_LEARNED_AFTER).await;
@@ -112,8 +112,8 @@ pub struct MasterLinks {
 }
 
 impl MasterLinks {
-    /// Starts the links on the arbiter that calls this. A name with several addresses gets a link for each; a name that
-    /// does not resolve yet gets one. What happens on them is told to `listener`, link by link in order.
+    /// Starts the links on the calling arbiter. A name with several addresses gets a link for each; a name that does
+    /// not resolve yet gets one. `listener` receives each link's events in order.
     pub async fn start(options: MasterLinksOptions, listener: Recipient<LinkMessage>) -> Self {
         counters::register();
         let connect_timeout = options.connect_timeout;
@@ -158,7 +158,7 @@ impl MasterLinks {
         self.cycles.clone()
     }
 
-    /// Ends all links, after what was said on them is written, or after [`limits::LINK_CLOSE_WAIT`].
+    /// Closes all links once their queued messages are written, or after [`limits::LINK_CLOSE_WAIT`].
     pub async fn close(&self) {
         let closing = join_all(self.links().into_iter().map(|link| async move { link.send(CloseLink).await }));
         // A link that is gone already, or one that does not get rid of its words, cannot be closed better.

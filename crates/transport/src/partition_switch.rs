@@ -1,8 +1,7 @@
 //! A cable between a master and all others: a drill pulls it, and nothing more goes through until it is plugged in
 //! again.
 //!
-//! Connections stay as they are, and so does what lies in them, as in a network that drops every packet: neither side is
-//! told of anything.
+//! Connections and their buffered data stay intact, as in a network that drops every packet: neither side is notified.
 
 use std::io;
 use std::pin::Pin;

@@ -34,7 +34,7 @@ pub(super) struct Queued {
 pub(super) enum NotQueued {
     /// Too much waits already.
     Full,
-    /// Nobody reads the queue any more.
+    /// The receiver is gone.
     Closed,
 }
 
@@ -68,7 +68,7 @@ impl FrameSender {
         self.bytes.available_permits() < limits::LINK_QUEUE_BYTES_MAX
     }
 
-    /// Queues a frame as soon as there is place for it; `false` when nobody reads the queue any more.
+    /// Queues a frame as soon as there is capacity; `false` if the receiver is gone.
     pub(super) async fn push(&self, kind: FrameKind, body: Bytes) -> bool {
         let bytes = tokio::select! {
             bytes = Arc::clone(&self.bytes).acquire_many_owned(cost(&body)) => bytes,

@@ -52,7 +52,7 @@ pub(super) struct Caller {
 
 impl Caller {
     pub(super) fn new(rejected_peers: RejectedPeers, address: IpAddr) -> Self {
-        // What holds if the handshake is not even heard to its end.
+        // The reason that applies if the handshake is aborted before it completes.
         let ended = Some("too slow while others were waiting".to_owned());
         Self { rejected_peers, address, claimed: None, ended }
     }

@@ -1,4 +1,4 @@
-//! The thread that carries links: apart from all actors, so that no busy one delays what masters say to each other.
+//! The thread that runs the links, separate from all actors so that a busy one cannot delay traffic between masters.
 
 use std::io;
 use std::sync::Arc;

@@ -116,8 +116,8 @@ impl LinkServer {
         Self::serve(listener, options, runtime, sessions, to, peers)
     }
 
-    /// Takes the calls of a port that is open, whatever the options say of where to listen. Handshakes and connections of
-    /// masters run on `runtime`, sessions of workers on `sessions`. Without `peers` no other master is admitted.
+    /// Accepts connections on a bound listener, ignoring the listen address in the options. Handshakes and connections
+    /// of masters run on `runtime`, sessions of workers on `sessions`. Without `peers` no other master is admitted.
     ///
     /// # Errors
     /// When TLS lacks a certificate, or the port cannot be used.
@@ -220,8 +220,8 @@ async fn take_in(listener: &TcpListener, admission: &Arc<Admission>) {
     }
 }
 
-/// Waits for the first word of a caller; whether it hangs up instead. It has then only looked whether the port is open, as
-/// `akrida doctor` does, and load balancers, some of which reset the connection.
+/// Waits for a caller's first byte, and returns whether it disconnects instead. Such a caller only probed the port, as
+/// `akrida doctor` and load balancers do; some load balancers reset the connection.
 async fn hangs_up(tcp: &TcpStream) -> io::Result<bool> {
     match tcp.peek(&mut [0]).await {
         Err(error) if error.kind() == io::ErrorKind::ConnectionReset => Ok(true),
@@ -247,7 +247,7 @@ impl Admission {
         });
     }
 
-    /// `claimed` is who the caller says that it is, as soon as it has said so.
+    /// `claimed` is set to the identity that the caller claims, as soon as it is received.
     async fn let_in(&self, tcp: TcpStream, claimed: &mut Option<String>) -> Result<(), LinkError> {
         if hangs_up(&tcp).await? {
             return Ok(());

@@ -22,14 +22,14 @@ use crate::error::LinkError;
 use crate::queue::{FrameQueue, FrameSender, queue};
 use crate::{Attach, Detach, Downlink, Uplink, counters};
 
-/// Who is told of workers and of what they say.
+/// The recipients of workers' link events and messages.
 #[derive(Clone, Debug)]
 pub struct Attachments {
-    /// Hears of a link that came up.
+    /// Notified when a link comes up.
     pub attach: Recipient<Attach>,
-    /// Hears of its end.
+    /// Notified when a link closes.
     pub detach: Recipient<Detach>,
-    /// Takes what workers say. A worker's next message is read when this one has been taken.
+    /// Receives workers' messages. A worker's next message is read only after the previous one was accepted.
     pub uplink: Recipient<Uplink>,
 }
 
@@ -132,9 +132,9 @@ async fn serve(
     counters::ended(&ended);
     match ended {
         LinkError::Closed if died => tracing::info!(worker = %id, "worker has left"),
-        // This master ends, and says so itself: not once more for each worker.
+        // This master is shutting down and logs that once, not for each worker.
         LinkError::Finished => tracing::debug!(worker = %id, "link to worker is closed"),
-        // A worker says goodbye to its leader alone, and closes its links to all. The leader warns of those that it loses.
+        // A worker sends `Goodbye` only to its leader, but closes all its links. The leader warns about lost workers.
         LinkError::Closed => tracing::info!(worker = %id, "worker has closed its link"),
         error => tracing::warn!(worker = %id, %error, "link to worker has ended"),
     }
@@ -156,8 +156,8 @@ async fn turns_out_to_be_strange(mut own: watch::Receiver<PeerHello>, cluster: O
     }
 }
 
-/// Delivers what the worker says, at the pace of the receiver. Statistics in another's name are not taken. `goodbye` turns
-/// true when it says so.
+/// Delivers the worker's messages at the receiver's pace. Drops statistics that carry another worker's id. Sets
+/// `goodbye` when the worker sends `Goodbye`.
 async fn receive(
     mut reader: FrameReader,
     giver: &ChunkSender,

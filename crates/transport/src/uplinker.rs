@@ -8,14 +8,14 @@ use akrida_wire::frame::FrameKind;
 use crate::queue::FrameSender;
 use crate::{SendToMaster, limits};
 
-/// Takes what the worker says on one connection. A message for a connection that has ended goes nowhere: what matters is
-/// said again on the next.
+/// Queues the worker's messages for one connection. A message for a closed connection is dropped: important ones are
+/// resent on the next connection.
 pub(super) struct Uplinker {
     queue: FrameSender,
     protocol: u8,
 }
 
-/// Answered when everything that was said before is queued.
+/// Answered when all earlier messages are queued.
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "()")]
 pub(super) struct Flush;

@@ -11,6 +11,6 @@ pub(crate) enum Flow {
     Interrupt,
     /// A `stop_user` step ends the user.
     StopUser,
-    /// The user was told to stop.
+    /// The user was ordered to stop.
     Cut,
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Time that requests in flight get to end once their user was told to stop without a stop timeout.
+/// Grace period for in-flight requests when their user is stopped without a stop timeout.
 pub const STOP_GRACE: Duration = Duration::from_secs(1);
 
 /// Mean pause of a user whose request this machine could not make (no file handles, no ports).

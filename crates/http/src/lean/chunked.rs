@@ -42,7 +42,7 @@ impl Chunked {
     /// taken or the body is at its end.
     ///
     /// # Errors
-    /// When it is no chunked body, or a line is longer than anybody needs.
+    /// When the input is not a valid chunked body, or a line exceeds the length limit.
     pub(crate) fn next<'a>(&mut self, input: &mut &'a [u8]) -> Result<Option<&'a [u8]>, HttpError> {
         while self.state != State::Done {
             if self.state == State::Data {

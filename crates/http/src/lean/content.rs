@@ -29,7 +29,7 @@ impl Content {
         Self { bytes_max: limits::BODY_KEPT_BYTES_MAX, bytes: Vec::with_capacity(room as usize), cut: false }
     }
 
-    /// Whether nobody asked for the body, and its start is kept only for a sample.
+    /// Whether the caller did not request the body, and its start is kept only for a sample.
     #[inline]
     pub(crate) fn is_excerpt(&self) -> bool {
         self.bytes_max == EXCERPT_BYTES_MAX

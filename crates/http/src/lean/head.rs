@@ -1,4 +1,4 @@
-//! Status line and headers, and what they say about the body and the connection.
+//! Parses the status line and headers, and derives the body's framing and whether the connection stays open.
 
 use memchr::memchr;
 
@@ -32,7 +32,7 @@ pub(crate) enum Framing {
     UntilClose,
 }
 
-/// What the headers say that matters here.
+/// The header values that the client itself needs.
 #[derive(Default)]
 struct Fields {
     length: Option<u64>,
@@ -81,7 +81,7 @@ pub(crate) fn parse(bytes: &[u8], answers_head: bool) -> Result<Option<Head>, Ht
     // A length has no place beside chunks, nor have chunks in version 1.0. Browsers, curl and Python read such a body all
     // the same, and what comes behind it is not to be trusted (RFC 9112, section 6.3).
     let is_faulty = fields.transfer.is_some() && (fields.length.is_some() || minor == 0 || fields.is_chunked_twice);
-    // Nobody reads the body that a 204 must not have: it would be taken for the next response.
+    // A 204 must not have a body. The client does not read one, so it would be mistaken for the next response.
     let has_stray_body = status == 204 && (fields.transfer.is_some() || fields.length.is_some_and(|length| length > 0));
     let stays_open = !fields.close && (minor > 0 || fields.keep_alive);
     Ok(Some(Head {

@@ -1,5 +1,5 @@
-//! Heads that were read before. A server says the same over and over, except for the date once a second: then a head is
-//! compared with one that is known, byte for byte, and not read again.
+//! Caches parsed response heads. A server repeats the same head, except for the date, which changes once a second. A
+//! head that equals a cached one byte for byte is not parsed again.
 
 use super::head::{self, Head};
 use super::header_block::HeaderBlock;

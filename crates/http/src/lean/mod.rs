@@ -3,7 +3,7 @@
 //! - [`wire`]: writes a request and reads a response on a connection
 //! - [`request_bytes`]: a request as bytes
 //! - [`reader`]: bytes as a response, whatever pieces they come in; it has no socket and no clock. Its parts: [`head`]
-//!   (status line, headers, and what they say about the body), [`known_heads`], [`chunked`], [`content`] (what
+//!   (status line, headers, and the body's framing), [`known_heads`], [`chunked`], [`content`] (what
 //!   is kept of the body)
 //! - [`header_block`]: headers that are looked up in the bytes they came in
 //! - [`idle`]: connections that wait for the next request
@@ -44,7 +44,7 @@ impl LeanTransport {
         Self { connector, idle: RefCell::default() }
     }
 
-    /// An idle connection to the server, if there is one that can be used. Tells the meter that an exchange begins.
+    /// An idle connection to the server, if a usable one exists. Notifies the meter that an exchange begins.
     pub(super) fn kept_connection(&self, target: &Target) -> Option<Box<Connection>> {
         let UserConnector { meter, rules, .. } = &self.connector;
         let kept = self.idle.borrow_mut().take(target, rules);
@@ -66,7 +66,7 @@ impl Transport for LeanTransport {
         // Owned by this future until the response is complete: dropped with it, the connection closes.
         let connection = match self.kept_connection(exchange.target) {
             Some(kept) => kept,
-            // Boxed: name look-up and handshake need several times the room of everything else, and only now and then.
+            // Boxed: DNS lookup and handshake need several times the memory of everything else, and only occasionally.
             None => Box::pin(self.new_connection(exchange.target)).await?,
         };
         self.exchange_on(connection, exchange).await

@@ -20,11 +20,11 @@ pub(super) struct ResponseReader<'k> {
     keep_body: bool,
     /// Bytes of a head that is not complete, at most `limits::RESPONSE_HEAD_BYTES_MAX` and one read.
     unfinished: Vec<u8>,
-    /// How long the unfinished head is to be before another look is worth it: a head that comes byte by byte is read a
-    /// few times and not once a byte.
+    /// The length that the incomplete head must reach before it is parsed again. A head that arrives byte by byte is
+    /// thus parsed a few times, not once per byte.
     look_again_at: usize,
     interim: u32,
-    /// Once the response is complete: whether bytes followed that nobody asked for.
+    /// Once the response is complete: whether unsolicited bytes followed it.
     surplus: Option<bool>,
     body: Option<Body>,
 }
@@ -57,7 +57,7 @@ pub(super) enum Progress {
     /// More bytes are needed.
     Partial,
     Complete {
-        /// Whether bytes followed that nobody asked for.
+        /// Whether unsolicited bytes followed the response.
         surplus: bool,
     },
 }
@@ -111,7 +111,7 @@ impl<'k> ResponseReader<'k> {
         }
     }
 
-    /// Once the response is complete: whether bytes followed that nobody asked for.
+    /// Once the response is complete: whether unsolicited bytes followed it.
     pub(super) fn surplus(&self) -> Option<bool> {
         self.surplus
     }
@@ -145,7 +145,7 @@ impl<'k> ResponseReader<'k> {
             };
             let rest = &bytes[head.bytes..];
             match head.status {
-                // Nobody asked for another protocol.
+                // The client did not request a protocol upgrade.
                 101 => return Err(ResponseDefect::UnrequestedUpgrade.into()),
                 100..=199 => {
                     self.interim += 1;

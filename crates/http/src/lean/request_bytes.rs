@@ -14,7 +14,7 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
     let host = exchange.target.host_header().as_bytes();
     out.extend_from_slice(exchange.method.as_str().as_bytes());
     out.push(b' ');
-    // A proxy is told the server as well (RFC 9112, section 3.2.2).
+    // A request to a proxy uses the absolute form (RFC 9112, section 3.2.2).
     if exchange.proxy.is_some() {
         out.extend_from_slice(b"http://");
         out.extend_from_slice(host);
@@ -31,7 +31,7 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
     for (name, value) in exchange.headers() {
         let value = value.as_bytes();
         if *name == CONNECTION {
-            // Whether the connection stays open is decided here; a request to close it is heard.
+            // The client writes `Connection` itself, but honours a request's `close`.
             close |= value.eq_ignore_ascii_case(b"close");
         } else if exchange.cookie.is_some() && *name == COOKIE {
             if let Some(cookies) = jar.take() {

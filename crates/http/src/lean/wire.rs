@@ -1,4 +1,4 @@
-//! Writes a request and reads a response on a connection, and tells the [`Meter`] about it.
+//! Writes a request and reads a response on a connection, and reports both to the [`Meter`].
 
 pub(crate) mod streamed;
 
@@ -51,7 +51,7 @@ impl fmt::Debug for Scratch {
     }
 }
 
-/// Whether something came on an idle connection, be it its end. Costs a system call only if the event loop says so.
+/// Whether an idle connection has received data or EOF. Costs a system call only if the event loop reports readiness.
 pub(crate) fn has_input(stream: &mut Stream) -> bool {
     let mut byte = [0];
     if let Stream::Plain(tcp) = stream {
@@ -85,7 +85,7 @@ pub(super) async fn converse(
     Ok(Received { reusable: received.reusable && reusable, ..received })
 }
 
-/// Reads the rest of a response, of which these bytes have come already. The meter is not told.
+/// Reads the rest of a response that starts with `begun`. Does not report to the meter.
 ///
 /// # Errors
 /// When it is no valid response, or ends early.

@@ -1,4 +1,4 @@
-//! Finds the end of a response in its bytes, and tells whether it is so regular that every parser reads it alike.
+//! Finds the end of a response in its bytes, and checks whether it is regular enough that all parsers agree on it.
 
 use memchr::{memchr, memchr_iter};
 
@@ -17,7 +17,7 @@ pub(super) enum Progress {
     /// More bytes belong to it.
     Partial,
     Complete,
-    /// Its end cannot be told: the caller's parser has to decide.
+    /// The response's end cannot be determined: the caller's parser has to decide.
     Unknown,
 }
 

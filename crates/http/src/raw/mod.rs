@@ -53,7 +53,7 @@ pub struct RawNetwork {
 }
 
 impl RawNetwork {
-    /// Without a policy, each connection looks its name up and tries the addresses in the resolver's order.
+    /// Without a policy, each connection resolves its name and tries the addresses in the resolver's order.
     #[must_use]
     pub fn new(dns: Option<DnsPolicy>, pinned: Arc<[PinnedAddresses]>) -> Self {
         let resolver = Resolver::new(dns, KnownAddresses::default(), limits::RESOLVED_NAMES_MAX);

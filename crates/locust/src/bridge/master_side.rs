@@ -42,7 +42,7 @@ impl MasterSide {
 }
 
 impl Bridge {
-    /// Tells the master side which processes there are, and when all of them are ready.
+    /// Notifies the master side of the current processes, and again when all of them are ready.
     pub(super) fn announce_processes(&mut self) {
         let now = self.now();
         let Some(MasterSide { relay, .. }) = &mut self.master_side else { return };

@@ -51,13 +51,13 @@ pub struct StartProcesses {
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "Result<(), Arc<str>>")]
 pub struct Begin {
-    /// What the processes are told of it.
+    /// The run's settings, as sent to the processes.
     pub run: Run,
     /// When all users of the run exist.
     pub spawned: Spawned,
     /// How many there must be.
     pub processes: usize,
-    /// Who is told when all of them have quit that were started for the run.
+    /// Notified when all processes that were started for the run have quit.
     pub exhausted: ExhaustedNotice,
     /// Takes warnings for the run.
     pub warnings: Recipient<RunWarning>,
@@ -183,7 +183,7 @@ impl Handler<SetClock> for Bridge {
         if is_open {
             self.session.start_without_users(self.now());
         }
-        // The last of them are told to the processes a little later.
+        // The spawn command for the last users reaches the processes a little later.
         let at = clock.instant_of(at_us) + 2 * limits::SPAWN_EVERY;
         let at = at.saturating_duration_since(self.began);
         match &self.master_side {
@@ -265,7 +265,7 @@ impl Handler<Dismiss> for Bridge {
 fn done(waited: Option<oneshot::Receiver<Result<(), Arc<str>>>>) -> ResponseFuture<()> {
     Box::pin(async move {
         if let Some(waited) = waited {
-            // The actor that would tell it is gone, and the processes with it.
+            // An error means that the actor is gone, and the processes with it.
             let _ = waited.await;
         }
     })

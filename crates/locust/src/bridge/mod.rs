@@ -1,7 +1,7 @@
 //! The actor between a worker and its Locust processes: gives the session its time and its messages, and executes what
 //! it decides.
 //!
-//! - [`messages`]: what the worker tells it
+//! - [`messages`]: the worker's commands to the bridge
 //! - `master_side`: exchanges messages with the master-side code of the run; `relay`: its decisions
 //! - `processes`: Locust processes of its own, started again when they die in the middle of a run
 
@@ -55,10 +55,10 @@ pub struct Bridge {
     warnings: Option<(RunId, Recipient<RunWarning>)>,
     /// Of the run, if the processes are our own.
     capture: Arc<RunCapture>,
-    /// The resets of the statistics that they were told of.
+    /// The number of statistics resets that were sent to the processes.
     resets: u32,
     spawned: Spawned,
-    /// Who is to be told once the code of the locustfile has ended the run.
+    /// Notified once the locustfile's code has ended the run.
     exhausted: Option<ExhaustedNotice>,
     waiting: Vec<Waiter>,
     timer: Option<SpawnHandle>,
@@ -232,7 +232,7 @@ impl Bridge {
         let now = self.now();
         for waiting in std::mem::take(&mut self.waiting) {
             match self.outcome(&waiting, now) {
-                // Nobody may be left who wants to know.
+                // The caller may have stopped waiting.
                 Some(outcome) => {
                     if waiting.what == Awaited::Over {
                         (self.master_side, self.warnings) = (None, None);
@@ -304,7 +304,7 @@ impl Handler<Event> for Bridge {
                     self.capture.submit(&captured.log_and_convert(&self.capture, self.clock.now_us()));
                 }
                 Ok(FromWorker::Other(kind)) => {
-                    // These may come by the thousand, and change nothing that `go_on` looks at.
+                    // These may arrive by the thousand, and change nothing that `go_on` checks.
                     self.relay_custom_message(&kind, body.to_vec());
                     return self.flush(context);
                 }

@@ -17,7 +17,7 @@ pub(super) struct Relay {
     epoch: u64,
     stream: Stream,
     received_at: Duration,
-    /// The processes that the host was told of, with their numbers.
+    /// The processes that were announced to the host, with their indexes.
     announced: BTreeMap<Arc<str>, Option<u32>>,
     ready_at: Option<Duration>,
     is_synced: bool,
@@ -29,7 +29,8 @@ impl Relay {
         self.stream.push(message)
     }
 
-    /// Queues a message that Locust sends by itself, unless the host is far behind. It gets the merged figures at the end.
+    /// Queues a message that Locust sends by itself, unless the host is far behind. The host still gets the merged
+    /// statistics at the end.
     pub(super) fn push_report(&mut self, message: &[u8]) {
         if self.stream.buffered_bytes() + message.len() <= limits::RELAYED_REPORT_BACKLOG_BYTES_MAX {
             self.push_state(message.to_vec());
@@ -41,7 +42,7 @@ impl Relay {
         let _ = self.stream.push(message);
     }
 
-    /// Tells the host which processes have come and gone.
+    /// Notifies the host of processes that have joined or left.
     pub(super) fn announce<'a>(&mut self, members: impl Iterator<Item = (&'a Arc<str>, Option<u32>)>) {
         let members: BTreeMap<_, _> = members.map(|(node, index)| (Arc::clone(node), index)).collect();
         let gone = self.announced.keys().filter(|node| !members.contains_key(*node));
@@ -57,7 +58,7 @@ impl Relay {
         self.announced.remove(node);
     }
 
-    /// Tells the host, once, that all processes are ready.
+    /// Notifies the host, once, that all processes are ready.
     pub(super) fn announce_ready(&mut self, now: Duration) {
         if self.ready_at.is_none() {
             self.ready_at = Some(now);

@@ -13,7 +13,7 @@ pub struct ClientOptions {
     pub is_stock: bool,
     /// The hosts that requests may go to; any if there is no list.
     pub allowed: Option<Arc<[AllowedHost]>>,
-    /// When names are looked up; for each connection if `None`.
+    /// When names are resolved; for each connection if `None`.
     pub dns: Option<DnsPolicy>,
     /// Servers whose addresses are given.
     pub pinned: Arc<[PinnedAddresses]>,

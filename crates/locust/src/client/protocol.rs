@@ -23,7 +23,7 @@ pub(super) type Bodies = [Option<Rc<LargeBody>>; limits::CLIENT_BODIES_MAX + 1];
 /// What Python wants of a connection.
 #[derive(Debug, PartialEq)]
 pub(super) enum Command {
-    /// Says where it leads. No reply.
+    /// Sets the connection's server. No reply.
     Define(Server),
     Perform(Operation, Timeouts),
     /// Ends it. An operation under way gets its reply at once.

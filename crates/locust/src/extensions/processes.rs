@@ -82,7 +82,7 @@ impl Processes {
         }
     }
 
-    /// Tells all processes that no arrival is left.
+    /// Notifies all processes that no arrivals are left.
     pub(super) fn finish(&self) {
         self.table().processes.values().for_each(|process| process.outbox.send(ToProcess::Finish {}));
     }

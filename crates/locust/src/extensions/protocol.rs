@@ -14,7 +14,7 @@ pub(crate) struct LinkOptions {
     pub(crate) is_open: bool,
 }
 
-/// What a process is told.
+/// A message to a process.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum ToProcess {

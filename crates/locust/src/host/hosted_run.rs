@@ -64,7 +64,7 @@ struct Forwarded {
 pub(super) struct HostedRun {
     pub(super) session: HostSession,
     pub(super) standing: Standing,
-    /// Whether the leader has said that it has no such hosted run.
+    /// Whether the leader has reported that it has no such hosted run.
     pub(super) is_unknown: bool,
     role: Role,
     setup: RunSetup,

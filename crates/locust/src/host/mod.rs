@@ -31,7 +31,7 @@ use crate::extensions::LinkOptions;
 use crate::limits;
 use crate::python::controller::Controller;
 
-/// The merged figures of a run so far: `report` as a Locust worker sends it, and `exceptions` as Locust's page has them.
+/// Reads a run's merged statistics so far: `report` in a Locust worker's format, `exceptions` as in Locust's web UI.
 pub type ReadFigures = Box<dyn Fn() -> Option<Value> + Send>;
 
 /// A handle to a host. The process is killed when the last handle is dropped.

@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::extensions::LinkOptions;
 use crate::python::outline::Outline;
 
-/// What a controller is told.
+/// A command to a controller.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Command {
@@ -37,7 +37,7 @@ pub(crate) enum Command {
     Reset,
     /// The run stops.
     Stop,
-    /// The run has ended with these figures. `is_unhosted` if this process had no part in it. Answered by `Ended`.
+    /// The run has ended with these statistics. `is_unhosted` if this process had no part in it. Answered by `Ended`.
     End { figures: Option<Value>, is_unhosted: bool },
     /// Fire `quitting` and `quit`. Answered by `Exit`.
     Quit,
@@ -49,7 +49,7 @@ pub(crate) enum Command {
     },
 }
 
-/// What a controller says.
+/// A message from a controller.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Event {

@@ -48,7 +48,7 @@ struct ProcessState {
     /// `None` once it has exited.
     connection: Option<Connection>,
     is_initialized: bool,
-    /// The exit code that its code has chosen, or none, once it has said so.
+    /// Set once the process has reported: the exit code that the locustfile's code chose, if any.
     exit: Option<Option<u8>>,
 }
 

@@ -10,16 +10,16 @@ use serde_json::Value;
 
 use crate::samples::Captured;
 
-/// What a worker says.
+/// A message from a Locust worker.
 #[derive(Clone, Debug, PartialEq)]
 pub enum FromWorker {
-    /// It can take users: said at its start until it is answered, and after each stop.
+    /// The worker can take users. Sent at startup until it is acknowledged, and after each stop.
     ClientReady(Program),
-    /// It lives.
+    /// The worker is alive.
     Heartbeat(Vitals),
     /// What was measured since the last report, and which users it has.
     Stats(Box<Report>),
-    /// It has heard of a change of its users.
+    /// The worker has received a spawn command.
     Spawning,
     /// It has made that change.
     SpawningComplete(UserCounts),
@@ -31,26 +31,26 @@ pub enum FromWorker {
     Quit,
     /// It wants the locustfile.
     Locustfile,
-    /// The last lines of its log, those that it has told before included.
+    /// The last lines of the worker's log, including lines that it has sent before.
     Logs(Vec<String>),
-    /// Its number among the processes of all workers: told by workers that we start.
+    /// The process's index among the processes of all workers. Sent by workers that we start.
     Index(u32),
-    /// A warning for the run: told by workers that we start.
+    /// A warning for the run. Sent by workers that we start.
     Warning(String),
-    /// Samples and lines of the request log: told by workers that we start.
+    /// Samples and lines of the request log. Sent by workers that we start.
     Captured(Box<Captured>),
-    /// Something else, which the code of a locustfile says.
+    /// A custom message from the locustfile's code.
     Other(String),
 }
 
 /// Which program a worker is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Program {
-    /// Locust, which tells its version.
+    /// Locust, which reports its version.
     #[default]
     Locust,
-    /// Another one, such as boomer. It runs its own tasks whatever the user classes are, and reports nothing any more once
-    /// it was told to stop.
+    /// Another program, such as boomer. It runs its own tasks regardless of the user classes, and sends no more reports
+    /// after a stop command.
     Other,
 }
 
@@ -89,13 +89,13 @@ pub struct Report {
     pub stats: Vec<Entry>,
     /// By an id of no further meaning.
     pub errors: BTreeMap<String, Failure>,
-    /// Those of `response_times` that belong to failed requests, by name and method: told by workers that we start.
+    /// The `response_times` of failed requests, by name and method. Sent by workers that we start.
     pub failed_response_times: Option<Vec<FailedTimes>>,
-    /// The digits to which response times were rounded: told by workers that we start, if it is not as Locust does it.
+    /// The digits to which response times were rounded. Sent by workers that we start, if not Locust's rounding.
     pub response_time_digits: Option<u8>,
-    /// Time since the report before it: told by workers that we start.
+    /// Time since the previous report. Sent by workers that we start.
     pub seconds_since_report: Option<f64>,
-    /// The users that exist, by class; `None` if the worker does not say.
+    /// The current users by class; `None` if the worker does not report them.
     pub user_classes_count: Option<BTreeMap<String, u64>>,
     /// Requests on the wire, redirects and retries included; `None` for one for each request. This key and the following
     /// ones come from workers that we start. Their prefix keeps them apart from the keys that a locustfile adds.
@@ -211,7 +211,7 @@ struct Logs {
     logs: Vec<String>,
 }
 
-/// What is said in place of a version: others than Locust say -1, so that Locust's masters look at none.
+/// A worker's version field. Programs other than Locust send -1, so that Locust's masters skip the version check.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Version {
@@ -219,7 +219,7 @@ enum Version {
     Text(IgnoredAny),
 }
 
-/// What is said in place of a name: the code of a locustfile may give a value of any type for it.
+/// A name field, for which a locustfile's code may pass a value of any type.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Name {
@@ -241,7 +241,7 @@ impl<'de> Deserialize<'de> for FromWorker {
     }
 }
 
-/// Type, data and node id, of which the first says what the second is.
+/// A message's type, data and node id. The type determines how the data is decoded.
 struct Parts;
 
 impl<'de> Visitor<'de> for Parts {
@@ -277,7 +277,7 @@ impl<'de> Visitor<'de> for Parts {
                 }
             }
         };
-        // Who says it is known from its connection.
+        // Skip the node id: the connection identifies the sender.
         while parts.next_element::<IgnoredAny>()?.is_some() {}
         Ok(said)
     }

@@ -1,8 +1,8 @@
 //! The messages between Locust's masters and workers: arrays of type, data and node id in MessagePack.
 //!
-//! - [`from_worker`]: what workers say
-//! - [`to_worker`]: what masters say
-//! - [`relayed`]: what a bridge and master-side code say to each other
+//! - [`from_worker`]: messages that workers send
+//! - [`to_worker`]: messages that masters send
+//! - [`relayed`]: messages between a bridge and master-side code
 
 pub mod from_worker;
 pub mod relayed;

@@ -13,7 +13,7 @@ use super::to_worker::message;
 /// What the names of our own messages begin with.
 const OURS: &str = "akrida_";
 
-/// A process says that its users have stopped at the end of the run.
+/// A process reports that its users have stopped at the end of the run.
 pub const USERS_STOPPED: &str = "akrida_users_stopped";
 
 /// What Locust's workers send by themselves, and send again.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::Serialize;
 use serde_json::Value;
 
-/// What a master says.
+/// A message from the master to a Locust worker.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ToWorker {
     /// The worker is known.
@@ -14,11 +14,11 @@ pub enum ToWorker {
         /// Its number.
         index: u32,
     },
-    /// The worker was heard. Without this it ends after a minute.
+    /// Acknowledges a worker's heartbeat. Without it the worker exits after a minute.
     Heartbeat,
     /// The users that the worker is to have.
     Spawn(Spawn),
-    /// A user class is otherwise than the locustfile says.
+    /// Overrides the locustfile's settings of a user class.
     UpdateUserClass(ClassChange),
     /// All users of a run have started.
     SpawningComplete { user_count: u64 },
@@ -32,8 +32,8 @@ pub enum ToWorker {
     Locustfile(Locustfile),
 }
 
-/// The users that a worker is to have. None of the keys may be missing, and all classes must be known to the worker, or
-/// it hears nothing more.
+/// The users that a worker should run. All keys must be present and the worker must know all classes, or it stops
+/// processing messages.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Spawn {
     /// Seconds since 1970. A worker obeys only if it is more than the last time.
@@ -44,7 +44,7 @@ pub struct Spawn {
     pub host: Option<Arc<str>>,
     /// How long tasks may take to end when their user is stopped, in seconds.
     pub stop_timeout: f64,
-    /// Options that the code of the locustfile may look at, and `tags` and `exclude_tags`.
+    /// Options that the locustfile's code may read, plus `tags` and `exclude_tags`.
     pub parsed_options: BTreeMap<String, Value>,
 }
 

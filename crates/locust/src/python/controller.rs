@@ -104,7 +104,7 @@ impl Controller {
     pub fn init(&mut self, settings: &Settings) -> Result<(), RuntimeError> {
         let mut command = BytesMut::new();
         frames::put_control(&mut command, &Command::Init(settings.clone()));
-        // This fails only if the process has exited, which the answer tells.
+        // This fails only if the process has exited, which `next_answer` reports.
         let _ = self.process.socket.write_all(&command);
         let (reason, exit_code) = match self.next_answer() {
             Ok(Event::Outline(outline)) => {

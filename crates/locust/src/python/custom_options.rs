@@ -51,8 +51,8 @@ pub enum OptionError {
 }
 
 impl Outline {
-    /// Gives options other values, as the texts of a form say them: several for a list. Each value keeps its type, and an
-    /// empty text changes only what is a text and no secret.
+    /// Sets options from the strings of a form: several strings for a list. Each value keeps its type, and an empty
+    /// string changes only a string option that is not a secret.
     ///
     /// # Errors
     /// If there is no such option, or it does not take such a value.
@@ -185,7 +185,7 @@ mod tests {
         assert_eq!(changed.ok(), Some(json!(["a, b", "c"])));
     }
 
-    /// What a field says that is empty.
+    /// The value of an empty form field.
     const NOTHING: &[&str] = &[""];
 
     #[test]

@@ -30,8 +30,8 @@ fn row_of(feeder: &Feeder, draw: u64) -> Option<Row> {
 }
 
 impl Controller {
-    /// Runs one user of a class after `init`, until the process exits. With a run time the user lives as in a run of that
-    /// length; without one it runs each task once.
+    /// Runs one user of a class after `init`, until the process exits. With a run time the user behaves as in a run of
+    /// that length; without one it runs each task once.
     pub fn debug(
         mut self,
         settings: Settings,
@@ -83,7 +83,7 @@ impl Controller {
     fn send_command(&mut self, command: &impl Serialize) {
         let mut frame = BytesMut::new();
         frames::put_control(&mut frame, command);
-        // This fails only if the process has exited, which the next read tells.
+        // This fails only if the process has exited, which the next read detects.
         let _ = self.process.socket.write_all(&frame);
     }
 }

@@ -6,13 +6,13 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Longest first line of a script that is looked at; the system takes less.
+/// How much of a script's first line is read. The system's own limit is lower.
 const FIRST_LINE_BYTES_MAX: u64 = 4_096;
 
 /// Exits with 0 if Locust is installed, without the second that importing it takes.
 const HAS_LOCUST: &str = "import importlib.util, sys; sys.exit(importlib.util.find_spec('locust') is None)";
 
-/// Where Python may be, as the environment of this process tells.
+/// Where to search for Python, according to this process's environment.
 #[derive(Clone, Debug, Default)]
 pub struct SearchPaths {
     /// What was asked for: a program, or the directory of a virtual environment.
@@ -79,7 +79,7 @@ fn in_environment(directory: &Path) -> PathBuf {
 fn python_of_installation(program: &Path) -> Option<PathBuf> {
     let program = program.canonicalize().ok()?;
     let bin = program.parent()?;
-    // After `pip install --user`, only the scripts in this directory tell which Python it belongs to.
+    // After `pip install --user`, only the scripts in this directory identify the Python that it belongs to.
     let of_locust = || interpreter_of(&bin.join("locust"));
     let beside = || ["python", "python3"].into_iter().map(|name| bin.join(name)).find(|python| python.is_file());
     has_wheel(bin.parent()?).then(|| of_locust().or_else(beside))?

@@ -1,4 +1,4 @@
-//! Load shapes of a locustfile: how much load they want, which one runs, and for which options what they said holds.
+//! A locustfile's load shapes: their stages, which shape runs, and the options for which the stages are valid.
 
 use std::collections::BTreeMap;
 
@@ -12,9 +12,9 @@ use super::outline::Outline;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Shape {
-    /// The name of the class that says so.
+    /// The name of the shape's class.
     pub name: String,
-    /// What it says, one after the other.
+    /// The stages that it returned, in order.
     pub stages: Vec<ShapeStage>,
     /// Why it cannot be evaluated in advance. Then it needs a live master side.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -23,9 +23,9 @@ pub struct Shape {
     pub is_broken: bool,
     /// Whether it would have gone on when the run was over.
     pub is_cut: bool,
-    /// Whether it says of itself that it heeds the users, the spawn rate and the run time that are asked for.
+    /// Whether the shape declares that it honours the requested users, spawn rate and run time.
     pub uses_common_options: bool,
-    /// The options that it looked at, with their values: with these it says the same again.
+    /// The options that the shape read, with their values. The same values yield the same stages.
     pub seen: BTreeMap<String, Value>,
 }
 
@@ -52,7 +52,7 @@ pub struct UnknownShape {
 }
 
 impl Outline {
-    /// Leaves the load shape that runs: the one of this name, none for [`NO_SHAPE`], and the first one if nobody chose.
+    /// Keeps only the load shape that runs: the named one, none for [`NO_SHAPE`], or the first if no name is given.
     ///
     /// # Errors
     /// If there is no such shape.
@@ -105,7 +105,7 @@ impl Shape {
         self.is_cut && !self.uses_common_options && !self.seen.contains_key("run_time")
     }
 
-    /// Whether what it said holds for a run with these options that lasts so many seconds, or until it is stopped.
+    /// Whether the stages are valid for a run with these options that lasts `run_time` seconds, or until it is stopped.
     #[must_use]
     pub fn holds_for(&self, options: &BTreeMap<String, Value>, run_time: Option<u64>) -> bool {
         let looked_at: u64 = self.stages.iter().filter_map(|stage| stage.seconds).sum();

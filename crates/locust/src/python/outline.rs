@@ -16,7 +16,7 @@ pub struct Outline {
     pub version: String,
     /// The user classes, in the order of the file.
     pub classes: Vec<Class>,
-    /// Its load shapes, of which the first one runs. None does if there are none, or in a run for which nobody wants any.
+    /// Its load shapes, of which the first runs. Empty if the file has none, or the run uses none.
     #[serde(default)]
     pub shapes: Vec<Shape>,
     /// The values of the options that it adds.
@@ -24,7 +24,7 @@ pub struct Outline {
     pub options: BTreeMap<String, Value>,
     #[serde(default)]
     pub own_options: Vec<CustomOption>,
-    /// The arguments that say so: each of its processes is started with them.
+    /// The arguments that set these options. Each of the locustfile's processes is started with them.
     #[serde(default)]
     pub arguments: Vec<String>,
     /// The names of the contested options that it or a plugin defines, such as `--project` or `-i`. They are among the
@@ -137,12 +137,12 @@ pub struct Task {
 /// What is asked of a locustfile.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct OutlineRequest {
-    /// Options that the locustfile adds, with their values, and user classes that may stand among them. `None` if nobody
-    /// says any yet, so that none can be missing.
+    /// Options that the locustfile adds, with their values, and any user classes among them. `None` if no arguments are
+    /// specified yet, so that none can be missing.
     pub arguments: Option<Vec<String>>,
     /// Further options, each with its words, that count only if the locustfile or a plugin defines their name.
     pub contested: Vec<Vec<String>>,
-    /// The options of the run, by Locust's names: load shapes may look at them, and tags choose the tasks.
+    /// The run's options, under Locust's names: load shapes may read them, and tags select the tasks.
     pub options: BTreeMap<String, Value>,
     /// So much of a load shape without a run time is evaluated, in seconds.
     pub seconds_max: u64,
@@ -181,7 +181,7 @@ pub enum OutlineError {
     Broken {
         /// The locustfile.
         file: String,
-        /// What Python says.
+        /// Python's error message.
         reason: String,
     },
 }

@@ -1,4 +1,4 @@
-//! The output of a process: its lines are logged, and the last ones are kept to say why it failed.
+//! The output of a process: its lines are logged, and the last ones are kept to explain a failure.
 
 use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read};

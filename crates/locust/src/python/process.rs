@@ -19,7 +19,7 @@ use super::{frames, sources};
 use crate::client::{ClientOptions, ClientThread};
 use crate::limits;
 
-/// How often it is looked whether a process has ended.
+/// How often to poll whether a process has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 const BOOTSTRAP: &str = include_str!("../../python/bootstrap.py");
@@ -27,8 +27,8 @@ const BOOTSTRAP: &str = include_str!("../../python/bootstrap.py");
 /// The package `akrida`, which locustfiles may import.
 const PUBLIC: &str = include_str!("../../python/akrida/__init__.py");
 
-/// Variables that tell Locust what Akrida has read already, and that a worker would take for its own. Those of the load are
-/// left to the code of the locustfile, and `arguments.py` keeps them from Locust.
+/// Environment variables for Locust settings that Akrida has read already, and that a worker would apply to itself.
+/// Variables that define the load stay visible to the locustfile's code; `arguments.py` hides them from Locust.
 const SETTINGS: [&str; 22] = [
     "LOCUST_AUTOQUIT",
     "LOCUST_AUTOSTART",
@@ -133,7 +133,7 @@ impl Process {
     }
 }
 
-/// Takes away what would tell Locust to be something else, and what is for us alone.
+/// Removes the environment variables that would change Locust's role, and those meant only for Akrida.
 fn without_settings(command: &mut Command) -> &mut Command {
     SETTINGS.iter().for_each(|name| _ = command.env_remove(name));
     remove_own_variables(command);
@@ -141,7 +141,7 @@ fn without_settings(command: &mut Command) -> &mut Command {
     command.env("PYTHONUNBUFFERED", "1")
 }
 
-/// Waits for the end of a process, and kills it when nobody wants it any more.
+/// Waits for a process to exit, and kills it once its owner no longer needs it.
 fn wait(child: &mut Child, killed: &mpsc::Receiver<()>) -> io::Result<ExitStatus> {
     loop {
         if let Some(status) = child.try_wait()? {

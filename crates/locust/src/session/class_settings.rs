@@ -1,5 +1,5 @@
-//! Where the users of a class send their requests and which tasks they have, and what of that a Locust process is told. It
-//! keeps that for all its runs.
+//! The host and tasks of each user class, and which of these settings to send to a Locust process. The process keeps
+//! them across runs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,8 +28,8 @@ pub struct ClassSettings {
     pub attributes: BTreeMap<String, Value>,
 }
 
-/// The host that all these classes have, if the operator asked for one. Only of such a host does Locust tell the code
-/// of a locustfile, and it gives it to each class.
+/// The host that all these classes share, if the operator specified one. Locust exposes only such a host to the
+/// locustfile's code, and assigns it to every class.
 #[must_use]
 pub fn common_host(classes: &[ClassSettings]) -> Option<Arc<str>> {
     let first = classes.first()?.host.as_deref()?;
@@ -42,7 +42,7 @@ pub fn common_host(classes: &[ClassSettings]) -> Option<Arc<str>> {
 pub(super) struct Past {
     /// Whether it served some behind another bridge.
     pub(super) is_unknown: bool,
-    /// Whether it was told hosts.
+    /// Whether hosts were sent to the process.
     has_hosts: bool,
     /// Whether it may lack tasks at its classes.
     lacks_tasks: bool,
@@ -51,7 +51,7 @@ pub(super) struct Past {
 }
 
 impl Past {
-    /// What it is told of the classes of a run before the first users: all that is otherwise there than it may have it.
+    /// The class changes to send before a run's first users: every setting that may differ in the process.
     pub(super) fn changes(&mut self, run: &Run) -> Vec<ClassChange> {
         let tags = tags_of(run);
         let is_tagged = tags.iter().any(Option::is_some);
@@ -75,8 +75,8 @@ impl Past {
         changes
     }
 
-    /// Whether tasks of a run may be missing that nobody can give back: tags choose those in sets for good, and another
-    /// bridge may have told it some.
+    /// Whether the process may lack tasks that cannot be restored: tags filter the tasks in sets permanently, and
+    /// another bridge may have sent it tags.
     pub(super) fn may_lack_tasks_in_sets(&self, run: &Run) -> bool {
         self.is_unknown && run.settings.iter().any(|class| class.has_sets)
     }
@@ -88,7 +88,7 @@ impl Past {
     }
 }
 
-/// What a run says of tags.
+/// The run's `tags` and `exclude_tags` options.
 fn tags_of(run: &Run) -> [Option<&Value>; 2] {
     ["tags", "exclude_tags"].map(|name| run.options.get(name))
 }

@@ -37,7 +37,7 @@ impl Session {
         self.resume();
     }
 
-    /// A ramp has reached so many users. Each process hears of it.
+    /// A ramp has reached `user_count` users. Every process is notified.
     pub fn complete_ramp(&mut self, user_count: u64, now: Duration) {
         self.all_exist = Some((now, user_count));
         self.peers.values_mut().for_each(|peer| peer.order.knows_all = false);

@@ -1,14 +1,14 @@
 //! The master's side of Locust's protocol: gives orders to Locust processes, and handles what they report.
 //!
-//! Without clock and socket: the actor that owns a [`Session`] tells it what happened and when, and sends what it gives
-//! back.
+//! It has no clock and no socket: the actor that owns a [`Session`] passes it events with their times, and sends the
+//! messages that it returns.
 //!
-//! - [`class_settings`]: what a process is told of user classes
+//! - [`class_settings`]: the user class settings that are sent to a process
 //! - [`assignment`]: which process runs how many users
-//! - `receive`: what becomes of what a process says
-//! - `master_side`: what the master-side code of a run does to its processes
-//! - `command_times`: when orders were given, as processes see it
-//! - `peer`: what is known of one process
+//! - `receive`: handles the messages of processes
+//! - `master_side`: applies the actions of a run's master-side code to its processes
+//! - `command_times`: the timestamps of commands, as processes see them
+//! - `peer`: the state of one process
 
 pub mod assignment;
 pub mod class_settings;
@@ -49,14 +49,14 @@ pub struct SessionOptions {
     pub files: Vec<File>,
 }
 
-/// What Locust processes are told of a run.
+/// The settings of a run that are sent to Locust processes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Run {
     /// The names of its user classes, in the order in which users are counted.
     pub classes: Vec<Arc<str>>,
     /// The base URL of the target, if there is one for all classes.
     pub host: Option<Arc<str>>,
-    /// Options that the code of the locustfile may look at, and `tags` and `exclude_tags`.
+    /// Options that the locustfile's code may read, plus `tags` and `exclude_tags`.
     pub options: BTreeMap<String, Value>,
     /// How the user classes are in it.
     pub settings: Vec<ClassSettings>,
@@ -71,7 +71,6 @@ pub struct Send {
     pub to: ConnectionId,
     /// Its name.
     pub node: Arc<str>,
-    /// What it is told.
     pub message: ToWorker,
 }
 
@@ -164,8 +163,8 @@ impl Session {
         ready.for_each(|peer| peer.order.first_at = Some(now));
     }
 
-    /// So many users of each class are wanted. Those that stop have this long for the task that they are at, or as long
-    /// as the run says.
+    /// Sets the target number of users per class. Users that stop get `stop_timeout` to finish their task, or the run's
+    /// stop timeout if it is `None`.
     pub fn want(&mut self, wanted: Counts, stop_timeout: Option<Duration>, now: Duration) {
         if self.phase == Phase::Running {
             // An operator may start users again while the master side is lost.
@@ -177,8 +176,8 @@ impl Session {
         }
     }
 
-    /// So many users of the run exist from then on, those of other workers included: locustfiles may wait for that. A process
-    /// that comes later hears of it, too, once it has heard of the run.
+    /// Sets when all `user_count` users of the run exist, including those of other workers: locustfiles may wait for
+    /// that. A process that joins later is notified too, after its first spawn command.
     pub fn all_exist_from(&mut self, at: Duration, user_count: u64) {
         self.all_exist = Some((at, user_count));
     }
@@ -189,8 +188,8 @@ impl Session {
         self.stop_timeout + if self.manners.end_with_run { limits::STOP_WAIT } else { limits::LAST_REPORT_WAIT }
     }
 
-    /// All users are to stop; then the last reports are awaited. How long users have for their tasks was said before: an
-    /// order to stop does not tell it.
+    /// Stops all users, then waits for the last reports. A stop command carries no stop timeout, so the one sent
+    /// earlier applies.
     pub fn end(&mut self, now: Duration) -> Vec<Send> {
         if self.phase != Phase::Running {
             return Vec::new();
@@ -221,7 +220,7 @@ impl Session {
         self.connections.insert(connection, Arc::clone(&node));
         if let Some(known) = self.peers.get_mut(&node) {
             (known.connection, known.heard_at) = (Some(connection), now);
-            // What it was told may not have come.
+            // Earlier commands may have been lost.
             (known.order.told, known.order.unheard) = (Counts::new(), 0);
             return;
         }
@@ -274,13 +273,13 @@ impl Session {
         spawns.chain(returns).chain(end).min()
     }
 
-    /// Whether nobody is here of those that come by themselves.
+    /// Whether the session relies on externally started processes and has none.
     #[must_use]
     pub fn is_deserted(&self) -> bool {
         !self.manners.end_with_run && self.peers.is_empty()
     }
 
-    /// How many processes have quit in this run without being told to. Others have their users.
+    /// How many processes have quit in this run on their own. Other processes take over their users.
     #[must_use]
     pub fn quits(&self) -> usize {
         self.quits
@@ -325,7 +324,7 @@ impl Session {
         self.phase == Phase::Over
     }
 
-    /// The users that exist, per class, by what the processes said last.
+    /// The current users per class, as the processes last reported them.
     #[must_use]
     pub fn users(&self) -> Counts {
         let mut users = vec![0; self.wanted.len()];
@@ -351,7 +350,7 @@ impl Session {
         (busiest * 10.0).min(1_000.0) as u16
     }
 
-    /// Resident memory of all processes in bytes, by what they said last and the users that they got since.
+    /// Resident memory of all processes in bytes, estimated from their last heartbeats and the users added since.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
         self.peers.values().fold(0, |sum, peer| sum.saturating_add(peer.estimate_memory_bytes()))
@@ -362,7 +361,7 @@ impl Session {
         std::mem::take(&mut self.measured)
     }
 
-    /// Tells a process which users it is to have, and before the first ones how their classes are in this run.
+    /// Sends a process its target user counts, preceded the first time by the run's class settings.
     fn spawn(&mut self, node: &Arc<str>, now: Duration) -> Vec<Send> {
         let Some(peer) = self.peers.get_mut(node) else { return Vec::new() };
         let is_first = peer.order.told_at.is_none();
@@ -385,7 +384,7 @@ impl Session {
         sends
     }
 
-    /// Tells each process once, after its first order: for its code the run begins with that.
+    /// Notifies each process once, after its first spawn command, which is when the run begins for its code.
     fn announce_spawning_complete(&mut self, now: Duration) -> Vec<Send> {
         let Some((_, user_count)) = self.all_exist.filter(|(at, _)| *at <= now) else { return Vec::new() };
         let waiting = self.peers.iter_mut().filter(|(_, peer)| peer.awaits_all());
@@ -415,7 +414,7 @@ impl Session {
         }
     }
 
-    /// When a process is given up that is not heard of.
+    /// When a silent or disconnected process counts as lost.
     fn lost_at(&self, peer: &Peer) -> Duration {
         peer.heard_at + if peer.connection.is_some() { limits::SILENCE_MAX } else { self.manners.absence_max }
     }
@@ -451,7 +450,7 @@ impl Session {
         }
     }
 
-    /// What a process had not reported may be missing, a request of each of its users at least: a run says so.
+    /// Counts a process's unreported requests as lost, at least one per user, so that the run's report shows the gap.
     fn count_lost(&mut self, peer: &Peer) {
         let lost = self.measured.generator_errors.entry(LOST.into()).or_default();
         *lost += peer.reported.iter().sum::<u64>().max(1);

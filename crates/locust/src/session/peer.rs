@@ -19,45 +19,45 @@ pub(super) struct Peer {
     pub(super) index: u32,
     /// Where it is; `None` while it is away.
     pub(super) connection: Option<ConnectionId>,
-    /// When it was heard last, or went away.
+    /// When it last sent a message, or disconnected.
     pub(super) heard_at: Duration,
     /// Since when it takes users; `None` if it has not asked for any.
     pub(super) ready_since: Option<Duration>,
     pub(super) program: Program,
-    /// The user classes that it has, once it has told them.
+    /// Its user classes, once it has reported them.
     pub(super) known: Option<BTreeSet<String>>,
-    /// The last line of its log that it has told.
+    /// The last log line that it has sent.
     pub(super) last_line: Option<String>,
     pub(super) stalls: StallDetector,
-    /// Whether it has told its number, which then counts the processes of all workers.
+    /// Whether it has reported its own index, which then counts the processes of all workers.
     pub(super) has_own_index: bool,
     pub(super) vitals: Vitals,
     /// The users whose memory is in `vitals`.
     users_measured: u64,
     /// The users that it should have.
     pub(super) target: Counts,
-    /// Those that it has, by what it said last.
+    /// The users that it last reported.
     pub(super) reported: Counts,
     pub(super) order: SpawnCommand,
     pub(super) ending: Ending,
     pub(super) past: Past,
 }
 
-/// What it was told of its users.
+/// The state of the spawn commands sent to a process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct SpawnCommand {
-    /// The users that it was told to have last.
+    /// The user counts in the last command.
     pub(super) told: Counts,
     pub(super) told_at: Option<Duration>,
-    /// When it is told of a run that has no users for it yet: for its code the run begins with that.
+    /// When to send the first command even if the process has no users yet: for its code the run begins with that.
     pub(super) first_at: Option<Duration>,
-    /// Orders of which it has not said that they came.
+    /// The number of commands that it has not acknowledged.
     pub(super) unheard: u32,
     /// Whether it has executed the last one.
     pub(super) is_done: bool,
-    /// Whether it was told that all users of the run exist.
+    /// Whether it was notified that all users of the run exist.
     pub(super) knows_all: bool,
-    /// Until when users may end that had been told to stop: it counts them, and they may be missing afterwards.
+    /// Until when stopping users may still exit. The process counts them, so it may have too few users afterwards.
     pub(super) leaving_until: Duration,
 }
 
@@ -66,12 +66,12 @@ pub(super) struct SpawnCommand {
 pub(super) enum Ending {
     /// The run goes on.
     Not,
-    /// It was told to have no users; what it reports from then on is its last report.
+    /// It was sent a spawn command for zero users; what it reports from then on is its last report.
     Emptied {
         /// By then its users have had their time to stop.
         by: Duration,
     },
-    /// It was told to stop.
+    /// It was sent a command to stop.
     Told,
     /// It has no users, and its last report is to come.
     Stopped,
@@ -80,7 +80,7 @@ pub(super) enum Ending {
 }
 
 impl Peer {
-    /// One that has connected and said nothing yet.
+    /// A process that has connected and sent nothing yet.
     pub(super) fn new(index: u32, connection: ConnectionId, nobody: Counts, now: Duration) -> Self {
         Self {
             index,
@@ -109,8 +109,8 @@ impl Peer {
         (self.order, self.ending) = (SpawnCommand { told: nobody, ..SpawnCommand::default() }, Ending::Not);
     }
 
-    /// Whether it can have users of these classes. One of our own tells its classes as soon as its code is ready for users,
-    /// however long that takes. A stranger that does not tell them is believed to have them all.
+    /// Whether it can run users of these classes. A process that we start reports its classes as soon as its code is
+    /// ready for users, however long that takes. An external one that does not report them is assumed to have them all.
     pub(super) fn fits(&self, classes: &[Arc<str>], is_stranger: bool, now: Duration) -> bool {
         if self.program == Program::Other {
             return self.ready_since.is_some() && self.ending == Ending::Not;
@@ -120,16 +120,16 @@ impl Peer {
         self.ready_since.is_some() && self.ending == Ending::Not && self.known.as_ref().map_or(waited, knows)
     }
 
-    /// The classes that it lacks, if it has told its own.
+    /// The classes that it lacks, if it has reported its own.
     pub(super) fn lacks<'a>(&self, classes: &'a [Arc<str>]) -> Vec<&'a str> {
         let Some(known) = &self.known else { return Vec::new() };
         classes.iter().map(|class| &**class).filter(|class| !known.contains(*class)).collect()
     }
 
-    /// Takes in what it says of its users; whether it has any.
+    /// Records the user counts of a report. Returns whether the process has any users.
     pub(super) fn note_users(&mut self, classes: &[Arc<str>], report: &Report) -> bool {
         let Some(counts) = &report.user_classes_count else { return false };
-        // Others repeat the classes that they were told.
+        // Programs other than Locust only echo the classes that they were sent.
         self.known = (self.program == Program::Locust).then(|| counts.keys().cloned().collect());
         self.reported = in_order(classes, counts);
         counts.values().any(|count| *count > 0)
@@ -150,7 +150,7 @@ impl Peer {
         self.vitals.current_memory_usage.saturating_add(added.saturating_mul(limits::USER_BYTES))
     }
 
-    /// The lines of its log that it has not told before.
+    /// The log lines that it has not sent before.
     pub(super) fn new_lines(&mut self, mut lines: Vec<String>) -> Vec<String> {
         let known = self.last_line.as_ref().and_then(|last| lines.iter().rposition(|line| line == last));
         let new = lines.split_off(known.map_or(0, |known| known + 1));
@@ -168,7 +168,7 @@ impl Peer {
         }
     }
 
-    /// When it is to be told of its users; `None` if it has been.
+    /// When its next spawn command is due; `None` if it needs none.
     pub(super) fn spawns_at(&self) -> Option<Duration> {
         let SpawnCommand { told, told_at, first_at, is_done, leaving_until, .. } = &self.order;
         if *told != self.target {
@@ -179,13 +179,13 @@ impl Peer {
         (*is_done && self.reported != *told && again_at <= *leaving_until).then_some(again_at)
     }
 
-    /// The run has begun, and may have users for it: those that come soon are told with the first order, as the next one
-    /// has to wait.
+    /// Schedules the first spawn command once the run has begun. The delay lets that command include users that are due
+    /// soon, since the next one has to wait.
     pub(super) fn takes_part(&mut self, now: Duration) {
         self.order.first_at.get_or_insert(now + limits::SPAWN_EVERY);
     }
 
-    /// Whether it is to hear that all users of the run exist, as soon as they do.
+    /// Whether it must be notified as soon as all users of the run exist.
     pub(super) fn awaits_all(&self) -> bool {
         let takes_part = self.connection.is_some() && self.ending == Ending::Not && self.order.told_at.is_some();
         takes_part && !self.order.knows_all
@@ -197,7 +197,7 @@ impl Peer {
         self.order.told == self.target && self.order.is_done && no_more
     }
 
-    /// It is told of its users. Those that stop get this long for their tasks.
+    /// Records that a spawn command was sent. Users that stop get `stop_timeout` to finish their tasks.
     pub(super) fn tell(&mut self, stop_timeout: Duration, now: Duration) {
         let order = &mut self.order;
         if order.told.iter().zip(&self.target).any(|(before, target)| target < before) {
@@ -208,13 +208,13 @@ impl Peer {
         order.unheard = order.unheard.saturating_add(1);
     }
 
-    /// It is not told of its users, because they are stopped.
+    /// Skips the pending spawn command, because the users are stopped.
     pub(super) fn skip_order(&mut self) {
         self.order.told.clone_from(&self.target);
         (self.order.is_done, self.order.first_at, self.order.leaving_until) = (true, None, Duration::ZERO);
     }
 
-    /// It says that it has carried an order out, which may be an earlier one.
+    /// Records that it reported a completed spawn command, which may be an earlier one.
     pub(super) fn has_spawned(&mut self) {
         self.order.is_done = self.order.unheard == 0;
     }

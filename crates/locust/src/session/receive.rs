@@ -13,7 +13,7 @@ use crate::zmtp::router::ConnectionId;
 use crate::{limits, report};
 
 impl Session {
-    /// A process says something, at this instant of plan time.
+    /// Handles a process's message that arrived at this instant of plan time.
     pub fn hear(&mut self, from: ConnectionId, said: FromWorker, now: Duration, plan_us: u64) -> Option<Send> {
         let node = Arc::clone(self.connections.get(&from)?);
         if !self.peers.contains_key(&node) {
@@ -29,7 +29,7 @@ impl Session {
         answer
     }
 
-    /// Takes in what a process says; what it is told at once.
+    /// Applies a process's message and returns the immediate reply, if any.
     fn answer(&mut self, node: &Arc<str>, said: FromWorker, now: Duration, plan_us: u64) -> Option<ToWorker> {
         let is_run = matches!(self.phase, Phase::Running | Phase::Ending { .. });
         let is_stranger = !self.manners.end_with_run;
@@ -88,7 +88,7 @@ impl Session {
         }
     }
 
-    /// Takes in what a process has measured, and says what it is to do with users that are of no run here.
+    /// Merges a process's measurements. Returns the command, if any, for users that belong to no run here.
     fn take_report(&mut self, node: &Arc<str>, report: &Report, now: Duration, plan_us: u64) -> Option<ToWorker> {
         let peer = self.peers.get_mut(node)?;
         let has_users = peer.note_users(&self.run.classes, report);

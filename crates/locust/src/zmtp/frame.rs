@@ -132,7 +132,7 @@ pub fn ready() -> Vec<u8> {
     framed(COMMAND, &body)
 }
 
-/// The command that tells a peer why it is refused.
+/// The ERROR command, which carries the reason why a peer is rejected.
 #[must_use]
 pub fn error(reason: &str) -> Vec<u8> {
     let mut body = name("ERROR");
@@ -154,7 +154,7 @@ pub fn answer(command: &[u8]) -> Option<Vec<u8>> {
 /// Who a peer is, by its READY.
 ///
 /// # Errors
-/// If it is no worker, or does not say who it is.
+/// If the peer is not a worker, or sends no identity.
 pub fn identity(command: &[u8]) -> Result<String, Malformed> {
     let mut rest = command.strip_prefix(b"\x05READY").ok_or(Malformed::NoIdentity)?;
     let mut identity = None;
@@ -173,7 +173,7 @@ pub fn identity(command: &[u8]) -> Result<String, Malformed> {
     identity.filter(fits).map(str::to_owned).ok_or(Malformed::NoIdentity)
 }
 
-/// What a peer says, as it may be logged.
+/// Makes a peer's bytes safe to log.
 fn shown(said: &[u8]) -> String {
     one_line(&String::from_utf8_lossy(said)).to_string()
 }

@@ -1,4 +1,4 @@
-//! The ROUTER socket: accepts connections, sends, and reports who has come, gone or said something.
+//! The ROUTER socket: accepts connections, sends messages, and reports connects, disconnects and received messages.
 
 use std::io;
 use std::net::SocketAddr;
@@ -31,14 +31,14 @@ impl ConnectionId {
 #[derive(Debug, Message)]
 #[rtype(result = "()")]
 pub enum Event {
-    /// A peer has said who it is.
+    /// A peer has identified itself.
     Joined {
         connection: ConnectionId,
         identity: String,
         /// Takes messages to it. The connection ends when it is dropped.
         sender: mpsc::Sender<Vec<u8>>,
     },
-    /// A peer says something.
+    /// A peer has sent a message.
     Says {
         /// On which connection.
         connection: ConnectionId,
@@ -69,7 +69,7 @@ enum Disconnection {
 }
 
 impl Router {
-    /// Opens the socket and tells of what happens on it.
+    /// Opens the socket and reports its events to `events`.
     ///
     /// # Errors
     /// When the address cannot be had.
@@ -115,7 +115,7 @@ async fn accept(listener: TcpListener, events: Recipient<Event>) {
                 Err(error) => tracing::debug!(%peer, %error, "a connection has ended"),
                 Ok(()) => {}
             }
-            // Nobody may listen any more.
+            // The recipient may be gone.
             let _ = events.send(Event::Left { connection }).await;
             drop(place);
         });
@@ -194,7 +194,7 @@ async fn read(reader: &mut OwnedReadHalf, max: usize) -> Result<(Flags, Vec<u8>)
     Ok((flags, body))
 }
 
-/// Sends until nobody has anything more to send. What is queued are whole frames.
+/// Writes queued frames until all senders are dropped. The queue holds whole frames.
 async fn write(mut writer: OwnedWriteHalf, mut queue: mpsc::Receiver<Vec<u8>>) -> io::Result<()> {
     while let Some(frame) = queue.recv().await {
         writer.write_all(&frame).await?;

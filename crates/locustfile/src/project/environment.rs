@@ -189,7 +189,7 @@ impl Build<'_> {
     fn step(&self, name: &str, command: &mut Command, current_dir: &Path) -> anyhow::Result<()> {
         let log_path = self.directory.join("install.log");
         let log = File::create(&log_path)?;
-        // The lock file is empty. As standard input it keeps the lock for as long as the child lives.
+        // The lock file is empty. As the child's standard input, it holds the lock until the child exits.
         command.stdin(self.lock.try_clone()?).stdout(log.try_clone()?).stderr(log).current_dir(current_dir);
         let mut child = command.spawn().with_context(|| format!("cannot start {name}"))?;
         let started = Instant::now();

@@ -20,7 +20,7 @@ const NEVER_SENT: [&str; 5] = [".git", ".hg", ".svn", "__pycache__", "akrida-dat
 /// What `python -m venv .` adds to a directory.
 const OF_ENVIRONMENT: [&str; 6] = ["pyvenv.cfg", "bin", "include", "lib", "lib64", "share"];
 
-/// Why a path is never sent, whatever the ignore files say.
+/// Why a path is never sent, regardless of the ignore files.
 pub(super) fn built_in_reason(path: &Path) -> Option<&'static str> {
     let name = path.file_name()?.to_string_lossy();
     if NEVER_SENT.contains(&&*name) {

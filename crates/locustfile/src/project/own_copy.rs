@@ -65,7 +65,7 @@ fn differing_files(own: &[Source], bundle: &Bundle, read_large: &ReadLarge) -> a
     let pair = pairs.find(|(sent, own)| sent.path.file_name() == own.path.file_name());
     if let Some((sent, own)) = pair.or(manifest.locustfiles.first().zip(own.first())) {
         for module in &manifest.modules {
-            // Python looks beside the locustfile first, and then in the working directory.
+            // Python searches the locustfile's directory first, then the working directory.
             let beside = parent(&own.path).join(relative(parent(&sent.path), &module.path));
             let code = fs::read(beside).or_else(|_| fs::read(relative(&manifest.directory, &module.path)));
             // One that is in neither place is installed, or its import fails.

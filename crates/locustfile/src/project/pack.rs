@@ -193,7 +193,7 @@ fn whole_project(request: &Request, project: &Path) -> anyhow::Result<Chosen> {
             None => modules.push(module),
         }
     }
-    // A locustfile was asked for by name, whatever the ignore files say; so was the target of one that is a link.
+    // Ignore files do not apply to an explicitly named locustfile, nor to its target if it is a symlink.
     for path in &locustfiles {
         for path in [path.clone(), path.canonicalize()?] {
             if !tree.entries.contains_key(&path) {

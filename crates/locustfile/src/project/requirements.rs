@@ -102,7 +102,7 @@ impl Inputs<'_> {
     fn add_named_by(&mut self, line: &str, beside: &Path) -> anyhow::Result<()> {
         let line = line.split(" #").next().unwrap_or_default().trim();
         let Some((named, is_list)) = named_path(line) else { return Ok(()) };
-        // pip looks for some paths beside the list, and for others in its working directory.
+        // pip resolves some paths relative to the requirements file, and others relative to its working directory.
         let candidates = [beside, self.directory].map(|directory| absolute(Path::new(named), directory));
         if !candidates.iter().any(|path| path.starts_with(self.root)) {
             bail!("the path {named} leads out of the project");

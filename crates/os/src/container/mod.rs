@@ -42,7 +42,7 @@ fn group_and_ancestors<'a>(groups: &'a str, controller: &str) -> impl Iterator<I
     own.into_iter().flat_map(Path::ancestors)
 }
 
-/// The limit that a file says. Without one it says `max`, or a number that no machine has.
+/// The limit in a cgroup file. Without a limit the file contains `max`, or a number larger than any machine's memory.
 fn limit_in(file: &Path) -> Option<u64> {
     let bytes: u64 = fs::read_to_string(file).ok()?.trim().parse().ok()?;
     (bytes < 1 << 50).then_some(bytes)

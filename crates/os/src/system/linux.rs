@@ -23,7 +23,7 @@ pub const PORT_RANGE_SETTING: &str = "net.ipv4.ip_local_port_range";
 /// Its value for as many as possible.
 pub const PORT_RANGE_WIDEST: &str = "\"1024 65535\"";
 
-/// The ports that outgoing connections may use, as far as the system says.
+/// The number of ports available to outgoing connections, if the system reports it.
 #[must_use]
 pub fn local_ports() -> Option<u64> {
     let text = fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range").ok()?;
@@ -175,8 +175,7 @@ impl PreciseTimer {
             }
             self.set(left)?;
             self.rings.readable().await?;
-            // It may have gone off for an earlier time that nobody waited for any more. Until nothing is left to read, it
-            // counts as if it had gone off.
+            // The timer may have fired for an earlier, abandoned deadline. It stays ready until it is drained.
             while matches!(self.rings.try_read(&mut [0; size_of::<u64>()]), Ok(1..)) {}
         }
     }

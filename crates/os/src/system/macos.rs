@@ -21,7 +21,7 @@ pub const PORT_RANGE_WIDEST: &str = "1024";
 /// A limit of open files that every version accepts.
 const OPEN_MAX: u64 = 10_240;
 
-/// The ports that outgoing connections may use, as far as the system says.
+/// The number of ports available to outgoing connections, if the system reports it.
 #[must_use]
 pub fn local_ports() -> Option<u64> {
     let ports = read_setting(PORT_RANGE_SETTING).zip(read_setting("net.inet.ip.portrange.last"));

@@ -1,4 +1,4 @@
-//! The users that a program brings: what it says of them travels with a run, and their code does not.
+//! The users that are compiled into a program. Their description is sent with a run; their code is not.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -31,7 +31,7 @@ pub struct ProgramUsers {
     pub natives: Arc<NativeUsers>,
 }
 
-/// What a program says of its users: all that masters need to know.
+/// A program's description of its users: all that masters need to know.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct ProgramOutline {
     /// The user classes.

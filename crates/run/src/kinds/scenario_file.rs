@@ -92,7 +92,7 @@ pub enum ScenarioFileError {
     /// It is no text.
     #[error("{}:{}:{}: {}", .0, .1.line, .1.column, .1)]
     NotText(String, EncodingError),
-    /// Its extension says nothing known.
+    /// The file's extension is not recognized.
     #[error("{0}: the extension of a scenario file is one of .yml, .yaml, .json, .toml")]
     UnknownExtension(String),
     /// It was understood, and is wrong.

@@ -17,7 +17,7 @@ pub(super) struct FreeSpace {
 }
 
 impl FreeSpace {
-    /// That under this directory; `None` where the system does not tell.
+    /// The free space under this directory; `None` if the system does not report it.
     pub(super) fn under(directory: &Path) -> Option<Self> {
         let Space { free_bytes, size_bytes } = read_space(directory)?;
         (size_bytes > 0).then(|| Self::new(size_bytes, free_bytes))

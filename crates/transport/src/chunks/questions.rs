@@ -9,7 +9,7 @@ use tokio::time::timeout;
 
 use crate::limits;
 
-/// Questions that wait. They are told apart by their numbers.
+/// Pending requests, identified by number.
 #[derive(Debug, Default)]
 pub struct Questions(Mutex<PendingRequest>);
 
@@ -20,8 +20,7 @@ struct PendingRequest {
 }
 
 impl Questions {
-    /// Asks a question by `send`, which tells whether it is on its way, and waits for the answer; `None` if none comes in
-    /// time.
+    /// Sends a request with `send`, which returns whether it was sent, and waits for the response; `None` on timeout.
     pub async fn ask(&self, content: ChunkContent, send: impl FnOnce(ChunkMessage) -> bool) -> Option<ChunkContent> {
         let (sender, answer) = oneshot::channel();
         let question = {
@@ -38,7 +37,7 @@ impl Questions {
         timeout(limits::CHUNK_ANSWER_WAIT, answer).await.ok()?.ok()
     }
 
-    /// An answer has come. One that nobody waits for any more is dropped.
+    /// Delivers a response. It is dropped if its caller has stopped waiting.
     pub fn answer(&self, ChunkMessage { question, content }: ChunkMessage) {
         if let Some(asker) = self.waiting().askers.remove(&question) {
             // It may have given up just now.
@@ -46,7 +45,7 @@ impl Questions {
         }
     }
 
-    /// Nobody will answer any more.
+    /// Fails all pending requests, because no more responses will arrive.
     pub fn give_up(&self) {
         self.waiting().askers.clear();
     }
@@ -56,7 +55,7 @@ impl Questions {
     }
 }
 
-/// Forgets a question when nobody waits for the answer any more.
+/// Removes a pending request when its caller stops waiting.
 struct Forgotten<'a> {
     questions: &'a Questions,
     question: u64,

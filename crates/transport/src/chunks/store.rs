@@ -19,7 +19,7 @@ use crate::limits;
 /// What the names of unfinished files end with.
 const UNFINISHED: &str = ".tmp";
 
-/// How old an unfinished file is that nobody writes any more.
+/// The age at which an unfinished file counts as abandoned.
 const GIVEN_UP_AFTER: Duration = Duration::from_secs(3_600);
 
 /// The chunks in a directory. Several processes may share it. All calls wait for the disk.
@@ -36,7 +36,7 @@ pub struct ChunkStore {
 /// Why a chunk is not kept.
 #[derive(Debug, thiserror::Error)]
 pub enum ChunkError {
-    /// It is another one than was said.
+    /// The content does not match the expected hash.
     #[error("the content is not that of chunk {0}")]
     Other(ChunkHash),
     /// There is no room for it.
@@ -148,8 +148,8 @@ impl ChunkStore {
         written.and_then(|()| File::open(&self.directory)?.sync_all())
     }
 
-    /// Removes chunks that are not needed and were not used for long, or take too much room, those first that were used
-    /// longest ago. Where the disk is short of room, a shorter while is long. Tells how many.
+    /// Removes unneeded chunks that have been unused for too long or exceed the size limit, least recently used first.
+    /// The retention time is shorter when disk space is low. Returns how many were removed.
     ///
     /// # Errors
     /// When the directory cannot be read, or a file not be removed.

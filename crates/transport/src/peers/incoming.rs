@@ -20,8 +20,8 @@ use crate::{counters, limits};
 pub(super) struct Incoming(VecDeque<(PeerHello, AbortHandle)>);
 
 impl Incoming {
-    /// Takes a connection. One too many ends the oldest: a master that restarts is heard at once, even if it is not known
-    /// yet that its connections before are dead.
+    /// Accepts a connection. Above the limit it closes the oldest, so a restarted master's messages are received
+    /// immediately, even before its previous connections are known to be dead.
     pub(super) fn take(
         &mut self,
         runtime: &Handle,
@@ -53,7 +53,7 @@ impl Incoming {
         self.0.push_back((hello, task.abort_handle()));
     }
 
-    /// What the other master said of itself on the latest connection that is up.
+    /// The other master's hello on the newest open connection.
     pub(super) fn hello(&self) -> Option<&PeerHello> {
         self.0.iter().rev().find(|(_, connection)| !connection.is_finished()).map(|(hello, _)| hello)
     }

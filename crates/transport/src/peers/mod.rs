@@ -1,9 +1,9 @@
 //! Links between masters, on a thread of their own.
 //!
-//! Each master calls every other one and sends on the connections that it made itself; what the other says comes on the
-//! other's. Two connections go to each: one for small messages, such as heartbeats, and one for large ones, so that no
-//! small message waits behind a large one. A message that is longer than a frame may be, as a snapshot of a large state,
-//! goes in parts. Messages of one connection arrive in order, or are lost with it.
+//! Each master connects to every other master and sends only on the connections that it opened; it receives on those
+//! that the others opened. There are two connections to each peer: one for small messages, such as heartbeats, and one
+//! for large ones, so that a small message never waits behind a large one. A message that exceeds the frame limit, such
+//! as a snapshot of a large state, is sent in parts. Messages on one connection arrive in order, or are lost with it.
 
 mod incoming;
 mod outgoing;
@@ -41,7 +41,7 @@ pub struct PeerAddress {
     pub port: u16,
 }
 
-/// What masters say to each other.
+/// The kinds of messages between masters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PeerFrameKind {
     /// A message of the Raft group.
@@ -54,21 +54,21 @@ pub enum PeerFrameKind {
     MasterSide,
 }
 
-/// Takes what other masters say. All calls come from the thread of the links: they must be quick and never wait.
+/// Receives messages from other masters. Its methods run on the links' thread: they must be fast and never block.
 pub trait PeerInbox: Send + Sync {
     /// Another master has proved its name, as caller or as called. Called for each connection.
     ///
     /// # Errors
-    /// When it is not wanted; it is told the reason.
+    /// When the peer is rejected. It is sent the reason.
     fn hello(&self, peer: &PeerHello) -> Result<(), String>;
 
-    /// It says something. `peer` is what it was when it connected.
+    /// The peer has sent a message. `peer` is its hello from when it connected.
     fn receive(&self, peer: &PeerHello, kind: PeerFrameKind, body: Bytes);
 
     /// One of the connections with it has ended; what was under way on it may be lost. Others may be left.
     fn gone(&self, name: &str);
 
-    /// Nobody listens where it can be reached: its process has ended.
+    /// The peer's address refuses connections: its process has exited.
     fn ended(&self, name: &str);
 }
 
@@ -180,7 +180,7 @@ impl Peers {
         }
     }
 
-    /// The other masters whose connections are up, as they have said of themselves.
+    /// The hellos of the other masters that are connected.
     #[must_use]
     pub fn present(&self) -> Vec<PeerHello> {
         self.0.peers().values().filter_map(|peer| peer.incoming.hello().cloned()).collect()

@@ -40,12 +40,12 @@ struct Lane {
 /// Why there is no connection, once one was tried in vain.
 type LastError = Arc<Mutex<Option<String>>>;
 
-/// What was said last of the connections to a master. They mostly come and go together, and then one of them says it.
+/// The last logged state of the connections to a master. They usually open and close together, so only one logs it.
 #[derive(Clone, Default)]
 struct ReportedState(Arc<Mutex<String>>);
 
 impl ReportedState {
-    /// Whether this was not said last; now it was.
+    /// Records the state, and returns whether it differs from the previous one.
     fn is_news(&self, what: String) -> bool {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_news = *last != what;
@@ -130,7 +130,7 @@ async fn keep(
 ) {
     let name = &address.name;
     let mut attempt = 0;
-    // That its process has ended is said once for each connection that was up: calls may be refused although it lives.
+    // Report the peer's exit once per established connection: connects may be refused although the peer is alive.
     let mut has_told_end = false;
     let set =
         |now: Option<String>| std::mem::replace(&mut *trouble.lock().unwrap_or_else(PoisonError::into_inner), now);
@@ -149,7 +149,7 @@ async fn keep(
                     tracing::warn!(master = %name, %error, "connection to another master has ended");
                 }
                 site.inbox.gone(name);
-                // Whether it lives is asked at once, but not again and again.
+                // Reconnect immediately to check whether the peer is alive, but not in a tight loop.
                 if since.elapsed() >= limits::PEER_RECONNECT_MAX {
                     continue;
                 }
@@ -160,7 +160,7 @@ async fn keep(
                     site.inbox.ended(name);
                 }
                 let error = error.to_string();
-                // The same reason again and again is said once.
+                // Warn only once about a repeated reason.
                 let is_other = set(Some(error.clone())).as_ref() != Some(&error);
                 if is_other && told.is_news(error.clone()) {
                     tracing::warn!(master = %name, %error, "cannot connect to another master");
@@ -189,7 +189,7 @@ fn pause(attempt: u32, chance_permille: u32) -> Duration {
 struct ConnectError {
     /// What was wrong at the last address.
     error: LinkError,
-    /// Whether the host has said at every address of the name that nobody listens there.
+    /// Whether every address of the name refused the connection.
     nobody_listens: bool,
 }
 

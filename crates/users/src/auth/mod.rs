@@ -127,7 +127,7 @@ impl Runner {
     }
 }
 
-/// What a 401 says beyond wrong credentials.
+/// Explains a 401 whose cause is not just wrong credentials.
 pub(crate) fn explain_digest_failure(response: &Response) -> &'static str {
     let offered = response.headers.header_values("www-authenticate");
     match offered.iter().find(|header| Challenge::parse(header, "").is_some()) {

@@ -21,7 +21,7 @@ use crate::shared::remote::RemoteUserTask;
 use crate::shared::user_spec::{StopMode, UserSpec};
 use crate::steps::program::Program;
 
-/// Tells a user to stop. A second order may hasten its end, never delay it.
+/// Stops a user. A second command may bring the stop forward, but never delays it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Message)]
 #[rtype(result = "()")]
 pub struct Stop(pub StopMode);
@@ -41,8 +41,8 @@ pub struct UserActor {
     stop: Rc<StopSignal>,
 }
 
-/// Starts a user on the current arbiter. It counts as live at once, and until it has ended; then `ended` is told, once,
-/// whatever room its mailbox has, and the actor stops.
+/// Starts a user on the current arbiter. It counts as live from now until it exits. Then `ended` is notified once, even
+/// if its mailbox is full, and the actor stops.
 ///
 /// # Panics
 /// When the class of the user is not one of the program's.
@@ -79,7 +79,7 @@ impl Handler<Stop> for UserActor {
     }
 }
 
-/// Takes a user from the live ones and says so when it is dropped: in every way in which a user can end.
+/// On drop, removes a user from the live users and notifies `ended`. This covers every way in which a user can exit.
 struct LiveUser {
     context: SharedContext,
     spec: UserSpec,

@@ -16,7 +16,7 @@ use crate::shared::user_spec::StopMode;
 use crate::steps::program::{ClassProgram, SetProgram, TaskProgram};
 
 impl Runner {
-    /// Lives until a step ends the user or it is told to stop.
+    /// Runs until a step ends the user or it is stopped.
     pub(crate) async fn run(&mut self) {
         let program = Rc::clone(&self.program);
         let class = &program.classes[self.spec.class];

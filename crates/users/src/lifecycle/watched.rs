@@ -16,9 +16,9 @@ use crate::shared::context::SharedContext;
 use crate::shared::user_spec::{StopMode, UserSpec};
 use crate::steps::program::{ClassProgram, Program, SetProgram, TaskProgram};
 
-/// Lives as one user of a class, an index into the scenario's classes. With a run time it lives as in a run of that
-/// length, without one it runs `on_start`, each task that has a weight once, in the order of the file and without pauses
-/// between them, and `on_stop`. What it measured is in the context's recorder.
+/// Runs one user of `class`, an index into the scenario's classes. With a run time it behaves as in a run of that
+/// length. Without one it runs `on_start`, then each task that has a weight once, in file order and without pauses,
+/// then `on_stop`. Its measurements are in the context's recorder.
 pub async fn live(context: &SharedContext, class: usize, run_time: Option<Duration>) {
     let program = Rc::new(Program::new(context));
     let spec = UserSpec { index: UserIndex(0), class, intended_start_us: context.clock.now_us() };

@@ -133,7 +133,7 @@ impl UserContext {
         self.names().host()
     }
 
-    /// Whether the user was told to stop, so that a long task can come to its end.
+    /// Whether the user has been asked to stop, so that a long task can finish early.
     #[must_use]
     pub fn is_stopping(&self) -> bool {
         self.stop.phase() > Phase::Running

@@ -48,7 +48,7 @@ impl<U: User> UserDescription<U> {
         self
     }
 
-    /// Where its users send their requests unless `-H` says otherwise: a URL of any protocol.
+    /// Where its users send their requests unless `-H` overrides it: a URL of any protocol.
     #[must_use]
     pub fn host(mut self, host: impl Into<String>) -> Self {
         self.class.host = Some(host.into());
@@ -62,7 +62,7 @@ impl<U: User> UserDescription<U> {
         self
     }
 
-    /// Runs the tasks in the order in which they are added, each as often as its weight says, instead of at random.
+    /// Runs the tasks in the order in which they are added instead of at random, repeating each by its weight.
     #[must_use]
     pub fn sequential(mut self) -> Self {
         self.class.order = TaskOrder::Sequential;
@@ -104,7 +104,7 @@ impl<U: User> UserDescription<U> {
         self
     }
 
-    /// What is said and the code, apart.
+    /// Splits this into the class description and its code.
     pub(super) fn into_parts(self) -> (NativeClass, Arc<dyn ClassCode>) {
         (self.class, Arc::new(CodeOf { tasks: self.code.into() }))
     }

@@ -119,7 +119,7 @@ impl<'a> GrpcRequest<'a> {
     }
 
     async fn begin(mut self, only_message: Option<Value>) -> TaskResult<GrpcStream<'a>> {
-        // Calls that fail at once would let nobody else run.
+        // Yield, or calls that fail immediately would starve other users.
         self.user.give_way().await;
         self.user.may_begin().await;
         let parsed = MethodName::parse(self.method);
@@ -204,7 +204,7 @@ impl GrpcStream<'_> {
         Ok(true)
     }
 
-    /// Tells the server that no more messages come.
+    /// Signals to the server that no more messages follow.
     pub fn close(&mut self) {
         self.call.iter_mut().for_each(|(call, _)| call.close());
     }

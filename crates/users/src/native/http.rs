@@ -208,7 +208,7 @@ impl<'a, U> HttpRequest<'a, U> {
         self.header("Authorization", value)
     }
 
-    /// Sends these bytes; `Content-Type` only if a header says so.
+    /// Sends these bytes, without a `Content-Type` unless a header sets one.
     pub fn body(mut self, body: impl Into<Bytes>) -> Self {
         self.body = Some(body.into());
         self
@@ -280,7 +280,7 @@ impl HttpRequest<'_, &mut UserContext> {
             Ok(outgoing) => outgoing,
             Err(reason) => {
                 self.user.record_not_sent(endpoint, &reason);
-                // Code that tries again and again would let nobody else run, and could not be stopped.
+                // Yield, or code that keeps retrying would starve other users and could not be stopped.
                 self.user.give_way().await;
                 return Err(TaskError::recorded(reason));
             }

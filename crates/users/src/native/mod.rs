@@ -4,7 +4,7 @@
 //! every call: an HTTP client, a way to measure any other protocol, pauses and random numbers. Which task is next, when
 //! it starts and how it stops is the same as for users of a scenario file.
 //!
-//! - [`description`], [`wait`]: what a kind of user says of itself
+//! - [`description`], [`wait`]: how a kind of user describes itself
 //! - [`context`], [`http`], [`grpc`], [`response`], [`sample`], [`rows`]: what its code may use
 //! - [`error`]: how a task ends early
 //! - `hooks`: setup and teardown, and their values

@@ -12,7 +12,7 @@ use akrida_model::stats::recorder::{EndpointId, Recorder};
 
 use crate::steps::request_program::is_absolute;
 
-/// The names that are known. Those beyond the bound are looked up again each time.
+/// The cached names. Names beyond the limit are looked up again each time.
 #[derive(Debug)]
 pub(crate) struct NativeNames {
     host: Option<Arc<str>>,

@@ -20,7 +20,7 @@ pub struct NativeUsers {
 }
 
 impl NativeUsers {
-    /// Adds a kind of user; returns what it says of itself.
+    /// Adds a kind of user and returns its description.
     pub fn add<U: User>(&mut self) -> NativeClass {
         let (class, code) = U::describe().into_parts();
         self.classes.push((class.name.as_str().into(), code));
@@ -65,7 +65,7 @@ pub(crate) trait Living {
     /// Runs the task at this place.
     fn perform<'a>(&'a mut self, task: usize, context: &'a mut UserContext) -> LocalBoxFuture<'a, TaskResult>;
 
-    /// Lets the user say goodbye.
+    /// Calls the user's `stop` method.
     fn stop<'a>(&'a mut self, context: &'a mut UserContext) -> LocalBoxFuture<'a, ()>;
 }
 

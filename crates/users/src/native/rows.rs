@@ -11,12 +11,13 @@ use super::error::{TaskError, TaskResult};
 use crate::flow::Flow;
 
 impl UserContext {
-    /// Takes the next row of a data feeder, by its name under `data` in the settings. Which one that is, and who else may
-    /// have it, is as the feeder says; with `per: user` it is always the same. A user has one row of a feeder at a time: with
-    /// the next one, and when it ends, it gives the one before back.
+    /// Takes the next row of a data feeder, by its name under `data` in the settings. The feeder determines which row
+    /// that is and whether other users may share it; with `per: user` it is always the same. A user holds one row of a
+    /// feeder at a time, and releases it when it takes the next one or exits.
     ///
     /// # Errors
-    /// When no row is left; with `?` that ends the user, and the run if the feeder says so. When there is no such feeder.
+    /// When there is no such feeder, or no row is left. With `?` the latter ends the user, and the run too if the
+    /// feeder is configured to stop it.
     pub async fn next_row(&mut self, feeder: &str) -> TaskResult<DataRow> {
         let feeders = &self.context.scenario.feeders;
         let Some(found) = feeders.iter().position(|known| *known.name == *feeder) else {

@@ -59,7 +59,7 @@ impl Runner {
         }
     }
 
-    /// Lets the user say goodbye, if it was started.
+    /// Calls the user's `stop` method, if the user was started.
     pub(crate) async fn stop_native(&mut self) {
         if let Some(mut living) = self.living.take() {
             living.stop(self).await;

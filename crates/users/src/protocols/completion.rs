@@ -1,4 +1,4 @@
-//! What every protocol says of an exchange that is over.
+//! What every protocol reports about a completed exchange.
 
 use std::time::{Duration, Instant};
 

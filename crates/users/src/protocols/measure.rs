@@ -16,8 +16,8 @@ use crate::session::stop::Phase;
 impl Runner {
     /// Runs an exchange as soon as one may be sent, and counts it: as unanswered if it is cut off.
     ///
-    /// The caller checks the result and passes it to [`Self::record_exchange`]. There is none if this machine was at its
-    /// limit: that is counted, the user pauses, and the error says how its task goes on.
+    /// The caller checks the result and passes it to [`Self::record_exchange`]. There is no result if this machine hit
+    /// a resource limit: that is counted, the user pauses, and the error specifies how its task continues.
     ///
     /// `run` applies the timeout, since only a protocol knows whether its connection survives one.
     pub(crate) async fn measure_exchange<R: ExchangeResult>(
@@ -73,8 +73,8 @@ impl Runner {
         Err(Flow::Cut)
     }
 
-    /// This machine is at its limit, which says nothing about the target. Pauses, so that trying again does not make
-    /// it worse, and ends the task, whose request is missing.
+    /// Handles a resource limit of this machine, which is not the target's fault. Pauses, so that a retry does not make
+    /// it worse, and ends the task, since its request is missing.
     pub(crate) async fn back_off(&mut self, fault: GeneratorFault) -> Flow {
         self.context.recorder.borrow_mut().count_generator_error(fault.as_str());
         self.context.show(&Event::Limited(fault.as_str()));

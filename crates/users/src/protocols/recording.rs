@@ -16,7 +16,7 @@ use super::exchanges::HttpExchange;
 use super::timing::Timing;
 use crate::runner::Runner;
 
-/// What the statistics say of a group whose steps failed.
+/// The error message in the statistics for a group in which a step failed.
 const GROUP_FAILURE: &str = "a step in the group failed";
 
 /// The beginning of a transaction.

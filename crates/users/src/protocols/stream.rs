@@ -31,7 +31,7 @@ pub(crate) enum Ending {
     /// Its duration is over.
     Elapsed,
     Failed(String),
-    /// The user is told to stop.
+    /// The user was ordered to stop.
     Cut,
 }
 

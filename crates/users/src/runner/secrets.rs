@@ -1,4 +1,4 @@
-//! The secrets that a user knows. They are looked for only when something is shown.
+//! The secrets that a user knows. They are collected only when something is shown.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ impl Runner {
         self.context.failure_texts.borrow_mut().mask(&self.context.mask(text), || self.list_secrets(), exchange)
     }
 
-    /// Tells an observer what to mask.
+    /// Sends the observer the values to mask.
     #[inline]
     pub(crate) fn show_secrets(&self) {
         if let Some(observer) = &self.context.observer {

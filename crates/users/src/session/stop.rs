@@ -14,7 +14,7 @@ use crate::shared::user_spec::StopMode;
 /// How far stopping has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Phase {
-    /// Nobody wants the user to stop.
+    /// No stop has been requested.
     Running,
     /// The task in progress may go on; nothing new begins.
     Finishing,
@@ -88,8 +88,8 @@ impl StopSignal {
         .await
     }
 
-    /// Runs code that does not look at the phase itself, until it is cut: at the first moment at which it waits and no
-    /// request is under way. Then it is dropped, and there is no result.
+    /// Runs code that does not check the phase itself, until it is cut off: at the first await with no request in
+    /// flight. The future is then dropped and there is no result.
     pub(crate) async fn unless_cut<F: Future>(&self, mut future: Pin<&mut F>) -> Option<F::Output> {
         poll_fn(|cx| {
             if self.is_cut_off(cx) {
@@ -137,7 +137,7 @@ impl StopSignal {
                 timer.as_mut().reset(next);
             }
             if timer.as_mut().poll(cx).is_ready() {
-                // The phase has just changed: look again.
+                // The phase has just changed: poll again.
                 cx.waker().wake_by_ref();
             }
         }

@@ -96,8 +96,8 @@ impl Backlog {
     }
 }
 
-/// The class that is to have a free place: the one that is furthest behind, after how far that is. `behind_us` says it of
-/// each class; `None` stands for one that needs no further user.
+/// The class that gets a free place, which is the one furthest behind, as `(lag, class)`. `behind_us` is each class's
+/// lag; `None` for a class that needs no further user.
 #[must_use]
 pub fn furthest_behind(behind_us: impl IntoIterator<Item = Option<u64>>) -> Option<(u64, usize)> {
     behind_us.into_iter().enumerate().filter_map(|(class, behind_us)| Some((behind_us?, class))).max()

@@ -57,7 +57,7 @@ impl ArrivalDispatcher {
         self.classes[class].borrow_mut().coming.insert(user);
     }
 
-    /// A user was told to leave: it will not come for an arrival.
+    /// Records that a user is stopping and will not serve an arrival.
     pub fn expect_no_more(&self, user: UserIndex) {
         self.classes.iter().for_each(|line| _ = line.borrow_mut().coming.remove(&user));
     }
@@ -136,8 +136,8 @@ impl ArrivalDispatcher {
         self.in_greater_need(0, now_us)
     }
 
-    /// Whether a user that has served an arrival is to end, so that another class gets its place. Only one does at a time:
-    /// there is no other before [`Self::ended`] was told of it.
+    /// Whether a user that has served an arrival should exit, so that another class gets its place. Only one user does
+    /// so at a time: the next may leave only after [`Self::ended`] was called for this one.
     pub(crate) fn lets_leave(&self, class: usize, user: UserIndex, now_us: u64) -> bool {
         if self.closed.get() || self.leaver.get().is_some() {
             return false;
@@ -228,7 +228,7 @@ impl ArrivalDispatcher {
 }
 
 impl Line {
-    /// Removes the seats at the end that users have left: a class must not look as if it had many idle ones.
+    /// Removes trailing entries of users that are no longer idle, so that a class does not appear to have many of them.
     fn forget_left(&mut self) {
         while self.idle.pop_if(|seat| !seat.taken.get()).is_some() {}
     }
@@ -244,7 +244,7 @@ struct IdleGuard<'a> {
 impl Drop for IdleGuard<'_> {
     fn drop(&mut self) {
         self.seat.taken.set(false);
-        // A user that is idle does not look again at what waits, so it has to be offered.
+        // Idle users do not poll the backlog, so the arrival has to be offered to them.
         if let Some(arrival) = self.seat.arrival.take()
             && !self.dispatcher.offer(self.class, arrival)
         {

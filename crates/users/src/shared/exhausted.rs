@@ -13,7 +13,7 @@ pub struct RunExhausted {
     pub reason: StopReason,
 }
 
-/// Whom a run tells that it is exhausted.
+/// The recipient to notify when a run is exhausted.
 #[derive(Clone, Debug)]
 pub struct ExhaustedNotice {
     pub run: RunId,
@@ -22,7 +22,7 @@ pub struct ExhaustedNotice {
 }
 
 impl ExhaustedNotice {
-    /// Tells it, and why.
+    /// Sends the notice with its reason.
     pub fn tell(&self, reason: StopReason) {
         // Once in a run, so that a full mailbox is no reason to lose it.
         self.to.do_send(RunExhausted { run: self.run, reason });

@@ -1,10 +1,10 @@
 //! The permit to send requests, which ends for all users of this process at once.
 //!
-//! The worker stops its users when its lease ends. Should the whole process be paused, users would go on before the worker
-//! finds the time for it: so each looks here before each request. That costs one load of a number that hardly ever
-//! changes, and where there are leases one look at the clock.
+//! The worker stops its users when its lease expires. If the whole process is paused, users could resume before the
+//! worker gets to run, so each user checks the permit before each request. That costs one load of a value that rarely
+//! changes, plus one clock read where there are leases.
 //!
-//! It also says whether there is memory for more users, which is asked where arrivals want them.
+//! The permit also indicates whether there is memory for more users, which is checked when arrivals need them.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;

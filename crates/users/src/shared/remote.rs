@@ -52,7 +52,7 @@ pub(crate) struct RemoteUserTask<'a> {
 }
 
 impl RemoteUserTask<'_> {
-    /// Lives until the user ends by itself or is told to stop.
+    /// Runs until the user exits by itself or is stopped.
     pub(crate) async fn run(&self, users: &dyn RemoteUsers) {
         // It would log in only to find no row.
         if self.dispatcher.is_out_of_rows(self.spec.class) {

@@ -103,7 +103,7 @@ impl Runner {
         Flow::Continue
     }
 
-    /// Lets others run after some rounds of a loop. Whether there is no further round, as the loop's condition says.
+    /// Yields every few rounds of a loop. Returns whether the loop's condition ends it.
     pub(crate) async fn was_last_round(&mut self, index: u64, until: Option<&Condition>) -> Result<bool, Flow> {
         if index % GIVE_WAY_EVERY == GIVE_WAY_EVERY - 1 {
             self.give_way().await;

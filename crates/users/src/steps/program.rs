@@ -117,8 +117,8 @@ pub(crate) fn repetitions(text: &str) -> Result<u64, String> {
 }
 
 impl Program {
-    /// Compiles the scenario of a context. A request that cannot work, which [`Program::problems`] tells beforehand,
-    /// fails whenever it is due.
+    /// Compiles the scenario of a context. An invalid request, which [`Program::problems`] reports in advance, fails
+    /// each time it is due.
     #[must_use]
     pub fn new(context: &ArbiterContext) -> Self {
         let mut recorder = context.recorder.borrow_mut();
@@ -146,8 +146,7 @@ impl Program {
         Self::problems(&scenario)
     }
 
-    /// Where the requests of a scenario go as far as it can be told without rendering: the hosts of its classes, and the
-    /// URLs that are written without templates.
+    /// The scenario's targets that are known without rendering: its classes' hosts and the URLs without templates.
     #[must_use]
     pub fn known_targets(scenario: &Scenario) -> Vec<Rc<Target>> {
         compile(scenario, &mut Recorder::default()).2

@@ -172,7 +172,7 @@ impl Runner {
         verdict
     }
 
-    /// Takes variables out of a response or a message. Ends at the first that is not there, and says why it is not.
+    /// Extracts variables from a response or a message. Stops at the first missing one and returns the reason.
     pub(crate) fn extract_all(
         &mut self,
         extracts: &[Extract],

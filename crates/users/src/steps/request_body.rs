@@ -1,4 +1,4 @@
-//! The body of a request, as its scenario says.
+//! Builds the body of a request as its scenario specifies.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ pub(crate) fn rendered(renderer: &Renderer<'_>, body: &Body) -> Result<Option<By
     })
 }
 
-/// What `Content-Type` says unless the request names it itself.
+/// The default `Content-Type`, for a request that does not set one.
 pub(crate) fn content_type(body: &Body) -> Option<&'static str> {
     match body {
         Body::None | Body::Raw(_) | Body::File(_) => None,

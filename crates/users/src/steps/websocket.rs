@@ -1,4 +1,4 @@
-//! The WebSocket step: opens one, does what the conversation says, and closes it.
+//! The WebSocket step: opens a connection, runs the conversation's steps, and closes it.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -36,7 +36,7 @@ struct Conversation {
     socket: WebSocket,
     /// Where a message that cannot be sent, and a lost connection, are counted.
     opening: EndpointId,
-    /// How long to wait for a message unless its step says otherwise.
+    /// Default timeout for a message; a step may override it.
     timeout: Duration,
     pending: PendingReplies,
 }
@@ -166,7 +166,7 @@ impl Runner {
         keeps_messages: bool,
     ) -> Result<(), EarlyEnd> {
         if matches!(action, Action::Request(_) | Action::Stream(_) | Action::Parallel(_)) {
-            // What it brings about may be told here before it is answered itself.
+            // Messages that the request triggers may arrive on the socket before its response.
             conversation.pending.on_request(Instant::now());
         }
         let socket = &mut conversation.socket;

@@ -73,7 +73,7 @@ impl WebSocketProgram {
     }
 }
 
-/// `expects_later` tells whether an `expect` may run after these steps.
+/// `expects_later` is whether an `expect` may run after these steps.
 fn actions(compiler: &mut Compiler<'_>, steps: &[WebSocketStep], expects_later: bool) -> Box<[SocketAction]> {
     let last_expect = steps.iter().rposition(has_expect).unwrap_or(0);
     steps.iter().enumerate().map(|(at, step)| action(compiler, step, expects_later || at < last_expect)).collect()

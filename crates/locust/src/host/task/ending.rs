@@ -146,7 +146,7 @@ impl Task {
         })
     }
 
-    /// Tells other masters the exit code.
+    /// Records the exit code for the other masters.
     fn record(&mut self, exit_code: Option<u8>) -> Stage {
         self.owned_run().into_iter().for_each(|run| run.session.act(HostAction::Finish { exit_code }));
         Stage::Recording(exit_code)

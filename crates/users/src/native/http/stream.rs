@@ -24,7 +24,7 @@ impl<'a> HttpRequest<'a> {
         let endpoint = self.endpoint();
         let outgoing = self.outgoing();
         let Self { user, statuses, checks, .. } = self;
-        // Code that retries what fails at once would let nobody else run.
+        // Yield, or code that retries an immediate failure would starve other users.
         user.give_way().await;
         let outgoing =
             outgoing.inspect_err(|reason| user.record_not_sent(endpoint, reason)).map_err(TaskError::recorded)?;
