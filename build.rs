@@ -1,4 +1,4 @@
-//! Tells the program of which commit it is.
+//! Embeds the commit hash in the program.
 
 use std::path::Path;
 use std::process::Command;
@@ -17,8 +17,8 @@ fn version(commit: Option<&str>) -> String {
     commit.map_or(version.to_owned(), |commit| format!("{version} ({commit})"))
 }
 
-/// What `AKRIDA_COMMIT` says, as in a container without the repository, or cargo wrote into the published crate, or git
-/// knows. Git is asked for optimised builds only: others would have to be built again after every commit.
+/// The commit from `AKRIDA_COMMIT` (as in a container without the repository), from the published crate's metadata, or
+/// from Git. Only release builds query Git: others would have to be rebuilt after every commit.
 fn commit() -> Option<String> {
     println!("cargo::rerun-if-env-changed=AKRIDA_COMMIT");
     if let Some(commit) = env::var("AKRIDA_COMMIT").ok().filter(|commit| !commit.is_empty()) {

@@ -24,7 +24,7 @@ fn main() -> std::process::ExitCode {
 /// The client of the protocol. Any crate with async functions takes its place.
 struct Connection(BufReader<TcpStream>);
 
-/// What a request gives says how many bytes it brought. A connection brought none.
+/// The result of a request reports how many bytes were received. Connecting receives none.
 impl Content for Connection {}
 
 impl Connection {

@@ -29,7 +29,7 @@ async fn create_fixture(context: &mut UserContext) -> TaskResult {
     context.set_setup_value("fixture", &created["id"])
 }
 
-/// Looks around. It remembers nothing, and the code for each task is a function of its own.
+/// Browses the shop. It keeps no state, and each task is a separate function.
 struct Visitor;
 
 impl User for Visitor {

@@ -78,9 +78,9 @@ impl App {
         self
     }
 
-    /// What a scenario file says about the run as a whole: YAML with the keys `host`, `connection`, `load`, `data`,
-    /// `metrics`, `thresholds`, `strict` and `validity`, and `users: { NAME: { load: … } }` for classes with a load of their own. Names
-    /// of data files are relative to the working directory.
+    /// Sets the run-wide settings of a scenario file: YAML with keys such as `host`, `connection`, `load`, `data`,
+    /// `metrics`, `thresholds`, `strict` and `validity`, and `users: { NAME: { load: … } }` for classes with their own
+    /// load. Paths of data files are relative to the working directory.
     pub fn settings(mut self, yaml: impl Into<String>) -> Self {
         self.settings = Some(yaml.into());
         self
@@ -116,7 +116,7 @@ impl App {
         self
     }
 
-    /// Does what the arguments of the process ask for, and says how it ended.
+    /// Runs the command given by the process's arguments, and returns the exit code.
     #[must_use = "it is the exit code of `main`"]
     pub fn main(self) -> ExitCode {
         self.run(std::env::args_os())

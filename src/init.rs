@@ -55,7 +55,7 @@ pub enum InitError {
         /// The file.
         path: PathBuf,
     },
-    /// What is written is YAML, and the name says something else.
+    /// The output is YAML, but the file name indicates another format.
     #[error("the first scenario is YAML, so its name ends in .yml or .yaml")]
     NotYaml,
     /// The file cannot be written.

@@ -23,7 +23,7 @@ const MASTERS: usize = 3;
 /// How long the cluster may take to come up.
 const START_WAIT: Duration = Duration::from_secs(30);
 
-/// How often it is looked at.
+/// How often the cluster is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// How long a process that has ended stays so, where it is started again.
@@ -128,7 +128,7 @@ impl LocalCluster {
         Some((follower.name.clone(), format!("http://127.0.0.1:{}/", follower.web_port)))
     }
 
-    /// Starts each process that has ended again, as a supervisor does, for as long as the cluster lives.
+    /// Restarts each process that has exited, as a supervisor does, until the cluster is dropped.
     pub(crate) fn supervise(self: &Rc<Self>) {
         let cluster = Rc::downgrade(self);
         actix_rt::spawn(async move {
@@ -235,7 +235,7 @@ fn log_file(directory: &Path, name: &str) -> std::path::PathBuf {
     directory.join(format!("{name}.log"))
 }
 
-/// Ports that nobody listens on. All are taken before the first is given back, so that they differ.
+/// Finds unused ports. All are bound before the first is released, so that they are distinct.
 fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     // Below those that the system gives to connections, which this program makes meanwhile.
     let free = || (0..PORTS_TRIED).find_map(|_| TcpListener::bind(("127.0.0.1", fastrand::u16(10_000..32_000))).ok());

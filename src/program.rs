@@ -15,7 +15,7 @@ use akrida_run::kinds;
 use crate::cli::{self, CliError, Environment, Exit, Invocation, RunsCommand};
 use crate::{commands, stale_reports};
 
-/// Runs the program: parses its arguments, does what they ask for, and says how it ended.
+/// Runs the program: parses the arguments, executes the command, and returns the exit code.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<_> = arguments.into_iter().collect();
     match invocation(arguments.clone(), &Environment::of_process()) {
@@ -40,7 +40,7 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
     }
     // Loading may fail.
     clear_reports(&first);
-    // The process needs its role and its client from the start, before the file can say whether the options are its own.
+    // The process needs its role and its client from the start, before the file can claim the options as its own.
     let mut unclaimed = cli::parse_with_claims(arguments.clone(), environment, &[]).ok();
     let purpose = purpose_of(unclaimed.as_ref().unwrap_or(&first));
     let Some(options) = first.options_mut() else { return Ok((first, test)) };

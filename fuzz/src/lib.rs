@@ -1,5 +1,5 @@
-//! Properties that must hold for any bytes. `cargo fuzz` looks for bytes that break it; the tests of the workspace try
-//! the corpus.
+//! Properties that must hold for any input. `cargo fuzz` searches for inputs that violate them; the workspace's tests
+//! run the corpus.
 
 #[cfg(feature = "config")]
 pub mod config;

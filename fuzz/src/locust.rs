@@ -1,4 +1,5 @@
-//! A Locust worker that says anything at all: the bridge that it connects to lives, its orders can be obeyed, and a run ends.
+//! A Locust worker that sends arbitrary messages: the bridge must survive, its commands must be valid, and a run must
+//! end.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,11 +10,11 @@ use akrida_locust::session::{Run, Send, Session, SessionOptions};
 use akrida_locust::zmtp::frame;
 use akrida_locust::zmtp::router::ConnectionId;
 
-/// Messages said at most, so that no input takes long.
+/// Maximum number of messages sent, so that no input takes long.
 const MESSAGES_MAX: usize = 64;
 
-/// The first byte says of what kind the bridge is. Then come messages, each with a byte that says who says it and its length in
-/// two bytes. One without a length lets time pass.
+/// The first byte selects the kind of bridge. Messages follow, each prefixed with one byte for the sender and two for
+/// the length. An empty message advances the clock.
 pub fn locust_talk(bytes: &[u8]) {
     let Some((kind, mut bytes)) = bytes.split_first() else { return };
     let absence_max = Duration::from_secs(5);

@@ -40,7 +40,7 @@ fn decoded(bytes: &[u8], cut: usize) -> (Vec<Frame>, Option<FrameError>) {
     (frames, None)
 }
 
-/// A message that is understood is the same when it is said again. The first byte says which kind is expected.
+/// A message that decodes must survive a round trip unchanged. The first byte selects the expected kind.
 pub fn messages(bytes: &[u8]) {
     let Some((kind, body)) = bytes.split_first() else { return };
     match kind % 6 {
@@ -73,7 +73,7 @@ pub fn records(bytes: &[u8]) {
     }
 }
 
-/// A scenario is understood, or has problems with a place each. The first byte says which format.
+/// A scenario either loads or has problems that each have a position. The first byte selects the format.
 pub fn scenario(bytes: &[u8]) {
     let Some((format, text)) = bytes.split_first() else { return };
     let Ok(text) = std::str::from_utf8(text) else { return };

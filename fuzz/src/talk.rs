@@ -1,5 +1,5 @@
-//! A worker that has the cluster's secret and says anything at all: its leader must live, and its state must stay one that
-//! other masters can read.
+//! A worker that has the cluster's secret and sends arbitrary messages: the leader must survive, and its state must
+//! remain readable by other masters.
 
 use std::collections::VecDeque;
 
@@ -18,7 +18,7 @@ use akrida_wire::{FromWorker, Greeting};
 const RUN: RunId = RunId(1);
 const LIFE: Incarnation = Incarnation(1);
 
-/// Messages said at most, so that no input takes long.
+/// Maximum number of messages sent, so that no input takes long.
 const MESSAGES_MAX: usize = 64;
 
 /// Each message has its length before it, in two bytes. A length of zero lets a second pass.

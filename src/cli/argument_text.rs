@@ -26,7 +26,7 @@ pub(crate) fn unknown_argument(error: &clap::Error) -> Option<&str> {
     }
 }
 
-/// What is wrong with the value of an option whose name is told elsewhere.
+/// The error message for an option's value, without the option's name, which is reported separately.
 pub(crate) fn value_message_of(error: &clap::Error) -> String {
     match (error.kind(), error.get(ContextKind::InvalidValue), error.get(ContextKind::ValidValue)) {
         (ErrorKind::ValueValidation, ..) => error.source().map_or_else(|| first_paragraph(error), ToString::to_string),

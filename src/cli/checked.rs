@@ -25,7 +25,7 @@ use super::scenario_source::Source;
 use super::values::{self, PROCESSES_MAX, Processes};
 use super::{Environment, Flags, class_changes, opentelemetry, otlp, start_mode};
 
-/// What is said of Locust's `--enable-rebalancing`.
+/// The notice for Locust's `--enable-rebalancing`.
 const ALWAYS_REBALANCED: &str = "--enable-rebalancing is always on: users are rebalanced when workers join or leave";
 
 /// What does not follow from one option alone.
@@ -212,7 +212,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
             ..ProjectOptions::default()
         },
         host: load.host.clone(),
-        // Beside the web UI, the operator who looks at it may end the run.
+        // With the web UI, the operator may stop the run there.
         params: RunParams {
             may_be_stopped: mode != StartMode::Headless,
             baseline_estimates,
@@ -253,7 +253,7 @@ fn processes(asked_for: Processes, environment: &Environment) -> NonZeroUsize {
     }
 }
 
-/// What is said of cores that the one Locust process leaves idle. Those that connect to a bridge are not ours.
+/// The notice about cores that a single Locust process leaves idle. Processes that connect to a bridge are external.
 fn idle_cores(flags: &Flags, environment: &Environment) -> Option<String> {
     let is_one_of_ours = flags.load.processes.is_none() && flags.cluster.listen.is_none();
     let cores = Some(environment.cores.get()).filter(|cores| is_one_of_ours && *cores > 1)?;

@@ -1,4 +1,4 @@
-//! `--config-users`: user classes otherwise than their scenario says, as JSON or in files of it.
+//! `--config-users`: overrides of a scenario's user classes, as inline JSON or JSON files.
 
 use akrida_api::ClassConfig;
 use akrida_config::limits::CONFIG_BYTES_MAX;

@@ -21,7 +21,7 @@ const CA_VARIABLE: &str = "AKRIDA_MASTERS_CA";
 /// The variable with the API token to authenticate with.
 const TOKEN_VARIABLE: &str = "AKRIDA_TOKEN";
 
-/// The variable with the name and the password to sign in with: the one that tells masters whom to admit.
+/// The variable with the user name and password to sign in with; masters read their account from the same one.
 const LOGIN_VARIABLE: &str = "AKRIDA_WEB_AUTH";
 
 /// Which masters to ask.
@@ -98,7 +98,7 @@ impl MastersArgs {
     }
 }
 
-/// What `akrida doctor` looks at beside this host.
+/// What `akrida doctor` checks beside this host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DoctorArgs {
     /// Masters of the cluster; those of the configuration if `None`.
@@ -308,7 +308,7 @@ pub struct ExportTo {
     /// Write thresholds and verdict as JUnit test cases, which CI servers show
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
-    /// Write verdict, findings and main figures as Markdown
+    /// Write verdict, findings and main statistics as Markdown
     #[arg(long, value_name = "FILE")]
     pub markdown: Option<PathBuf>,
 }

@@ -108,7 +108,7 @@ fn split(arguments: Vec<OsString>, claims: Claims) -> (Vec<Vec<OsString>>, Vec<O
     let mut arguments = arguments.into_iter();
     let program = arguments.next().unwrap_or_default();
     let (mut own, mut rest) = (vec![vec![program.clone()]], vec![program]);
-    // The name of the command is for nobody.
+    // Neither parser needs the name of the subcommand.
     let mut arguments = arguments.skip(1).peekable();
     while let Some(argument) = arguments.next() {
         let text = argument.to_string_lossy().into_owned();

@@ -9,7 +9,7 @@ use super::cluster_args::share;
 /// How runs are compared.
 #[derive(clap::Args, Clone, Debug, Default, PartialEq)]
 pub struct RuleArgs {
-    /// Tolerated regression of a figure, such as 5% or 0.05 [default: 10%]
+    /// Tolerated regression of a statistic, such as 5% or 0.05 [default: 10%]
     #[arg(long, value_name = "SHARE", value_parser = share, allow_hyphen_values = true)]
     pub tolerance: Option<f64>,
     /// Custom trend or observed query whose higher values are better

@@ -5,10 +5,10 @@ use std::time::Duration;
 use akrida_kind::options::SPAN_MAX;
 use akrida_model::document::duration_of;
 
-/// Reads a span; a bare number counts seconds.
+/// Parses a duration; a bare number means seconds.
 ///
 /// # Errors
-/// Says what is allowed if the text is no span or one longer than [`SPAN_MAX`].
+/// A message with the allowed values if the duration is invalid or longer than [`SPAN_MAX`].
 pub(crate) fn parse(text: &str) -> Result<Duration, String> {
     let span = duration_of(text).map_err(|_| {
         format!("invalid duration \"{text}\"; expected one such as 300, 300s, 500ms, 20m, 1h30m, 3h30m10s")

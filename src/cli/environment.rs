@@ -15,10 +15,9 @@ use nix::unistd::{AccessFlags, access};
 pub struct Environment {
     /// The environment variables.
     pub variables: BTreeMap<OsString, OsString>,
-    /// The home directory, where `.locust.conf` is looked for.
+    /// The home directory, which is searched for `.locust.conf`.
     pub home: Option<PathBuf>,
-    /// The directory that relative paths start from, where `locust.conf`, `pyproject.toml` and `akrida.yml` are looked
-    /// for.
+    /// The base of relative paths, which is searched for `locust.conf`, `pyproject.toml` and `akrida.yml`.
     pub current_dir: PathBuf,
     /// The cores that this process may use.
     pub cores: NonZeroUsize,
@@ -26,7 +25,7 @@ pub struct Environment {
     pub host_name: String,
     /// The number of this process.
     pub process_id: u32,
-    /// The directory in which masters have a directory of their own, unless they are told another one.
+    /// The default parent of the masters' data directories.
     pub data_root: PathBuf,
     /// Whether the program was started under the name `locust`.
     pub is_named_locust: bool,
@@ -39,8 +38,8 @@ const SYSTEM_DATA: (&str, &str) = ("/var/lib", "/var/lib/akrida");
 const LOCAL_DATA: &str = "./akrida-data";
 
 impl Environment {
-    /// The surroundings of this process. What the system does not tell is left out: no home directory, one core, and
-    /// `.` for the current directory.
+    /// The environment of this process. Where the system provides no value, the fallbacks are no home directory, one
+    /// core, and `.` for the current directory.
     #[must_use]
     pub fn of_process() -> Self {
         Self {

@@ -19,7 +19,7 @@ use super::{CliError, Environment, abbreviations, option_table};
 /// Beside a locustfile it is never ours, so it may be short for the file's `--environment`.
 const ONLY_FOR_SCRIPTS: &str = "--env";
 
-/// How alike, from 0 to 1, an option of a worker must be to one of ours to look like a typo.
+/// Minimum similarity, from 0 to 1, between a worker's option and one of ours for it to count as a typo.
 const TYPO_LIKENESS_MIN: f64 = 0.93;
 
 /// Which of our options the locustfile defines, too.
@@ -60,7 +60,7 @@ pub(super) fn read(
     let (named, is_complete) = (named_by(&ours), ours == arguments);
     let mut reading = layers::read(ours, environment, &is_left)?;
     if !runs_locustfile(named, &reading.settings, environment) {
-        // With everything that was given, so that what is unknown is told.
+        // Parse with all arguments, so that unknown ones are reported.
         let is_complete = is_complete && reading.left.is_empty();
         return Ok((if is_complete { reading } else { layers::read(arguments, environment, &|_| false)? }, None));
     }
@@ -81,8 +81,8 @@ pub(super) fn read(
 }
 
 impl OfLocustfile {
-    /// What a worker is told of it. Only its Locust processes can reject an option, and with a mistyped `--master-host` it
-    /// never starts any.
+    /// The notices that a worker prints about these options. Only its Locust processes can reject an option, and with a
+    /// mistyped `--master-host` it never starts any.
     pub(super) fn notices_of_worker(&self, starts_locust: bool) -> impl Iterator<Item = String> {
         self.arguments.iter().filter_map(|argument| name_of(argument)).filter_map(move |name| {
             let unknown = name.strip_prefix("--").filter(|_| !option_table::is_known(name));

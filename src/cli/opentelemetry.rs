@@ -1,4 +1,4 @@
-//! `--otel`: Locust can send traces and metrics to OpenTelemetry, and nobody else here can.
+//! `--otel`: only Locust processes export traces and metrics to OpenTelemetry through this option.
 
 use akrida_kind::option_problem::{Origin, Problem};
 
@@ -10,10 +10,10 @@ const KEY: &str = "otel";
 
 const WHY: &str = "it applies only to Locust processes, and none are started here";
 
-/// Whether the Locust processes of this one get the option, and what to tell the user if it has none.
+/// Whether this process passes the option to its Locust processes, and the notice to print if it starts none.
 ///
 /// # Errors
-/// If the command line asks for it beside a scenario that Locust does not run.
+/// If the command line sets the option for a scenario that Locust does not run.
 pub(super) fn decide(
     flags: &Flags,
     effective: &Effective,

@@ -32,7 +32,8 @@ pub(super) enum Role {
 }
 
 impl Role {
-    /// Stands for what cannot be told, so that other problems are found all the same: a master needs the fewest options.
+    /// The fallback for an undetermined role, so that other problems are still found: a master needs the fewest
+    /// options.
     pub(super) const UNKNOWN: Self = Self::Master;
 }
 
@@ -94,10 +95,10 @@ pub fn read_file(file: &Path, option: &str, environment: &Environment) -> Result
     read.map_err(|problems| problems.into_iter().map(Problem::from).collect())
 }
 
-/// What the process is: what the stronger of the options says, or else the configuration file.
+/// Determines the role from the option with the highest precedence, or else from the configuration file.
 ///
 /// # Errors
-/// If two equally strong ones disagree.
+/// If two options of equal precedence conflict.
 pub(super) fn decide(flags: &Flags, effective: &Effective, file: Option<&ConfigFile>) -> Result<Role, Problem> {
     let mut claims: Vec<(u8, Role, String)> = Vec::new();
     for (key, role, is_claimed) in
@@ -239,8 +240,8 @@ pub(super) fn with_role(
     })
 }
 
-/// The configuration of the only master of a run on one machine: it has nobody to wait for before it leads, and its worker
-/// is silent only while the whole process is stalled.
+/// The configuration of the only master of a single-machine run: it has no peers to wait for before becoming leader,
+/// and its worker is silent only while the whole process is stalled.
 fn of_one_machine() -> MasterFile {
     let election_timeout = Some(defaults::ELECTION_TIMEOUT_ALONE);
     MasterFile {

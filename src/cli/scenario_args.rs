@@ -82,7 +82,7 @@ pub struct StartChanges {
     /// Fail on a regression against the pinned baseline, or do not compare
     #[arg(long, value_name = "WHICH", value_parser = [RunParams::PINNED, RunParams::NO_BASELINE])]
     pub baseline: Option<String>,
-    /// Tolerated regression of a figure, such as 5% or 0.05
+    /// Tolerated regression of a statistic, such as 5% or 0.05
     #[arg(long, value_name = "SHARE", value_parser = super::cluster_args::share)]
     pub tolerance: Option<f64>,
 }

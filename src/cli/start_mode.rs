@@ -5,7 +5,7 @@ use akrida_kind::options::StartMode;
 use super::flags::load::LoadFlags;
 use super::values::Autoquit;
 
-/// Decides the mode, and what the user should be told about it.
+/// Returns the start mode and an optional notice for the user.
 pub(super) fn decide(load: &LoadFlags) -> (StartMode, Option<&'static str>) {
     if load.headless && !load.headful {
         let notice = load.autostart.then_some("--autostart has no effect with --headless");

@@ -12,14 +12,14 @@ use super::{CliError, ClusterCommand, DoctorArgs, Environment, ImportArgs, Invoc
 /// Wrong, missing, added or swapped letters that a name is still recognised with.
 const MISTAKES_MAX: usize = 1;
 
-/// The option that makes a worker a bridge, and where one listens that is not told.
+/// The option that makes a worker a bridge, and a bridge's default listen address.
 const LISTEN: &str = "--listen";
 const BRIDGE_ADDRESS: &str = "0.0.0.0:5557";
 
 /// Names the Python for locustfiles.
 const PYTHON_VARIABLE: &str = "AKRIDA_PYTHON";
 
-/// Says which master of a configuration this host is.
+/// Specifies which master of a configuration this host is.
 const NODE_VARIABLE: &str = "AKRIDA_NODE";
 
 /// Names the directory in which that master has its data directory.
@@ -38,8 +38,8 @@ pub(super) fn meant_by(word: &str) -> Option<String> {
         .find(|name| strsim::damerau_levenshtein(name, word) <= MISTAKES_MAX)
 }
 
-/// `akrida master ...` as the same with `--master`, and so for workers; `None` if the command line begins with no role.
-/// What follows `help` or stands before it is not looked at.
+/// Rewrites `akrida master ...` to use `--master`, and likewise for workers; `None` if the command line does not begin
+/// with a role. Arguments before or after `help` are not examined.
 pub(super) fn with_role_as_option(arguments: &[OsString]) -> Option<Vec<OsString>> {
     let options: &[&str] = match arguments.get(1)?.to_str()? {
         "master" => &["--master"],

@@ -1,4 +1,4 @@
-//! Parses single values of options. Each says what is allowed when it refuses one.
+//! Parsers for single option values. Each reports the allowed values when it rejects one.
 
 use std::num::NonZeroUsize;
 use std::time::Duration;
@@ -33,7 +33,7 @@ pub enum Autoquit {
     After(Duration),
 }
 
-/// What a text in a configuration file or a variable says about a flag.
+/// Parses the value of a flag from a configuration file or an environment variable.
 pub(crate) fn boolean(text: &str) -> Result<bool, String> {
     match text.to_ascii_lowercase().as_str() {
         "true" | "1" | "yes" => Ok(true),

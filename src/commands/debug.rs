@@ -25,7 +25,7 @@ use tokio::sync::mpsc;
 
 use crate::debug_user::DebugPrinter;
 
-/// Lives as one user of the class that the options name, the first one if they name none, and has all that it does printed.
+/// Runs one user of the class that the options name (by default the first), and prints everything that it does.
 pub(super) fn debug(test: &Arc<dyn Test>, options: &RunOptions, printer: DebugPrinter) -> anyhow::Result<Exit> {
     if options.user_classes.len() > 1 {
         bail!("--debug-user watches one user: name one user class, not {}", options.user_classes.join(", "));

@@ -96,8 +96,8 @@ fn masters(arguments: &DoctorArgs, node: Option<&Node>) -> Vec<MasterUrl> {
     }
 }
 
-/// What masters believe each other by if they speak HTTPS: the authority of the cluster and their own certificate. Who cannot
-/// be believed is silent, and the files are looked at, too.
+/// The trust roots for HTTPS between masters: the cluster's CA and the master's own certificate. An untrusted master
+/// counts as unreachable, and the files are also checked separately.
 fn trust(config: &MasterConfig) -> Option<Trust> {
     let own = config.web.tls.as_ref()?.certificate.as_path();
     let authority = config.tls.as_ref().map(|tls| tls.ca.as_path());
@@ -131,7 +131,8 @@ fn of_master(config: &MasterConfig, heard: &[MasterReport]) -> Vec<Finding> {
     findings
 }
 
-/// Whether this host could serve metrics and health checks; `runs` tells whether the node that is checked does so.
+/// Checks whether this host could serve metrics and health checks; `runs` specifies whether the checked node already
+/// does.
 fn observed(monitoring: &MonitoringConfig, runs: bool) -> Vec<Finding> {
     let metrics = monitoring.metrics_enabled.then_some(("metrics", monitoring.metrics_port));
     let ports = metrics.into_iter().chain(monitoring.health_check_port.map(|port| ("health checks", port)));

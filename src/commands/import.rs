@@ -17,7 +17,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use crate::cli::{ImportArgs, ImportFrom};
 use crate::init;
 
-/// Writes the scenario, and says on standard error what is not in it.
+/// Writes the scenario, and reports on standard error what was not translated.
 pub(super) fn translate(arguments: &ImportArgs) -> anyhow::Result<Exit> {
     let name = arguments.file.display().to_string();
     if let Some(reason) = refusal(&arguments.file).filter(|_| arguments.from.is_none()) {
@@ -63,7 +63,7 @@ fn read_text(path: &Path) -> anyhow::Result<SourceFile> {
     Ok(SourceFile { name, text })
 }
 
-/// What is meant, or what the name says: only a locustfile is no document that tells by itself.
+/// The tool from `--from`, or else from the file extension: only a locustfile cannot be detected from its content.
 fn tool(arguments: &ImportArgs) -> Option<Tool> {
     match arguments.from {
         Some(ImportFrom::Har) => Some(Tool::Har),
@@ -101,7 +101,8 @@ fn parsed_by_python(asked: Option<PathBuf>, source: &[u8]) -> anyhow::Result<Str
         format!("a locustfile is read by Python 3, and {program:?} cannot be started (--python names another)")
     })?;
     if let Some(mut stdin) = child.stdin.take() {
-        // It reads all before it answers. If it ends before, its exit status says more than a broken pipe.
+        // The parser reads all input before it responds. If it exits early, its exit status is more informative than a
+        // broken pipe.
         if let Err(error) = stdin.write_all(source).map_err(|error| error.kind()) {
             ensure!(error == ErrorKind::BrokenPipe, "{program} does not read the locustfile: {error}");
         }
@@ -120,8 +121,8 @@ fn say(name: &str, imported: &Imported) {
     print_to_stderr(&notes.collect::<String>());
 }
 
-/// Holds the scenario by what `akrida check` says. What a source says may be nothing that a scenario can: then people
-/// fix it.
+/// Validates the scenario as `akrida check` does. A source may contain what a scenario cannot express, which the user
+/// then has to fix.
 fn check(output: Option<&Path>, imported: &Imported) -> Exit {
     let name = output.map_or_else(|| "the scenario".to_owned(), |path| path.display().to_string());
     let source = Source { name: &name, text: &imported.scenario, format: Format::Yaml };

@@ -37,7 +37,7 @@ pub(super) fn print_hash() -> anyhow::Result<()> {
     print_all(format!("{hash}\n"))
 }
 
-/// As long as it lives, the terminal does not show what is typed.
+/// Disables terminal echo until it is dropped.
 struct Silence(Termios);
 
 impl Silence {

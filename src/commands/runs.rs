@@ -114,7 +114,7 @@ async fn view(client: &ClusterClient, name: &str) -> anyhow::Result<RunView> {
     }
 }
 
-/// The run that a stop is for. Of several active runs, only an id tells which one is meant.
+/// The run to stop. With several active runs, an id is required.
 async fn to_be_stopped(client: &ClusterClient, name: Option<&str>) -> anyhow::Result<RunId> {
     if let None | Some("latest" | "previous") = name {
         let runs = client.runs().await?;

@@ -39,8 +39,8 @@ pub(super) struct Interrupt {
     notify: Notify,
 }
 
-/// Submits a run; the error is how the program ends, and has been printed. Once that is under way nobody knows whether it
-/// was done, so a first signal is remembered until it is known; a second one leaves at once.
+/// Submits a run; an error is the exit status, and has already been printed. While the request is in flight its outcome
+/// is unknown, so a first signal is deferred until the outcome is known; a second one exits at once.
 pub(super) async fn submit(
     signals: &mut Signals,
     start: impl AsyncFnOnce(&Interrupt) -> Result<RunId, SubmitError>,

@@ -12,7 +12,7 @@ use anyhow::Context;
 
 use crate::cli::TargetArgs;
 
-/// Serves until it is told to stop, then prints what was counted.
+/// Serves until it receives a stop signal, then prints the counts.
 pub(super) fn serve(arguments: &TargetArgs) -> anyhow::Result<()> {
     let options = options(arguments)?;
     logging::start(&Log::default(), std::io::stderr())?;

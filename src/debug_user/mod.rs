@@ -109,7 +109,7 @@ impl DebugPrinter {
         }
     }
 
-    /// The lines of an event; none for one that has nothing new to say.
+    /// The lines for an event; none if it contains nothing new.
     fn lines(&self, event: &Event<'_>) -> String {
         match event {
             Event::Variables(variables) => text::changes(&mut self.variables.borrow_mut(), variables),

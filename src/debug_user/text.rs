@@ -13,7 +13,7 @@ use akrida_scenario::response::ResponseView;
 use akrida_template::value::json;
 use minijinja::Value;
 
-/// Bytes of a body that are shown if nobody asks for more.
+/// Default number of body bytes that are shown.
 const BODY_SHOWN_BYTES: usize = 16 * 1024;
 
 /// Characters of a variable's value that are shown.
@@ -76,7 +76,7 @@ fn masked(name: &str, value: &str, shows_secrets: bool) -> String {
     if shows_secrets { value.to_owned() } else { mask_header(name, value) }
 }
 
-/// The variables that are not as they were shown last; as JSON, so that the text `7` and the number 7 look different.
+/// The variables that changed since they were last shown; as JSON, so that the string `7` differs from the number 7.
 pub(super) fn changes(shown: &mut BTreeMap<String, String>, variables: &[(Arc<str>, Value)]) -> String {
     let mut lines = String::new();
     for (name, value) in variables {
@@ -169,7 +169,7 @@ fn body(content: &[u8], longer: bool, mark: char, shown: DisplayOptions) -> Stri
     lines
 }
 
-/// The parts of a form up to the first file in it that is no text, with what the form says of this file.
+/// The parts of a form up to its first binary file, including that file's headers.
 fn form_before_file(content: &[u8]) -> &str {
     let text = content.utf8_chunks().next().map_or("", |chunk| chunk.valid());
     let head_end = text.rfind("\r\n\r\n").filter(|_| text.starts_with("--"));

@@ -1,4 +1,4 @@
-//! Checks of a cluster: compares what its masters say.
+//! Checks of a cluster: compares what its masters report.
 
 use std::collections::BTreeMap;
 
@@ -9,16 +9,16 @@ use super::Finding;
 /// Clocks that differ more make logs and reports hard to read together. Nothing that a cluster decides depends on them.
 const CLOCKS_APART_MS: i64 = 1_000;
 
-/// What a master said of itself and of the cluster.
+/// What a master reported about itself and the cluster.
 #[derive(Clone, Debug)]
 pub struct MasterReport {
     /// Its address.
     pub address: String,
-    /// What it said, and how far its clock is ahead of this host's, in milliseconds; or why it said nothing of the kind.
+    /// The master's status and how far its clock is ahead of this host's, in milliseconds; or why the request failed.
     pub said: Result<(ClusterStatus, i64), ApiError>,
 }
 
-/// What is to be said of a cluster.
+/// The findings for a cluster.
 #[must_use]
 pub fn check(heard: &[MasterReport]) -> Vec<Finding> {
     let mut findings: Vec<Finding> = heard.iter().map(answers).collect();

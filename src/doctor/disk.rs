@@ -17,7 +17,7 @@ use super::Finding;
 const WRITES: usize = 50;
 const WRITE_BYTES: usize = 4_096;
 
-/// When a disk counts as one that does not answer. Nobody can end a thread that waits for it.
+/// The timeout after which a disk counts as unresponsive. A thread that is blocked on it cannot be cancelled.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// The time from which on a disk is slow for a log: statistics and actions wait for it.
@@ -27,7 +27,7 @@ const SLOW: Duration = Duration::from_millis(20);
 /// runs.
 #[must_use]
 pub fn check(directory: &Path, election_timeout: Duration, runs: bool) -> Vec<Finding> {
-    // A user who may not look does not know.
+    // An error, such as a denied permission, does not prove that the directory is missing.
     if runs && matches!(directory.try_exists(), Ok(false)) {
         return vec![lost(directory)];
     }
@@ -58,7 +58,7 @@ fn scarce(directory: &str, free_bytes: u64, size_bytes: u64) -> Option<Finding> 
     })
 }
 
-/// Writes to `there`, which is on the disk of the directory, and says how long that takes. Beyond the election timeout
+/// Writes to `there`, which is on the directory's disk, and reports how long that takes. Above the election timeout,
 /// the masters could not keep a leader.
 fn fsync(directory: &Path, there: &Path, election_timeout: Duration) -> Finding {
     let shown = directory.display();
@@ -103,7 +103,7 @@ fn in_time<T: Send + 'static>(
 ) -> io::Result<T> {
     let (done, written) = sync_channel(1);
     let task = move || {
-        // Nobody may wait for it any more.
+        // The receiver may have timed out.
         let _ = done.send(write());
     };
     thread::Builder::new().spawn(task)?;
@@ -111,7 +111,7 @@ fn in_time<T: Send + 'static>(
     written.recv_timeout(patience).map_err(late)?
 }
 
-/// The longest time until a small write was safe. On a slow disk, fewer writes say enough.
+/// The longest time until a small write was durable. On a slow disk, fewer writes suffice.
 fn longest_write(directory: &Path) -> io::Result<Duration> {
     // It has no name, so that nothing of it is left whatever happens.
     let mut file: File = tempfile::tempfile_in(directory)?;

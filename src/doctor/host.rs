@@ -7,8 +7,8 @@ use super::Finding;
 /// Files that a process has open beside its connections.
 const FILES_BESIDE: u64 = 128;
 
-/// Whether a process may have this many connections at once. `allowed` is the limit of open files, if the
-/// system tells.
+/// Checks whether a process may have this many concurrent connections. `allowed` is the limit on open files, if the
+/// system reports it.
 #[must_use]
 pub fn open_files(connections: u64, allowed: Option<u64>) -> Finding {
     let Some(allowed) = allowed else {
@@ -23,8 +23,8 @@ pub fn open_files(connections: u64, allowed: Option<u64>) -> Finding {
     Finding::warn("open files", found, advice)
 }
 
-/// Whether so many users can have a connection each to one address. `ports` is how many local ports there are for them, if
-/// the system tells.
+/// Checks whether this many users can each have a connection to one address. `ports` is the number of ephemeral ports,
+/// if the system reports it.
 #[must_use]
 pub fn local_ports(users: u64, ports: Option<u64>) -> Finding {
     let Some(ports) = ports else {

@@ -1,10 +1,10 @@
-//! `akrida doctor`: checks before a test whether a host and a cluster are fit for it.
+//! `akrida doctor`: checks before a test whether a host and a cluster are ready for it.
 //!
 //! - [`host`]: open files and local ports
-//! - [`network`]: names, and ports that are free or answer
-//! - [`disk`]: how long a master's disk takes to have something safe
-//! - [`certificate`]: until when certificates hold
-//! - [`cluster`]: what masters say, held against each other
+//! - [`network`]: host names, and ports that are free or reachable
+//! - [`disk`]: how long a master's disk takes to make a write durable
+//! - [`certificate`]: when certificates expire
+//! - [`cluster`]: compares what the masters report
 //! - [`listing`]: findings as text and as JSON
 
 pub mod certificate;
@@ -19,7 +19,7 @@ pub mod network;
 pub enum Verdict {
     /// As it should be.
     Ok,
-    /// It works, but an operator should look at it.
+    /// It works, but needs an operator's attention.
     Warn,
     /// It does not work.
     Fail,
@@ -56,7 +56,7 @@ impl Finding {
         Self { check, verdict: Verdict::Ok, found: found.into(), advice: String::new() }
     }
 
-    /// It works, but an operator should look at it.
+    /// A finding for something that works, but needs an operator's attention.
     pub fn warn(check: &'static str, found: impl Into<String>, advice: impl Into<String>) -> Self {
         Self { check, verdict: Verdict::Warn, found: found.into(), advice: advice.into() }
     }

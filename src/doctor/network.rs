@@ -8,8 +8,8 @@ use super::Finding;
 /// How long a port may take to answer.
 const CONNECT_WAIT: Duration = Duration::from_secs(2);
 
-/// Whether this host could listen on a port; `what` says what for. `is_ours` tells whether what listens there is the master
-/// or worker that is checked.
+/// Checks whether this host could listen on a port; `what` names its purpose. `is_ours` specifies whether the process
+/// listening there is the master or worker being checked.
 #[must_use]
 pub fn free_port(what: &str, host: &str, port: u16, is_ours: bool) -> Finding {
     match TcpListener::bind((host, port)) {
@@ -22,7 +22,7 @@ pub fn free_port(what: &str, host: &str, port: u16, is_ours: bool) -> Finding {
     }
 }
 
-/// Whether a name has addresses and a port of one of them answers; `what` says whose it is.
+/// Checks whether a host name resolves and the port is reachable at one of its addresses; `what` names the peer.
 #[must_use]
 pub fn reachable(what: &str, host: &str, port: u16) -> Vec<Finding> {
     let addresses: Vec<SocketAddr> = match (host, port).to_socket_addrs() {

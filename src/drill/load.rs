@@ -3,7 +3,7 @@
 use akrida_model::stats::histogram::Histogram;
 use akrida_results::view::{HistoryPoint, RunView};
 
-/// Seconds at the end of a series that may lack the figures of some workers.
+/// Seconds at the end of a series that may lack the statistics of some workers.
 const UNSETTLED_S: u64 = 2;
 
 /// What the generator did before and during a drill.
@@ -91,7 +91,7 @@ mod tests {
 
     #[test]
     fn the_seconds_of_the_drill_are_held_against_those_before() {
-        // The last second of each look lacks a worker.
+        // The last second of each view lacks a worker.
         let start = run(&[0, 100, 100, 50]);
         let begin = run(&[0, 100, 100, 100, 100, 100, 100, 50]);
         let end = run(&[0, 100, 100, 100, 100, 100, 100, 60, 100, 100, 100, 70, 20]);

@@ -1,4 +1,4 @@
-//! The outcome of a drill on a cluster: figures, a verdict, a table and JSON. Plain functions; its command does the
+//! The outcome of a drill on a cluster: metrics, a verdict, a table and JSON. Plain functions; the command does the
 //! measuring.
 
 pub mod json;

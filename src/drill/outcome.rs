@@ -1,4 +1,4 @@
-//! The figures of one drill.
+//! The metrics of one drill.
 
 use std::time::Duration;
 
@@ -44,8 +44,8 @@ pub struct RequestCounts {
 }
 
 impl DrillOutcome {
-    /// Samples that were lost; `None` if nobody can know. The last count of a worker that dies goes with it, so that only
-    /// a target that counts shows what was lost.
+    /// The number of lost samples; `None` if it cannot be known. A killed worker's last count is lost with it, so only
+    /// a target that counts requests reveals the loss.
     #[must_use]
     pub fn lost(&self) -> Option<u64> {
         let is_unknown = self.drill == Drill::KillWorker && self.load.is_some() && self.counted.received.is_none();

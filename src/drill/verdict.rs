@@ -9,7 +9,7 @@ use super::outcome::DrillOutcome;
 /// All workers are attached again within this time.
 pub const ATTACHED_WITHIN: Duration = Duration::from_secs(15);
 
-/// A page whose master falls silent looks for another one after 4 s, and hears from it within another two.
+/// When its master falls silent, the web UI tries another one after 4 s and receives an update within 2 s more.
 const FEED_GAP_MAX: Duration = Duration::from_secs(7);
 
 /// From this schedule lag on a measurement is invalid.

@@ -1,6 +1,6 @@
 // Requests to whichever master answers.
 
-/** How long one attempt may take: masters hold a request for 5 s while nobody leads. */
+/** Timeout of one attempt: masters hold a request for 5 s while there is no leader. */
 const ATTEMPT_MS = 8_000;
 
 /** How long an action is repeated: longer than an election takes. */
@@ -11,7 +11,7 @@ const MAY_PASS = new Set(["no_master", "no_leader", "not_leader", "timed_out", "
 
 const NO_ANSWER = "no response from the server";
 
-/** What balancers say while they find no master, and whoever has not got the whole request in time. */
+/** Statuses from load balancers that find no master, and from any server that timed out receiving the request. */
 const OF_GATEWAYS = [408, 502, 503, 504];
 
 interface ErrorBody {
@@ -19,7 +19,7 @@ interface ErrorBody {
   reason?: string;
 }
 
-/** What a master answered to a look. Errors of masters have their names as causes. */
+/** Sends a GET request and returns the response. An error from a master has its name as `cause`. */
 export async function look<T>(path: string): Promise<T> {
   const answer = await fetch(address(path), { signal: AbortSignal.timeout(ATTEMPT_MS) }).catch(() => null);
   if (answer === null) {
@@ -105,7 +105,9 @@ async function attempt(path: string, request: RequestInit): Promise<Outcome> {
   throw new Error(reason);
 }
 
-/** Whoever is filling in the form of a run would lose it with this page, and can sign in on another tab. */
+/**
+ * Redirects to the login, unless the user is filling in a run form: that would be lost, and another tab can sign in.
+ */
 function signedOut(): never {
   if (!isFillingIn()) {
     toLogin();

@@ -15,13 +15,13 @@ function namedByAddress(): string[] {
   return currentAddress().rest.split(",").filter(Boolean).slice(0, CHOSEN_MAX);
 }
 
-/** The chosen runs by their ids: those of the address, or else those of the last look at the page. */
+/** The ids of the selected runs: those in the URL, or else those from the last visit to the page. */
 export function useChosenRuns(): [string[], Dispatch<StateUpdater<string[]>>] {
   const [chosen, setChosen] = useLasting<string[]>("runs.chosen", []);
   useEffect(() => {
     const follow = () => {
       const named = namedByAddress();
-      // The way to this page names none; a new list has the address written anew.
+      // The link to this page names no runs; a new array causes the URL to be rewritten.
       setChosen((before) => (named.length > 0 ? named : [...before]));
     };
     follow();
@@ -29,7 +29,7 @@ export function useChosenRuns(): [string[], Dispatch<StateUpdater<string[]>>] {
     return () => removeEventListener("hashchange", follow);
   }, []);
   useEffect(() => {
-    // Whoever leaves the page has another address already.
+    // If the user is leaving the page, the URL has already changed.
     if (currentAddress().page === PAGE) {
       // Not a step of its own: the way back leads to the page before.
       history.replaceState(null, "", linkTo(chosen.length === 0 ? PAGE : `${PAGE}/${chosen.join(",")}`));

@@ -1,4 +1,4 @@
-// Formats the figures of a comparison. Only masters judge them.
+// Formats the statistics of a comparison. Only masters evaluate them.
 
 import { NONE, observed, percent, requestName, significant } from "./format";
 import type { ComparedFigure, Line, Run } from "./types";

@@ -1,5 +1,5 @@
-// Drills that are done from a page: the leader is taken away, or another master, and what that costs is noted in the run
-// that goes on. `akrida drill` does more of them, and looks closer.
+// Drills started from the web UI: the leader or another master is taken down, and the impact is recorded in the active
+// run. `akrida drill` offers more drills and measures in more detail.
 
 import { act, actOnce, look } from "./api";
 import type { FeedState } from "./feed";
@@ -24,11 +24,11 @@ const ABSENCE_MS = 4_000;
 /** The load is held against that of so long before. */
 const CONTROL_MS = 5_000;
 
-/** How long it is watched, and when the figures of all workers are there. */
+/** How long the load is observed, and how long it then takes for all workers' statistics to arrive. */
 const WINDOW_MS = 8_000;
 const SETTLED_MS = 2_500;
 
-/** Between two looks at what the feed has told. */
+/** The interval between polls of the feed's state. */
 const FEED_LOOK_MS = 50;
 
 /** All workers are attached again within this time. */
@@ -38,7 +38,7 @@ const ATTACHED_WITHIN_MS = 15_000;
 const LEADERLESS_MAX_MS = 2_000;
 const LOAD_MIN_PERMILLE = 980;
 
-/** Does a drill, and says what it has cost. `now` tells what this page knows. */
+/** Runs a drill and returns its impact. `now` returns the current state of the feed. */
 export async function drill(name: DrillName, now: () => FeedState): Promise<DrillNote> {
   const { kind, toLeader } = DRILLS[name];
   const before = await look<Cluster>("api/v1/cluster");
@@ -64,7 +64,7 @@ export async function drill(name: DrillName, now: () => FeedState): Promise<Dril
   await pause(began + WINDOW_MS + SETTLED_MS - Date.now());
   const after = await look<Cluster>("api/v1/cluster");
   const ended = audit(now());
-  // Where elections begin late, nobody may have replaced a leader: then nobody led for as long as it was away.
+  // With late elections, the leader may not have been replaced: then there was no leader for its whole absence.
   const awayMs = kind === "die" ? Date.now() - began : ABSENCE_MS;
   const figures = {
     leaderless_ms: untilElectionMs(after, begins.at_unix_ms) ?? (toLeader ? awayMs : 0),
@@ -73,7 +73,7 @@ export async function drill(name: DrillName, now: () => FeedState): Promise<Dril
     lost: Math.max(0, ended.lost - started.lost),
     doubled: Math.max(0, ended.doubled - started.doubled),
     feed_gap_ms: await feedGap,
-    // The feed tells it of the whole run only.
+    // The feed reports the lag only for the whole run.
     lag_p99_us: null,
   };
   const note = { name, node, began_unix_ms: begins.at_unix_ms, ...figures, passed: isGood(figures) };
@@ -88,7 +88,7 @@ function audit({ run }: FeedState) {
   return run?.incidents.audit ?? { lost: 0, doubled: 0 };
 }
 
-/** When a leader has heard of all workers again, as seen from here. */
+/** The time until a leader has had contact with all workers again, as measured in the browser. */
 async function attachedMs(before: Cluster, began: number): Promise<number | null> {
   const wanted = before.workers.filter(isPresent).map((worker) => worker.name);
   while (Date.now() - began < ATTACHED_WITHIN_MS) {

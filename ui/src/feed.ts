@@ -1,10 +1,10 @@
-// The connection to the live feed. When it is lost or silent, another one goes on where it was, through the same
-// address: a balancer leads it to a master that lives.
+// The connection to the live feed. When it is lost or silent, a new connection to the same address resumes the feed: a
+// load balancer routes it to a healthy master.
 
 import { type Known, NOTHING, taken } from "./known";
 import type { FeedEvent } from "./types";
 
-/** Masters say something every second. */
+/** Masters send an event every second. */
 const SILENCE_MS = 4_000;
 
 /** An election takes less, and is not worth a word. */
@@ -13,7 +13,7 @@ const ELECTION_MS = 3_000;
 /** A master that knows of no leader for so long is cut off from the others, or there is none: another one may know more. */
 const WITHOUT_LEADER_MS = 10_000;
 
-/** A master that is behind what this page knows for so long has another log: it began anew, or is of another cluster. */
+/** A master that lags behind this page for so long has a different log: it was reset, or belongs to another cluster. */
 const BEHIND_MS = 10_000;
 
 const RETRY_MS = [100, 250, 500, 1_000, 2_000];
@@ -35,7 +35,7 @@ export class Feed {
   private retry = 0;
   private failures = 0;
   private led = Date.now();
-  /** Unlike the moment above, this one does not begin anew with a connection. */
+  /** Unlike `led`, this time is not reset by a new connection. */
   private leaderHeard = Date.now();
   private caughtUp = Date.now();
 
@@ -44,7 +44,7 @@ export class Feed {
     private selected: string | null,
   ) {
     this.connect();
-    // A page that was asleep does not wait for its next look.
+    // A page that was suspended does not wait for its next retry.
     addEventListener("online", () => this.reconnect());
     document.addEventListener("visibilitychange", () => {
       if (!document.hidden && !this.state.isConnected) {
@@ -150,7 +150,7 @@ export class Feed {
   }
 }
 
-/** The address of the feed of whoever served this page. */
+/** The URL of the feed on the server that served this page. */
 export function feedUrl(run: string | null, after: number | null): string {
   const url = new URL("api/v1/feed", document.baseURI);
   url.protocol = url.protocol === "https:" ? "wss:" : "ws:";

@@ -1,4 +1,4 @@
-// Figures as people read them.
+// Formats values for display.
 
 import type { RunLabel } from "./types";
 
@@ -104,7 +104,7 @@ export function wholeDuration(ms: number): string {
   return duration(ms).replace(/ 0 (s|min)$/, "");
 }
 
-/** A figure of a threshold in its unit. */
+/** Formats a threshold's observed value in its unit. */
 export function observed(value: number | null, unit: string | null): string {
   if (value === null) {
     return NONE;

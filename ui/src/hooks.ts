@@ -69,7 +69,7 @@ export function useLook<T>(path: string | null, pace: Pace, again: unknown = nul
           return;
         }
         isAnswered = answer.problem === null;
-        // What was known stays on the screen while nobody answers.
+        // The last value stays on the screen while requests fail.
         setLooked((before) => {
           const known = before.path === path ? before.value : null;
           return { ...answer, path, value: answer.value ?? known };
@@ -87,7 +87,7 @@ export function useLook<T>(path: string | null, pace: Pace, again: unknown = nul
       clearTimeout(timer);
     };
   }, [path, pace, again]);
-  // What another path has answered says nothing of this one.
+  // The response for another path does not apply to this one.
   return looked.path === path ? looked : NOTHING;
 }
 
@@ -99,7 +99,7 @@ export interface Looks<T> {
   problem: string | null;
 }
 
-/** What several paths answer, each asked for until it does, and anew when `again` changes. */
+/** The responses for several paths. Each is retried until it succeeds, and refetched when `again` changes. */
 export function useLooks<T>(paths: string[], again: unknown): Looks<T> {
   const [known, setKnown] = useState<Record<string, T>>({});
   const [problem, setProblem] = useState<string | null>(null);
@@ -134,7 +134,7 @@ export function useLooks<T>(paths: string[], again: unknown): Looks<T> {
 /** The theme that was chosen, or that of the system; and how to change it. */
 export function useTheme(): [Theme, () => void] {
   const [theme, setTheme] = useState<Theme>(chosenTheme() ?? systemTheme());
-  // Before charts are drawn anew, which read their colours from the page.
+  // Runs before charts are redrawn, because they read their colours from the page.
   useLayoutEffect(() => {
     document.documentElement.dataset.theme = theme;
   }, [theme]);

@@ -3,7 +3,7 @@
 import type { FeedEvent, Master, Point, Run } from "./types";
 
 export interface Known {
-  /** The entry of the log that is taken in; null before the first event, and when all has to be asked for anew. */
+  /** The last applied log index; null before the first event, and when the full state must be requested again. */
   index: number | null;
   master: Master | null;
   run: Run | null;
@@ -25,7 +25,7 @@ export function taken(known: Known, event: FeedEvent): Known {
   return { index: isSumOf(series, news.sums) ? index : null, master, run, series, active, queued };
 }
 
-/** Whether nothing is left of what another master told and was taken back since. */
+/** Whether the series matches the sums, so that it has no points from another master that were since rolled back. */
 function isSumOf(series: Point[], sums: { points: number; requests: number }): boolean {
   return series.length === sums.points && series.reduce((sum, point) => sum + point.requests, 0) === sums.requests;
 }

@@ -1,4 +1,4 @@
-// The form to sign in: a page of its own, so that whoever is not signed in gets nothing else.
+// The sign-in form: a separate page, so that unauthenticated clients receive nothing else.
 
 import { render } from "preact";
 import { useState } from "preact/hooks";
@@ -10,7 +10,7 @@ import "./style/card.css";
 import "./style/forms.css";
 import "./style/login.css";
 
-/** Masters hold a request for 5 s while nobody leads. */
+/** Masters hold a request for 5 s while there is no leader. */
 const ATTEMPT_MS = 8_000;
 
 function LoginForm() {
@@ -81,7 +81,7 @@ function goOn() {
 
 document.documentElement.dataset.theme = chosenTheme() ?? systemTheme();
 
-// A link on a page of another site leads here although somebody is signed in: browsers keep the session back then.
+// A link from another site leads here even if the user is signed in, because browsers then withhold the session cookie.
 const known = await fetch("api/v1/session").catch(() => null);
 const root = document.getElementById("login");
 if (known?.ok) {

@@ -1,4 +1,4 @@
-// Which warnings and errors of the logs nobody has looked at yet.
+// Tracks which warnings and errors in the logs are unread.
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 
@@ -6,7 +6,7 @@ import { keep, kept } from "./kept";
 import { entriesOf, isSerious } from "./log_entries";
 import type { Logs } from "./types";
 
-/** Up to which warning or error each log was seen: its time. What it says is not for this browser to remember. */
+/** The time of the last read warning or error in each log. The browser must not store the message itself. */
 type Seen = Record<string, string>;
 
 /** Where that is kept. */
@@ -18,7 +18,7 @@ const OTHERS_SEEN_MAX = 100;
 /** A line that begins with its time; others go on with the one before them, and may come again. */
 const TIMED = /^\W?\d{4}-\d\d-\d\d/;
 
-/** How many warnings and errors came since somebody looked at the logs. */
+/** The number of warnings and errors since the user last viewed the logs. */
 export function useUnseen(logs: Logs | null, isShown: boolean): number {
   const [seen, setSeen] = useState(seenBefore);
   useEffect(() => {
@@ -44,7 +44,7 @@ function seenBefore(): Seen {
   }
 }
 
-/** What is seen after a look at these logs. Others may come back: that of a master when it leads again. */
+/** The read state after viewing these logs. Other logs may return, such as a master's when it is leader again. */
 function seenAfter(before: Seen, logs: Logs): Seen {
   const shown = Object.fromEntries(seriousOf(logs).map(([log, times]) => [log, times.at(-1) ?? ""]));
   const others = Object.entries(before).filter(([log]) => !(log in shown));

@@ -1,4 +1,4 @@
-// What masters say. The interfaces are those that the OpenAPI document has no schema for.
+// The types of the masters' responses. The interfaces are those that the OpenAPI document has no schema for.
 
 import type * as Api from "./schemas.generated";
 import type { QueueEntry } from "./sharing";
@@ -14,7 +14,7 @@ export type Finding = Api.Finding;
 
 export type Comparison = Api.Comparison;
 
-/** Metrics that are not judged have further figures, such as `value`. */
+/** Metrics that are not evaluated have further statistics, such as `value`. */
 export type ComparedFigure = Omit<Api.FigureChange, "figure"> & { figure: string };
 
 export type ObservedQuery = Api.ObservedQuery;
@@ -27,7 +27,7 @@ export type Exception = Summary["exceptions"][number];
 
 export type Threshold = Summary["thresholds"][number];
 
-/** A custom metric, or a trend of a stream. A figure that its type does not have is null. */
+/** A custom metric, or a trend of a stream. A statistic that its type does not have is null. */
 export type Metric = NonNullable<Summary["metrics"]>[number];
 
 export type Validity = Summary["validity"];
@@ -84,7 +84,7 @@ export type Verdict = Api.RunVerdict & Pick<NonNullable<Summary["verdict"]>, "ac
 /** The requests of a name that were in flight when their users were stopped. */
 export type Unanswered = NonNullable<Summary["unanswered"]>[number];
 
-/** A run as the live feed tells it, or as its summary does, which has the series, too. */
+/** A run as the live feed sends it, or as in its summary, which also has the series. */
 export type Run = Omit<Summary, "series" | "totals" | "endpoints" | "groups"> & {
   totals: Figures;
   endpoints: Line[];
@@ -200,9 +200,9 @@ export interface Scenario {
   users: UserClass[];
   options: OwnOption[];
   says_load: boolean;
-  /** Those of a locustfile. The first one says the load unless another is chosen. */
+  /** The load shapes of a locustfile. The first one defines the load unless another is chosen. */
   shapes: LoadShape[];
-  /** What the options of the master say, for scenarios that do not say it themselves. */
+  /** The load from the master's options, for scenarios that do not define their own. */
   load: Load;
   thresholds: string[];
   warnings: string[];
@@ -253,5 +253,5 @@ export type Audited = Sent<Api.AuditListed>;
 /** What a program signs in with; the token itself is shown once. */
 export type Token = Sent<Api.TokenListed, "restricted_to">;
 
-/** Somebody who is signed in. */
+/** The session of a signed-in user. */
 export type Session = Api.SessionListed;

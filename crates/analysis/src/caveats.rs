@@ -29,7 +29,7 @@ pub(crate) fn find_caveats(base: &[RunFacts], new: &RunFacts) -> Vec<String> {
     loads.into_iter().chain(of_runs).collect()
 }
 
-/// A stream that is cut short only looks faster.
+/// A truncated stream only appears to be faster.
 pub(crate) fn find_changed_streams(base: &Estimates, new: &Estimates, rules: &Rules) -> Vec<String> {
     let named = [base.by_name(), new.by_name()];
     let changed = new.subjects.iter().filter(|subject| !rules.ignores(subject)).filter_map(|subject| {

@@ -12,7 +12,7 @@ use crate::figure_change::{FigureChange, Outcome};
 use crate::findings::{self, Finding};
 use crate::intervals::Estimator;
 
-/// Figures that the result of a run keeps of its comparison.
+/// Maximum number of compared statistics that a run's result keeps.
 const NOTABLE_MAX: usize = 100;
 
 /// Beyond this many times the run's length, an estimate of the time needed means nothing.
@@ -21,7 +21,7 @@ const TIME_FACTOR_MAX: f64 = 100.0;
 /// How runs are compared.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rules {
-    /// How much worse a figure may be, in millionths.
+    /// Tolerated regression of a statistic, in millionths.
     pub tolerance_ppm: u64,
     /// Metrics whose higher values are better.
     pub higher_is_better: Vec<String>,
@@ -187,7 +187,7 @@ impl Comparison {
             .filter(|open| *open > 0)
             .map(|open| format!("; {} inconclusive", figures(open)))
             .unwrap_or_default();
-        // What looks worst, or else what takes longest to decide.
+        // Ranks by the worst suspected change, then by the longest time to reach a decision.
         let urgency = |one: &FigureChange| {
             (one.is_suspect, if one.is_suspect { one.change.unwrap_or(0.0).abs() } else { one.time_factor })
         };

@@ -5,7 +5,7 @@ use libm::{erfc, exp, log};
 /// The share of comparisons of equal runs that may find a regression.
 const FALSE_ALARMS: f64 = 0.01;
 
-/// The half-width of an interval in standard errors, with Bonferroni's correction for this many figures.
+/// The half-width of an interval in standard errors, with the Bonferroni correction for `figures` statistics.
 pub(crate) fn critical_z(figures: usize) -> f64 {
     let tail = FALSE_ALARMS / figures.max(1) as f64;
     bisect(0.0, 10.0, |z| erfc(z / std::f64::consts::SQRT_2) / 2.0 > tail)

@@ -1,4 +1,4 @@
-//! The figures of a run, or of several baselines together, with their confidence intervals.
+//! The statistics of a run, or of several combined baselines, with their confidence intervals.
 
 use std::collections::BTreeMap;
 
@@ -83,7 +83,7 @@ pub struct Subject {
     pub figures: BTreeMap<Figure, Estimate>,
 }
 
-/// A figure of a subject.
+/// A statistic of a subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Figure {

@@ -1,4 +1,4 @@
-//! The change of one figure, and whether it is a regression.
+//! The change in one statistic, and whether it is a regression.
 
 use libm::hypot;
 use schemars::JsonSchema;
@@ -19,11 +19,11 @@ const RATIO_RESOLUTION: f64 = 0.01;
 /// A rise of failures that leaves the whole comparison open, however few the requests.
 const RATIO_SUSPECT: f64 = 0.1;
 
-/// The part of a margin that rules a regression out, at 90 to 99 %. Each figure must pass that, so it needs no correction
-/// for their number.
+/// The fraction of a margin that rules out a regression, at 90 to 99 % confidence. Every statistic must pass this test,
+/// so it needs no correction for multiple comparisons.
 const SINGLE_TEST: f64 = 0.5;
 
-/// The result for a figure or a whole comparison; only the latter can be no_baseline.
+/// The result for one statistic or a whole comparison; only the latter can be no_baseline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {

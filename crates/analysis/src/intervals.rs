@@ -1,4 +1,4 @@
-//! The confidence interval of one figure in one run.
+//! The confidence interval of one statistic in one run.
 
 use std::collections::BTreeMap;
 
@@ -68,7 +68,7 @@ pub(crate) fn find_edges(stages: &[Stage], windows: &[BandCounts]) -> Vec<Edge> 
 }
 
 impl Estimator {
-    /// For a run with so many figures, and these latencies of its endpoints.
+    /// Creates the estimator for a run with `figures` statistics and these endpoint latencies.
     pub(crate) fn new<'a>(figures: usize, latencies: impl IntoIterator<Item = &'a Vec<Edge>>) -> Self {
         let (mut excess, mut freedom) = (0.0, 0.0_f64);
         for Edge { share, variation } in

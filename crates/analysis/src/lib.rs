@@ -2,8 +2,9 @@
 //!
 //! Comparisons of runs, and findings.
 //!
-//! A run is reduced to [`estimates::Estimates`]: each figure with its confidence interval. Comparisons need nothing else.
-//! `docs/internals/comparisons.md` has the method. Functions come from `libm`, so all platforms get the same result.
+//! A run is reduced to [`estimates::Estimates`]: each statistic with its confidence interval. Comparisons need nothing
+//! else. `docs/internals/comparisons.md` describes the method. Functions come from `libm`, so all platforms get the
+//! same result.
 
 pub mod baseline;
 mod caveats;

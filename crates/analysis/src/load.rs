@@ -1,4 +1,4 @@
-//! The planned load of a run, as far as it explains changes in its figures.
+//! The planned load of a run, as far as it explains changes in the run's statistics.
 
 use std::ops::Range;
 

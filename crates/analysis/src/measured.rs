@@ -53,7 +53,7 @@ pub struct MeasuredLine<'a> {
 }
 
 impl MeasuredRun<'_> {
-    /// Its figures with their intervals.
+    /// Estimates the run's statistics with their confidence intervals.
     #[must_use]
     pub fn estimate(&self) -> Estimates {
         let (counts, latencies, trends) =
@@ -111,7 +111,7 @@ impl MeasuredRun<'_> {
         let batches: Vec<_> =
             windows.iter().map(|one| Batch { sum: one.sum.to_f64(), weight: one.count as f64 }).collect();
         let mean = estimator.mean(values.mean().unwrap_or_default().to_f64(), Variation::measure(stages, &batches));
-        // Another run may have negative values, and so no other figure.
+        // Another run may have negative values, in which case the mean is its only statistic.
         let mut figures = BTreeMap::from_iter((values.kind() == MetricKind::Trend).then_some((Figure::Mean, mean)));
         if !self.observed.contains(&name) && values.min() >= Some(Fixed(0)) {
             let (names, scale) =
@@ -182,7 +182,8 @@ impl MeasuredLine<'_> {
             estimator.ratio((self.failures + self.overdue) as f64, (self.requests + self.overdue) as f64, failures),
         );
 
-        // A rate follows the load, so a transition says nothing about its noise; nor does a stage without this request.
+        // A rate follows the load, so its noise cannot be estimated from transitions or from stages without this
+        // request.
         let has_requests =
             |stage: &Stage| counts.get(stage.windows.clone()).is_some_and(|own| own.iter().any(|one| one.requests > 0));
         let steady: Vec<_> =

@@ -1,4 +1,5 @@
-//! How much a figure varies between the windows of a run, beyond what its planned load explains: the method of batch means.
+//! How much a statistic varies between the windows of a run, beyond what the planned load explains: the method of batch
+//! means.
 
 use crate::distributions::{critical_t, square};
 use crate::load::Stage;
@@ -9,7 +10,7 @@ const RAMP_WINDOWS_MIN: usize = 4;
 /// Added to the degrees of freedom of a variance. Without them, a short run could not show the largest change.
 pub(crate) const PRIOR_FREEDOM: f64 = 6.0;
 
-/// A higher correlation of neighbours cannot be told from a trend.
+/// A higher correlation between adjacent windows is indistinguishable from a trend.
 const CORRELATION_MAX: f64 = 0.8;
 
 /// A sum in one window, and what it is divided by: failures and requests, or requests and seconds.

@@ -171,7 +171,7 @@ impl Action {
 pub struct Request {
     /// Where the source has it, for notes about its secrets.
     pub at: Option<Position>,
-    /// Tells it from the other requests of a locustfile, whose responses are used later.
+    /// Identifies the request among those of a locustfile, whose responses are used later.
     pub number: usize,
     /// In upper case.
     pub method: String,

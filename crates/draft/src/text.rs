@@ -121,7 +121,7 @@ pub fn is_media_type(text: &str) -> bool {
     text.contains('/') && text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
 }
 
-/// A URL without blanks outside of templates, and whether it is one as far as can be told.
+/// Encodes whitespace outside templates. Returns the URL, and whether it is valid as far as can be checked.
 pub fn address(text: &str) -> (String, bool) {
     let mut url = String::with_capacity(text.len());
     let mut rest = text;

@@ -81,8 +81,8 @@ fn planned_draws(load: &ClassLoad, of_classes: &[Option<u64>]) -> Option<u64> {
     load.planned_iterations().checked_mul(each).filter(|_| is_known)
 }
 
-/// The rows of a worker that asks nobody. Workers that draw in proportion to their shares take each row once in a pass.
-/// Each worker also covers all rows by itself, so none is left out when another worker is slow or lost.
+/// The rows of a worker that needs no coordination. Workers that draw in proportion to their shares take each row once
+/// per pass. Each worker also covers all rows by itself, so no row is skipped when another worker is slow or lost.
 #[derive(Debug)]
 pub(crate) struct Rotation {
     rows: u64,

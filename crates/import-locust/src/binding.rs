@@ -14,7 +14,7 @@ use akrida_draft::draft::Action;
 const MUTATORS: &[&str] =
     &["append", "extend", "insert", "pop", "remove", "clear", "update", "add", "setdefault", "sort"];
 
-/// The attributes of the client that requests look at, as attributes of the user.
+/// The client attributes that affect requests, named as attributes of the user.
 pub(crate) const CLIENT_HEADERS: &str = "client.headers";
 pub(crate) const CLIENT_AUTH: &str = "client.auth";
 

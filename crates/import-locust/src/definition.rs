@@ -49,7 +49,7 @@ pub(crate) struct FunctionDefinition<'t> {
 pub(crate) struct ClassDefinition<'t> {
     pub(crate) node: &'t Node,
     pub(crate) role: Role,
-    /// The classes of the file in which its attributes are looked for, itself first.
+    /// The classes of the file that are searched for this class's attributes, starting with itself.
     pub(crate) ancestors: Vec<usize>,
     /// A base that is neither Locust's nor defined in the file.
     pub(crate) foreign_base: Option<String>,

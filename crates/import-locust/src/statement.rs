@@ -135,7 +135,7 @@ impl<'t> Translator<'t> {
         }
     }
 
-    /// The client raises nothing, so handlers matter only if the body looks into values or raises something itself.
+    /// The client raises no exceptions, so handlers matter only if the body inspects values or raises one itself.
     fn note_handlers(&mut self, statement: &'t Node) {
         let can_raise = any_node(&statement["body"], &mut |node| {
             let is_own_function = || {

@@ -1,11 +1,11 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
-//! Scenarios from what other tools have: recordings of browsers (HAR), descriptions of APIs (OpenAPI), collections of
-//! Postman, and locustfiles.
+//! Imports scenarios from other tools: browser recordings (HAR), API descriptions (OpenAPI), Postman collections and
+//! locustfiles.
 //!
-//! [`import`] is a function of the file's text. What it cannot translate it leaves out, and says so with the place in the
-//! source: as a [`Note`], and as a comment in the scenario. A locustfile is read by Python's own parser, which the code
-//! that calls runs as [`locust::PARSER`] says; no code of the file is run.
+//! [`import`] is a function of the file's text. It omits what it cannot translate and reports that with the source
+//! position: as a [`Note`], and as a comment in the scenario. A locustfile is parsed by Python's own parser, which the
+//! caller runs as [`locust::PARSER`] describes; no code of the file is run.
 
 mod har;
 mod json;
@@ -35,15 +35,15 @@ pub use tool::Tool;
 pub struct Imported {
     /// The scenario file, in YAML.
     pub scenario: String,
-    /// What was not translated, or needs a look, in the order of the source.
+    /// What was not translated or needs review, in source order.
     pub notes: Vec<Note>,
 }
 
-/// Makes a scenario of a text: a HAR, an OpenAPI description, a Postman collection, or the tree of a locustfile as
-/// [`locust::PARSER`] prints it.
+/// Converts a text to a scenario: a HAR, an OpenAPI description, a Postman collection, or the syntax tree of a
+/// locustfile as [`locust::PARSER`] prints it.
 ///
 /// # Errors
-/// When the text is broken, which is said with line and column, or holds no requests.
+/// If the text is malformed (reported with line and column) or contains no requests.
 pub fn import(file: &str, text: &str, tool: Option<Tool>, options: &ImportOptions) -> Result<Imported, ImportError> {
     import_with(file, text, tool, options, &|_| Err("other files are not read here".to_owned()))
 }

@@ -40,7 +40,7 @@ pub enum ImportError {
     Nothing {
         /// The file as it was named.
         file: String,
-        /// What was looked for.
+        /// What the file was expected to contain.
         reason: String,
     },
     /// A scenario of it would be longer than one may be.

@@ -28,10 +28,10 @@ impl Tool {
     }
 }
 
-/// Tells by the keys of a document.
+/// Detects the tool from the keys of a document.
 ///
 /// # Errors
-/// Why it is of none that is known.
+/// If the document matches no known tool.
 pub(crate) fn detect(document: &Node) -> Result<Tool, String> {
     let has = |key| document.field(key).is_some();
     if document.path(&["log", "entries"]).is_some() {

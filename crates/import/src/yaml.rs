@@ -6,7 +6,7 @@ use akrida_model::document::node::NodeValue;
 use akrida_model::document::plain;
 use serde_json::Value;
 
-/// A value that knows what is said about its parts.
+/// A value whose parts can carry comments.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Yaml {
     /// Anything without comments.

@@ -11,7 +11,7 @@ use super::Markup;
 use crate::limits::{XPATH_BRACKETS_MAX, XPATH_BYTES_MAX};
 use crate::matches::collect_matches;
 
-/// From here on, XPath's numbers cannot tell neighbouring integers apart.
+/// From this value on, XPath's numbers cannot distinguish adjacent integers.
 const INEXACT_FROM: f64 = (1_u64 << 53) as f64;
 
 /// An XPath expression. A name without a prefix matches in any namespace; a prefix is the one in the document.

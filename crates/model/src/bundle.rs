@@ -17,7 +17,7 @@ pub struct Bundle {
     pub name: Arc<str>,
     /// What its users are.
     pub kind: BundleKind,
-    /// Its text; of users that are code, what the code says of itself.
+    /// The scenario's text; for users written in code, the description that the code provides.
     pub text: Arc<str>,
     /// Small data files that it names, by the name that it gives them.
     pub files: BTreeMap<Arc<str>, FileContent>,
@@ -28,8 +28,8 @@ pub struct Bundle {
     pub large_files: BTreeMap<Arc<str>, ChunkedFile>,
 }
 
-/// What the users of a bundle are, which says how its text is read. Code is that of the file or program of the bundle's
-/// name, and only workers need it.
+/// The kind of a bundle's users, which determines how its text is parsed. Code comes from the file or program with the
+/// bundle's name, and only workers need it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BundleKind {
     /// Those of a scenario file, which is written so.
@@ -118,7 +118,7 @@ pub struct BundleSelection {
     pub equal_weights: bool,
     /// The base URL of the target, if it is not the scenario's.
     pub host: Option<String>,
-    /// What is otherwise than the scenario says.
+    /// Overrides of the scenario's user classes.
     #[serde(default)]
     pub changes: Vec<ClassChange>,
     /// Whether a page sent the host as it was shown: one of the scenario that differs only by its login stays then.

@@ -1,8 +1,7 @@
 //! Large files, split into chunks that are identified by their hash.
 //!
-//! The log names a data file by its size and the hashes of its chunks. Their bytes are kept beside the log by each
-//! process that needs them, and a process that lacks one may take it from anybody: the hash tells whether it is the
-//! right one.
+//! The log identifies a data file by its size and the hashes of its chunks. Each process that needs the bytes stores
+//! them outside the log, and may fetch a missing chunk from any peer, because the hash verifies it.
 
 use std::fmt;
 use std::str::FromStr;

@@ -39,7 +39,7 @@ impl ClassChange {
         Ok(())
     }
 
-    /// Adds what a later change says; where it says nothing, this one stands.
+    /// Merges a later change; fields that it does not set keep their values.
     pub fn add(&mut self, later: Self) {
         self.weight_milli = later.weight_milli.or(self.weight_milli);
         self.fixed_count = later.fixed_count.or(self.fixed_count);

@@ -1,4 +1,4 @@
-//! Exact decimal numbers, so that a limit such as `0.1%` is what it says.
+//! Exact decimal numbers, so that a limit such as `0.1%` has no rounding error.
 
 /// A number with digits behind the point: `mantissa / 10^places`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

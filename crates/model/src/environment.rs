@@ -1,8 +1,8 @@
-//! Variables of the environment that a scenario names, as configurations of masters and workers do: `${NAME}`, or
+//! Environment variables that a scenario references, with the syntax of master and worker configurations: `${NAME}` or
 //! `${NAME:-default}`.
 //!
-//! The process that reads the data files of a scenario looks them up, too. So the values go with these files to a
-//! cluster, and never stand in the text of the scenario.
+//! The process that reads a scenario's data files also resolves the variables. The values are therefore sent to a
+//! cluster with those files, and never appear in the scenario's text.
 
 use std::io;
 
@@ -48,10 +48,10 @@ impl<'t> EnvironmentVariable<'t> {
         format!("${{{}}}", self.name)
     }
 
-    /// Its value, or else the default, with what was read under its key.
+    /// The variable's value, or else its default, given the result of reading its key.
     ///
     /// # Errors
-    /// Says why it has neither.
+    /// The reason why it has neither.
     pub fn value(&self, read: io::Result<Vec<u8>>) -> Result<String, String> {
         let text =
             read.and_then(|bytes| String::from_utf8(bytes).map_err(|_| io::Error::other("it is not valid UTF-8")));

@@ -53,7 +53,8 @@ impl fmt::Display for ClusterId {
     }
 }
 
-/// A proposal of this process. Only that process knows it; in the log it tells whose entry was committed.
+/// Identifies a proposal of this process. Only that process knows the id; in the log it shows whose entry was
+/// committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ProposalId(pub u64);
 

@@ -80,7 +80,7 @@ enum Form<S: Serializer> {
 
 #[allow(clippy::missing_errors_doc, reason = "they are the serializer's")]
 impl<S: Serializer> FieldWriter<S> {
-    /// Begins a struct. `optional` and `tagged` tell which of those fields are set.
+    /// Begins a struct. `optional` and `tagged` specify which of those fields are set.
     pub fn new(
         serializer: S,
         name: &'static str,

@@ -89,7 +89,7 @@ pub const THRESHOLD_SPAN_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// Largest rate that a threshold may name.
 pub const THRESHOLD_RATE_MAX_PER_S: u64 = 1_000_000_000;
 
-/// How long after the start of the statistics a threshold that aborts is first judged, unless it says otherwise.
+/// Default delay from the start of the statistics until an aborting threshold is first evaluated.
 pub const THRESHOLD_ABORT_AFTER: Duration = Duration::from_secs(10);
 
 /// Size of a data file, and of all its cells together.
@@ -145,8 +145,8 @@ pub const OTHER: &str = "(other)";
 /// Longest error text that is kept; the rest is cut.
 pub const ERROR_TEXT_CHARS_MAX: usize = 500;
 
-/// Longest traceback of an exception that is kept: its end, which says what happened. The frames of Locust and of other
-/// libraries before it are long.
+/// Maximum stored length of an exception's traceback. The end is kept, because it describes the error; the preceding
+/// frames of Locust and other libraries are long.
 pub const TRACEBACK_CHARS_MAX: usize = 2_000;
 
 /// Width of one statistics interval.
@@ -161,7 +161,7 @@ pub const HEAT_COLUMNS_MAX: usize = 240;
 /// Window of the current rate and of the current percentiles.
 pub const CURRENT_WINDOW: Duration = Duration::from_secs(10);
 
-/// Longest latency that a histogram tells apart; longer ones count in its last bucket (the maximum stays exact).
+/// Highest latency that a histogram resolves; higher ones count in its last bucket (the maximum stays exact).
 pub const LATENCY_MAX: Duration = Duration::from_secs(3_600);
 
 /// Significant decimal digits of total latencies.
@@ -173,14 +173,14 @@ pub const PHASE_DIGITS: u8 = 2;
 /// Significant decimal digits of total latencies when there are too many statistics to replicate.
 pub const ROUNDED_LATENCY_DIGITS: u8 = 2;
 
-/// 99th percentile of the schedule lag above which a run is degraded, unless the scenario says otherwise.
+/// Default limit on the 99th percentile of the schedule lag, above which a run is degraded.
 pub const LAG_DEGRADED: Duration = Duration::from_millis(10);
 
-/// 99th percentile of the schedule lag above which a run is invalid, unless the scenario says otherwise.
+/// Default limit on the 99th percentile of the schedule lag, above which a run is invalid.
 pub const LAG_INVALID: Duration = Duration::from_millis(100);
 
-/// Missed and dropped arrivals per million due ones above which a run is invalid, unless the scenario says otherwise; any
-/// make it degraded.
+/// Default limit on missed and dropped arrivals per million due, above which a run is invalid; any at all make it
+/// degraded.
 pub const LOST_ARRIVALS_INVALID_PPM: u64 = 10_000;
 
 /// How much later than others a worker may report a second until the percentiles of that second in the time series are

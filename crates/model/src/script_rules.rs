@@ -37,7 +37,7 @@ pub const K6: ScriptRules = ScriptRules {
     dropped_iterations_metric: "dropped_iterations",
 };
 
-/// The rules of the only such kind that the stored formats have: they mark a script, but do not say whose it is.
+/// The rules of the only script kind in the stored formats, which mark a script but do not record its program.
 pub const STORED: &ScriptRules = &K6;
 
 impl ScriptRules {

@@ -1,10 +1,10 @@
 //! Recognises secrets by the names of their headers and fields, so that they do not get into what people share.
 
-/// Whether a header of this name says who the client is.
+/// Whether a header of this name identifies the client.
 #[must_use]
 pub fn is_secret_header(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
-    // Those against forged requests say nothing of who the client is.
+    // CSRF tokens do not identify the client.
     let is_token = name.contains("token") && !name.contains("csrf") && !name.contains("xsrf");
     is_token || ["cookie", "authorization", "proxy-authorization"].contains(&&*name) || is_secret_field(&name)
 }

@@ -1,10 +1,10 @@
-//! The limits beyond which the figures of a run are doubted, and what a scenario accepts.
+//! The limits beyond which a run's results are unreliable, and the conditions that a scenario accepts.
 
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{LAG_DEGRADED, LAG_INVALID, LOST_ARRIVALS_INVALID_PPM};
 
-/// When the figures of a run are doubted.
+/// The limits beyond which a run's results are unreliable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ValidityLimits {
     /// Above this 99th percentile of the schedule lag, how late planned work started, a run is DEGRADED.
@@ -14,7 +14,7 @@ pub struct ValidityLimits {
     /// Above this share of the arrivals that were due, in millionths, dropped and missed ones make a run INVALID.
     #[serde(default = "usual_lost_ppm")]
     pub invalid_lost_ppm: u64,
-    /// What is no reason to doubt the figures.
+    /// Conditions that do not affect the run's validity.
     #[serde(default)]
     pub accepted: Accepted,
 }

@@ -9,7 +9,7 @@ use crate::table::Column;
 
 pub(crate) const TITLES: [&str; 7] = ["Name", "Figure", "Baseline", "New", "Change", "Interval", "Result"];
 
-/// With more figures, the console shows only the notable ones.
+/// With more statistics than this, the console shows only the notable ones.
 const ROWS_MAX: usize = 60;
 
 const NAMES_MAX: usize = 20;
@@ -46,7 +46,7 @@ pub(crate) fn headline(comparison: &Comparison) -> String {
     format!("{}: {}", comparison.result.as_str().to_uppercase(), comparison.message)
 }
 
-/// Empty without figures.
+/// Returns an empty string if the comparison has no statistics.
 pub(crate) fn render_table(comparison: &Comparison, layout: Layout) -> String {
     let shown: Vec<_> = match comparison.figures.len() {
         0 => return String::new(),

@@ -23,7 +23,7 @@ pub enum WriteError {
     #[error("cannot write {}: {reason}", file.display())]
     Io {
         file: PathBuf,
-        /// What it said.
+        /// The underlying I/O error.
         reason: io::Error,
     },
 }
@@ -79,8 +79,8 @@ fn overwrite(file: &Path, content: &[u8]) -> io::Result<()> {
     fs::OpenOptions::new().write(true).truncate(true).open(file)?.write_all(content)
 }
 
-/// A new file beside `file`, which is removed unless it takes its place. Nobody can foresee its name, so nobody can put a
-/// link to another file there, and several processes may write the same report.
+/// A temporary file beside `file`, removed unless it replaces `file`. Its name is unpredictable, so an attacker cannot
+/// plant a link to another file there, and several processes may write the same report.
 fn unfinished(file: &Path) -> io::Result<NamedTempFile> {
     // Like any other new file: the umask takes away what it does.
     let permissions = fs::Permissions::from_mode(0o666);

@@ -1,9 +1,9 @@
-//! `--json` and `--json-file`: the entries in Locust's form.
+//! `--json` and `--json-file`: the entries in Locust's format.
 //!
-//! What a histogram cannot tell apart is not made up: the counts per second are known only for all requests together,
-//! so `num_reqs_per_sec` and `num_fail_per_sec` are empty unless the series is certainly that of the entry, which is
-//! so when there is one endpoint, no point covers several seconds, and the series adds up to its requests. `last_request_timestamp` is the end of the
-//! measured span, so that requests divided by the span give the rate of the other outputs.
+//! Data that a histogram lacks is not invented: per-second counts exist only for the aggregate, so `num_reqs_per_sec`
+//! and `num_fail_per_sec` are empty unless the series certainly belongs to the entry. It does if there is one endpoint,
+//! no point covers several seconds, and the series adds up to the entry's requests. `last_request_timestamp` is the end
+//! of the measured period, so that requests divided by its duration give the same rate as the other outputs.
 
 use std::collections::BTreeMap;
 

@@ -78,7 +78,7 @@ fn case(class: &str, name: &str, seconds: f64, failure: Option<&str>) -> String 
     }
 }
 
-/// A text for XML, which cannot say control characters.
+/// Escapes a text for XML, which cannot represent control characters.
 fn escaped(text: &str) -> String {
     let is_invalid = |character: char| character.is_control() || matches!(character, '\u{fffe}' | '\u{ffff}');
     let valid = text.replace(['\n', '\r', '\t'], " ").replace(is_invalid, "\u{fffd}");

@@ -1,6 +1,6 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
-//! Everything that a run leaves behind: console tables, CSV, JSON, the summary and the HTML report.
+//! The outputs of a run: console tables, CSV, JSON, the summary and the HTML report.
 //!
 //! Each output is a pure function of a [`RunView`](akrida_results::view::RunView), so the same run gives the same text.
 //! Only [`csv::CsvWriter`] and [`mod@file`] touch the disk, and only [`live`] and [`fit::Layout`] the terminal.
@@ -12,17 +12,17 @@
 //! - [`markdown`]: `--markdown`, for comments and job summaries
 //! - [`csv`]: the four files of `--csv`
 //! - [`json`]: `--json`, the entries in Locust's form
-//! - [`stats_requests`], [`mod@exceptions`]: the answers of `/stats/requests` and `/exceptions`
+//! - [`stats_requests`], [`mod@exceptions`]: the responses of `/stats/requests` and `/exceptions`
 //! - [`junit`]: `--junit`, the thresholds and the verdict as test cases
 //! - [`summary`]: `--summary-json`, described by `docs/summary.schema.json`
 //! - [`samples`]: failed and slow requests, as JSON
 //! - [`mod@latencies`]: heat map and percentiles
-//! - [`live_run`]: what the live feed tells of a run
+//! - [`live_run`]: a run as the live feed sends it
 //! - [`html`]: the self-contained report page
-//! - [`mod@worker_report`]: all of a run as a Locust worker would tell it
+//! - [`mod@worker_report`]: a whole run as a Locust worker would report it
 //!
-//! Figures that do not exist (a percentile of nothing) are shown as zero, `N/A` or `null`, as the format has it; no
-//! output ever holds NaN or infinity.
+//! Undefined values (a percentile without samples) are shown as zero, `N/A` or `null`, depending on the format; no
+//! output ever contains NaN or infinity.
 
 mod accounts;
 mod client_paths;

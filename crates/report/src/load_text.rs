@@ -56,8 +56,8 @@ pub fn thresholds_title(view: &RunView) -> String {
     step.map_or_else(|| "Thresholds".to_owned(), |step| format!("Thresholds at {}", step.rate))
 }
 
-/// What a warm-up means for the figures; `None` for a run without one. Failures in it are in no table, and yet they may be
-/// logins of users that did something else afterwards.
+/// Describes how a warm-up affects the statistics; `None` for a run without one. Failures during it appear in no table,
+/// yet they may be failed logins of users that then went on to other tasks.
 #[must_use]
 pub fn warm_up(view: &RunView) -> Option<String> {
     let run = &view.run;

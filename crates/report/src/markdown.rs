@@ -19,7 +19,7 @@ const SECTION_LINES_MAX: usize = 25;
 /// Of a text. Escaped, it still fits a section.
 const TEXT_BYTES_MAX: usize = 600;
 
-/// Verdict, findings, comparison, thresholds and the main figures.
+/// Verdict, findings, comparison, thresholds and the main statistics.
 #[must_use]
 pub fn of_run(view: &RunView) -> String {
     let (verdict, validity) = (&view.verdict, &view.validity);

@@ -16,7 +16,7 @@ const TEXT_COLUMNS: usize = 3;
 const FIT: Fit =
     Fit { dropped: &["Sum", "90%", "Type", "Min", "99%", "50%", "Max", "Count"], shortened: &["Name"], wrapped: &[] };
 
-/// The figures that a metric of its kind has.
+/// The statistics that a metric has, depending on its kind.
 pub(crate) struct Figures {
     /// A counter's total, a rate's share or a gauge's last value.
     pub(crate) value: Option<Fixed>,

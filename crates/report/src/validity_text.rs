@@ -2,7 +2,7 @@
 
 use akrida_results::validity::Verdict;
 
-/// What the figures of a run with this verdict are worth.
+/// What this verdict means for the results of a run.
 #[must_use]
 pub fn meaning(verdict: Verdict) -> &'static str {
     match verdict {

@@ -127,7 +127,7 @@ fn closing_bracket(text: &str, start: usize) -> usize {
     text.len()
 }
 
-/// Whether the words after a name say what is wrong with it, as in `Invalid token: signature mismatch`.
+/// Whether the words after a name are an error description, as in `Invalid token: signature mismatch`.
 fn is_explanation(before: &str, is_quoted: bool, value: &str) -> bool {
     let is_word =
         |word: &str| word.trim_end_matches(['.', ',', ';']).chars().skip(1).all(|letter| letter.is_lowercase());

@@ -14,7 +14,7 @@ pub const HEADER_BYTES_MAX: usize = 400;
 /// What a sample keeps of a method, and of the names of a worker and a user class.
 pub const NAME_BYTES_MAX: usize = 255;
 
-/// Kinds of failures that a worker tells apart. Further ones share the samples of one kind.
+/// Maximum number of failure kinds that a worker distinguishes. Further ones share the samples of one kind.
 pub const KINDS_MAX: usize = 1_000;
 
 /// Lines that wait for the request log's thread.

@@ -8,7 +8,7 @@ use akrida_template::Template;
 /// Credentials of a request.
 #[derive(Clone, Debug)]
 pub enum Auth {
-    /// None, whatever is said for all.
+    /// No credentials, regardless of the defaults.
     Absent,
     /// HTTP basic authentication.
     Basic {

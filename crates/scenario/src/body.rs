@@ -1,4 +1,4 @@
-//! The body of a response, read as text, JSON, HTML or XML at most once however many checks look at it.
+//! The body of a response, parsed as text, JSON, HTML or XML at most once, however many checks read it.
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
@@ -20,7 +20,7 @@ const INVALID_BYTES_NOTE: &str = ", but bytes that are invalid in its charset ma
 /// The first bytes of gzip and of Zstandard.
 const COMPRESSION_MAGIC: [&[u8]; 2] = [b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd"];
 
-/// A body that is parsed when it is first looked at. It belongs to one response and one thread.
+/// A body that is parsed on first access. It belongs to one response and one thread.
 pub struct ParsedBody<'a> {
     bytes: &'a [u8],
     cut: bool,
@@ -109,7 +109,7 @@ impl<'a> ParsedBody<'a> {
         !self.cut && self.undecoded_reason().is_none()
     }
 
-    /// Said after "not found" messages: nothing, or that the search did not see the whole body.
+    /// The suffix for "not found" messages: empty, or a note that the search did not cover the whole body.
     pub(super) fn unseen_note(&self) -> String {
         if let Some(reason) = self.undecoded_reason() {
             format!(", {reason}")
@@ -146,11 +146,11 @@ impl<'a> ParsedBody<'a> {
         self.json.get_or_init(|| self.parse_json()).as_ref().map_err(Clone::clone)
     }
 
-    /// What a query finds in the body as JSON. A query that leads to one place only builds what is there, which gives
-    /// the same result.
+    /// Evaluates a query on the body as JSON. A query for a single location builds only the value there, with the same
+    /// result.
     ///
     /// # Errors
-    /// When the body was cut or is not JSON, wherever in it the query looks.
+    /// If the body was truncated or is not JSON, regardless of which part the query selects.
     pub fn find(&self, query: &JsonQuery) -> Result<Option<Value>, String> {
         if let Some(steps) = query.steps()
             && self.json.get().is_none()
@@ -180,7 +180,7 @@ impl<'a> ParsedBody<'a> {
         if self.bytes.is_empty() {
             return Err("body is empty, expected JSON".to_owned());
         }
-        // JSON is UTF-8 whatever the response claims, and only what fails as that gets a second look.
+        // Parse as UTF-8 regardless of the declared charset; fall back only if that fails.
         let error = match std::str::from_utf8(without_mark(self.bytes)).map(JsonDocument::parse) {
             Ok(Ok(document)) => return Ok(document),
             Ok(Err(error)) => format!("body is not JSON: {error}"),

@@ -44,13 +44,13 @@ pub enum Check {
     BodyMatches(BytesRegex),
     /// What a JSONPath finds in the body is as expected.
     Json {
-        /// Where to look.
+        /// Selects the value to check.
         query: JsonQuery,
         expected: JsonExpectation,
     },
     /// What an XPath expression finds in the body is as expected.
     XPath {
-        /// Where to look.
+        /// Selects the value to check.
         query: XPathQuery,
         expected: JsonExpectation,
     },
@@ -231,7 +231,7 @@ fn check_body_lacks(body: &ParsedBody<'_>, text: &Template, renderer: &Renderer<
         return Err(format!("body contains {}", quoted(&text)));
     }
     if let Some(note) = body.doubt_about_absence(&text) {
-        // What was not seen may contain it, so the check cannot be said to hold.
+        // The part that was not searched may contain the text, so the check cannot pass.
         return Err(format!("body does not contain {}{note}", quoted(&text)));
     }
     Ok(())

@@ -25,7 +25,7 @@ pub struct Extract {
     pub default: Option<Value>,
 }
 
-/// Where an extraction looks.
+/// The source of an extraction.
 #[derive(Clone, Debug)]
 pub enum ExtractFrom {
     /// A JSONPath in the body; the value keeps its type, several values become a list.
@@ -99,7 +99,7 @@ impl Extract {
             ExtractFrom::Status => Ok(Value::from(response.status)),
         };
         match (found, &self.default) {
-            // The reason quotes what was looked for.
+            // The reason quotes the query.
             (Err(reason), Some(_))
                 if self.from.reads_body()
                     && let Some(note) = body.doubt_about_query(&reason) =>

@@ -1,4 +1,4 @@
-//! `include`: a scenario in several files. What they say is put together before any of it is understood.
+//! `include`: a scenario in several files. Their contents are merged before decoding.
 
 use std::collections::BTreeSet;
 
@@ -47,7 +47,7 @@ fn has(document: &Node, key: &str) -> bool {
     matches!(&document.value, NodeValue::Map(entries) if entries.iter().any(|entry| entry.key == key))
 }
 
-/// The files that a document includes, and where it says so.
+/// The files that a document includes, each with the position of its entry.
 fn names(document: &Node, problems: &mut Problems) -> Vec<(Position, String)> {
     let NodeValue::Map(entries) = &document.value else { return Vec::new() };
     let Some(entry) = entries.iter().find(|entry| entry.key == "include") else { return Vec::new() };

@@ -71,7 +71,7 @@ fn replace_lone_surrogates(text: &str) -> Option<String> {
     replaced
 }
 
-/// Whether a text has a run of digits and points that may be a long number. It looks at few of the other bytes.
+/// Whether a text has a run of digits and points that may be a long number. Skips most of the other bytes.
 fn has_long_numbers(text: &str) -> bool {
     let mut start = 0;
     while let Some(window) = text.as_bytes().get(start..start + LONG_DIGITS) {

@@ -1,10 +1,10 @@
-//! Looks up single places of a JSON text without building all of its values.
+//! Looks up single locations in a JSON text without building all of its values.
 //!
-//! An outline is made in one pass that checks the whole text and notes where each value begins. A lookup then
-//! follows its path from note to note and skips what is beside it.
+//! An outline is built in one pass that validates the whole text and records where each value begins. A lookup then
+//! follows its path through these records and skips everything else.
 //!
-//! Texts that `serde_json` may refuse, or of which this module is not certain, have no outline: the full parse has the
-//! last word on them, and says what is wrong. So an outline never finds anything in a text that is not JSON.
+//! Texts that `serde_json` may reject, or about which this module is uncertain, have no outline: the full parse decides
+//! on them and reports the error. So an outline never finds anything in a text that is not JSON.
 
 mod tokens;
 
@@ -91,7 +91,7 @@ impl<'t> JsonOutline<'t> {
     /// The last member of this name, and the text behind its name.
     fn find_member(&self, object: usize, name: &str) -> Option<(usize, &'t [u8])> {
         let skip_name = |written: &'t [u8]| match written.split_at_checked(name.len()) {
-            // The name that is looked for has neither quotes nor escapes.
+            // The requested name contains neither quotes nor escapes.
             Some((start, [b'"', rest @ ..])) if start.iter().copied().eq(name.bytes()) => Some(rest),
             _ if self.has_escapes => skip_escaped_name(self.text, written, name),
             _ => None,

@@ -46,7 +46,7 @@ impl JsonQuery {
         &self.source
     }
 
-    /// The steps to the one place where the query looks, if it is that simple.
+    /// The steps to the single location that the query selects, if it is that simple.
     pub(super) fn steps(&self) -> Option<&[Step]> {
         self.steps.as_deref()
     }
@@ -90,7 +90,7 @@ enum Shape {
         /// The query up to the first segment that can match several times.
         collection: JsonPath,
     },
-    /// A value or a list. A filter mostly looks for one element.
+    /// A value or a list. A filter usually selects one element.
     Varying,
 }
 

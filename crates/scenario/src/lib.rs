@@ -2,9 +2,9 @@
 //!
 //! Scenarios: from a file to the compiled steps of users.
 //!
-//! A file is read into a tree of located nodes, the tree is decoded into the [`model`] with every problem collected
-//! (file, line, column, allowed values), and the names, cycles, templates and patterns are checked on the way. What
-//! comes out is complete: running it needs no further look at the file.
+//! A file is parsed into a tree of located nodes, and the tree is decoded into the [`model`] with every problem
+//! collected (file, line, column, allowed values). Names, cycles, templates and patterns are checked along the way. The
+//! result is self-contained: running it does not read the file again.
 
 pub mod auth;
 pub mod body;
@@ -67,10 +67,10 @@ fn no_files(_: &str) -> io::Result<Vec<u8>> {
     Err(io::Error::new(io::ErrorKind::Unsupported, "data files are not read here"))
 }
 
-/// Understands a scenario file and the data files that it names.
+/// Loads a scenario file and the data files that it names.
 ///
 /// # Errors
-/// Every problem of the file, in the order of its lines. What is wrong with a data file is said where it is named.
+/// Every problem in the file, in line order. Errors in a data file are reported where the file is named.
 pub fn load_with(
     source: &Source<'_>,
     register: akrida_template::RegisterFunctions,

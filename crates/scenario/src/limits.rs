@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Users that serve arrivals unless the scenario says otherwise.
+/// Default maximum number of users that serve arrivals.
 pub const ARRIVAL_USERS_MAX_DEFAULT: u64 = 1_000;
 
 /// What `use` of named task sets and what defaults of all classes may repeat, by its size in the file.
@@ -73,10 +73,10 @@ pub const FEEDERS_MAX: usize = 100;
 /// Largest limit of the schedule lag that a scenario may set.
 pub const LAG_LIMIT_MAX: Duration = Duration::from_secs(60);
 
-/// Timeout of one HTTP request unless the scenario says otherwise.
+/// Default timeout of one HTTP request.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Redirects that one request follows unless the scenario says otherwise.
+/// Default maximum number of redirects that one request follows.
 pub const REDIRECTS_MAX: u32 = 30;
 
 /// Source addresses of one user class.

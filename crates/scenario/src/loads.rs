@@ -75,7 +75,7 @@ impl Scenario {
             let start = match &load.start_after {
                 None => Start::At(0),
                 Some(StartAfter::Time(time)) => Start::At(time.as_micros() as u64),
-                // A class that was not selected keeps nobody waiting.
+                // A load does not wait for a class that was not selected.
                 Some(StartAfter::Class(name)) => {
                     groups.iter().position(|(others, ..)| feeds(others, name)).map_or(Start::At(0), Start::After)
                 }

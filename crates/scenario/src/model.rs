@@ -47,7 +47,7 @@ pub struct Scenario {
     pub load: Load,
     /// The thresholds of a run of it, in the order of the file.
     pub thresholds: Vec<Threshold>,
-    /// When the figures of a run are doubted.
+    /// The limits beyond which a run's results are unreliable.
     pub validity: ValidityLimits,
     /// Whether gaps in its checks fail a run.
     pub is_strict: bool,
@@ -159,7 +159,7 @@ pub struct UserClass {
     /// The feeders that templates of this class draw from, by their places in [`Scenario::feeders`]. The variable with a
     /// feeder's name holds the current row.
     pub feeders: Vec<usize>,
-    /// What each request of this class gets unless it says otherwise.
+    /// Defaults for the requests of this class.
     pub defaults: RequestDefaults,
     /// How users of this class connect.
     pub connection: ConnectionRules,
@@ -236,7 +236,7 @@ impl TaskSet {
 pub enum TaskOrder {
     /// At random, by weight.
     Random,
-    /// In the order of the file, each as often as its weight says.
+    /// In file order, each repeated according to its weight.
     Sequential,
 }
 
@@ -393,7 +393,7 @@ pub struct Request {
 pub enum Body {
     /// No body.
     None,
-    /// Bytes as they are; `Content-Type` only if a header says so.
+    /// Raw bytes; `Content-Type` is sent only if a header sets it.
     Raw(Template),
     /// Those of a file, in the same way.
     File(FileContent),

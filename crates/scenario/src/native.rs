@@ -1,5 +1,5 @@
-//! Scenarios whose users are code of the program. What the code says of itself is checked against the bounds of a
-//! scenario file.
+//! Scenarios whose users are code in the program. The code's description of its users is checked against the limits of
+//! a scenario file.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,7 +28,7 @@ use crate::model::{
 use crate::secrets::SecretRules;
 use crate::{ReadFile, Source, decode};
 
-/// What a program says beside its users.
+/// A program's settings beside its users.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     /// The address of the target, of any protocol; `-H` overrides it.
@@ -45,7 +45,7 @@ pub struct Settings {
     pub metrics: MetricKinds,
     /// The thresholds of a run.
     pub thresholds: Vec<Threshold>,
-    /// When the figures of a run are doubted.
+    /// The limits beyond which a run's results are unreliable.
     pub validity: ValidityLimits,
     /// Whether gaps in its checks fail a run.
     pub is_strict: bool,
@@ -57,7 +57,7 @@ pub struct Settings {
     pub secrets: SecretRules,
 }
 
-/// What the code of a kind of user says of itself.
+/// The description of a user class that is written in code.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NativeClass {
     /// Its name, unlike that of any other class.
@@ -78,7 +78,7 @@ pub struct NativeClass {
     pub tasks: Vec<NativeTask>,
 }
 
-/// What is said of a task that is code.
+/// The description of a task that is written in code.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NativeTask {
     /// Its name, unlike that of any other task of the class.
@@ -88,11 +88,12 @@ pub struct NativeTask {
     pub tags: Vec<String>,
 }
 
-/// Reads settings, and the data files that they name: a part of a scenario file with the keys `host`, `connection`, `load`,
-/// `data`, `metrics`, `thresholds`, `strict` and `validity`, and `users` with the `load` of classes.
+/// Reads settings, and the data files that they name: a subset of a scenario file with keys such as `host`,
+/// `connection`, `load`, `data`, `metrics`, `thresholds`, `strict` and `validity`, and `users` with the `load` of
+/// classes.
 ///
 /// # Errors
-/// Every problem, in the order of the lines. What is wrong with a data file is said where it is named.
+/// Every problem, in line order. Errors in a data file are reported where the file is named.
 pub fn settings(
     source: &Source<'_>,
     register: RegisterFunctions,

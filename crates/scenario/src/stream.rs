@@ -19,7 +19,7 @@ use crate::response::ResponseView;
 /// A request with `stream`.
 #[derive(Clone, Debug)]
 pub struct StreamedRequest {
-    /// The request, with the checks and extractions that look at status and headers.
+    /// The request, with the checks and extractions on its response's status and headers.
     pub request: Request,
     /// What is done with its events.
     pub rules: StreamRules,

@@ -40,7 +40,7 @@ pub(super) struct Counter {
 }
 
 impl Counter {
-    /// A counter that tells these paths apart.
+    /// Creates a counter that counts each of these paths separately.
     pub(super) fn new(paths: &'static [&'static str]) -> Self {
         let zeros = |length| (0..length).map(|_| AtomicU64::new(0)).collect();
         Self {

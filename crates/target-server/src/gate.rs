@@ -26,9 +26,9 @@ pub(super) struct Gate {
     pub(super) access_log: Option<AccessLog>,
 }
 
-/// Receives the whole request, counts it, waits as the behaviour says, has it answered and counts the answer.
+/// Receives the whole request, counts it, applies the configured delay, calls the handler and counts the response.
 ///
-/// Paths that begin with `/_` are the target's own and go through untouched.
+/// Paths that begin with `/_` are the target's own and pass through unchanged.
 pub(super) async fn pass(
     gate: web::Data<Gate>,
     mut request: ServiceRequest,

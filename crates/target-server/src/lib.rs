@@ -4,14 +4,14 @@
 //!
 //! It serves the demo, the tests and anyone who wants to see what Akrida reports when a server is slow, freezes or
 //! fails. It counts every request that it received, so what a load generator claims can be compared with what
-//! arrived. It runs on threads of its own and can live in the process that generates the load.
+//! arrived. It runs on threads of its own and can run in the process that generates the load.
 //!
-//! - [`TargetOptions`], [`Latency`], [`Stall`], [`EventTiming`]: how it behaves
+//! - [`TargetOptions`], [`Latency`], [`Stall`], [`EventTiming`]: its behaviour
 //! - [`start`], [`Target`]: running it
 //! - [`Counts`]: what it received
 //!
 //! Every request but those to `/_count` and `/_reset` passes the gate, which receives the whole request, counts it and
-//! answers it when and how the options say. Of a WebSocket that is the request that opens it; its messages are answered at
+//! responds as the options specify. For a WebSocket that is the opening request; its messages are answered at
 //! once. The same port speaks HTTP/2 with prior knowledge, and on it gRPC (`shop.proto`).
 
 mod access_log;

@@ -75,7 +75,7 @@ fn serve(
     report: &mpsc::Sender<io::Result<(ServerHandle, SocketAddr)>>,
 ) {
     actix_rt::System::new().block_on(async move {
-        // Nobody waits for the report only if `start` is gone, and then the server ends with it.
+        // Sending the report fails only if `start` is gone, in which case the server stops too.
         match listen(options, gate) {
             Err(problem) => drop(report.send(Err(problem))),
             Ok((server, address)) => {
@@ -189,7 +189,7 @@ impl Target {
         self.gate.counter.counts()
     }
 
-    /// Tells how many requests it received so far, for as long as anybody wants to know.
+    /// Returns a function that reports the number of requests received so far, and may outlive the target.
     pub fn counter(&self) -> impl Fn() -> u64 + use<> {
         let gate = self.gate.clone();
         move || gate.counter.counts().received

@@ -12,7 +12,7 @@ use futures_util::stream::{Stream, unfold};
 
 use crate::limits::BODY_BYTES_MAX;
 
-/// `GET /ws`: what comes goes back, text as text and bytes as bytes, until the client says goodbye.
+/// `GET /ws`: echoes text and binary messages until the client closes the connection.
 pub(super) async fn echo(request: HttpRequest, payload: Payload) -> Result<HttpResponse, Error> {
     Ok(handshake(&request)?.streaming(echoes(payload)))
 }

@@ -338,7 +338,7 @@ impl Templates {
         }
     }
 
-    /// Says which variables of a template are not there. The engine only knows that one is not.
+    /// Reports which variables of a template are undefined. The engine only detects that one is.
     fn undefined(&self, compiled: &Compiled, variables: &Value) -> TemplateError {
         let names = self.free_names(compiled);
         let mut missing: Vec<&str> = names.iter().filter_map(|name| missing_part(name, variables)).collect();
@@ -366,7 +366,7 @@ impl Templates {
         self.add(source, body)
     }
 
-    /// Whether the engine knows a filter. It tells when one is called, be it without the value that it needs.
+    /// Whether the engine knows a filter. Calling the filter reveals that, even without its required input.
     fn has_filter(&self, name: &str) -> bool {
         let called = self.environment.empty_state().apply_filter(name, &[]);
         !called.is_err_and(|error| error.kind() == ErrorKind::UnknownFilter)

@@ -190,7 +190,7 @@ mod tests {
         ] {
             assert!(PlainTemplate::parse(source, &sum_alone).is_none(), "{source}");
         }
-        // The engine has to say that a string cannot be called, or that a variable is missing.
+        // Left to the engine, which reports that a string is not callable or that a variable is missing.
         assert_eq!(render("{{ sum() }}", context! { sum => "x" }), None);
         assert_eq!(render("{{ sum() }}{{ b }}", context! {}), None);
     }

@@ -22,8 +22,8 @@ const PADDED_OR_NOT: GeneralPurpose = GeneralPurpose::new(
 
 /// Adds the filters to an environment.
 ///
-/// - `text | sha256`, `text | hmac_sha256(key)`: as hexadecimal digits, or as a last argument says: `'base64'`,
-///   `'base64url'`, or `'bytes'`, which may be the key of another one
+/// - `text | sha256`, `text | hmac_sha256(key)`: as hexadecimal digits, or as the last argument specifies: `'base64'`,
+///   `'base64url'`, or `'bytes'`, which can be the key of another filter
 /// - `text | base64`, `text | base64url`, `text | base64_decode`
 pub(crate) fn register(environment: &mut Environment<'static>) {
     environment.add_filter("md5", digest::<Md5>);

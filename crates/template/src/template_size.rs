@@ -1,8 +1,8 @@
 //! Measures the amount of code in a template before it is parsed.
 //!
-//! The template engine bounds how deep brackets nest, but not chains such as `a.b.b.b` or `not not not x`, which it
-//! follows with one stack frame or more a link: a long one would overflow the stack and end the process. The measure
-//! follows the engine's own tokens, so that no text can look shorter than it is.
+//! The template engine limits the nesting of brackets, but not chains such as `a.b.b.b` or `not not not x`, which take
+//! at least one stack frame per link: a long chain would overflow the stack and abort the process. The measure uses the
+//! engine's own tokens, so that no text can be undercounted.
 
 use std::ops::Range;
 
@@ -16,8 +16,7 @@ pub(crate) fn check_text(source: &str) -> Result<(), String> {
     bounded(scan(source).bytes)
 }
 
-/// The names of the filters in a text with `{{ … }}` and `{% … %}` in it, which the engine first looks for when it
-/// renders.
+/// The names of the filters in a text with `{{ … }}` and `{% … %}`. The engine resolves them only when it renders.
 pub(crate) fn filters_of(source: &str) -> Vec<&str> {
     scan(source).filters
 }

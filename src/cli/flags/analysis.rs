@@ -39,7 +39,7 @@ impl AnalysisFlags {
             .find(|word| self.baseline.len() == 1 && self.baseline[0].as_os_str() == *word)
     }
 
-    /// The figures of the files that `--baseline` names.
+    /// Reads the statistics from the files that `--baseline` names.
     pub(crate) fn read_baseline(&self) -> Result<Option<String>, String> {
         let read = || summaries::read_baseline(&self.baseline, None).map(|estimates| estimates.to_json());
         (!self.baseline.is_empty() && self.keyword().is_none())

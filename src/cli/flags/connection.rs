@@ -1,4 +1,4 @@
-//! The flags that say how the target is reached.
+//! The flags for connections to the target.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -11,8 +11,8 @@ use akrida_kind::options::LocustClient;
 use akrida_model::http::connection::check_socket_path;
 use akrida_model::http::dns::DnsPolicy;
 
-/// How long an answer of the name service is used with `--dns ttl`. The system's resolver does not tell the time to
-/// live of a record, so this stands for it.
+/// How long a DNS result is cached with `--dns ttl`. The system's resolver does not report a record's TTL, so this
+/// value replaces it.
 const NAME_KEPT: Duration = Duration::from_secs(60);
 
 /// How the target is reached.

@@ -1,4 +1,4 @@
-//! The flags that say how much load there is, for how long, and how the run ends.
+//! The flags for the amount of load, its duration, and how the run ends.
 
 use std::time::Duration;
 

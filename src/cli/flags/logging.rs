@@ -1,4 +1,4 @@
-//! The flags that say what is logged.
+//! The flags for logging.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! The flags that say what is printed and written.
+//! The flags for console and file output.
 
 use std::path::PathBuf;
 
@@ -28,7 +28,7 @@ pub struct OutputFlags {
     /// Write thresholds and verdict as JUnit test cases, which CI servers show
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
-    /// Write verdict, findings and main figures as Markdown
+    /// Write verdict, findings and main statistics as Markdown
     #[arg(long, value_name = "FILE")]
     pub markdown: Option<PathBuf>,
     /// Print the statistics at the end only

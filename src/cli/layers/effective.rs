@@ -44,7 +44,7 @@ impl Effective {
     }
 }
 
-/// Leaves out the settings that the value parsers of `command` refuse, or that this build refuses, and says why.
+/// Removes the settings that the value parsers of `command` or this build reject, and returns a problem for each.
 pub(crate) fn with_valid_values(settings: Vec<Setting>, mut command: clap::Command) -> (Vec<Setting>, Vec<Problem>) {
     let mut valid = Vec::new();
     let mut problems = Vec::new();

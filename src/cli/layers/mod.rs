@@ -58,7 +58,7 @@ pub(crate) struct Reading {
 
 /// A key of a file that is no option of ours.
 pub(crate) struct UnknownKey {
-    /// What is said of it.
+    /// The problem to report for the key.
     pub(crate) problem: Problem,
     /// What a command line that sets the same has in its place.
     pub(crate) arguments: Vec<String>,
@@ -81,7 +81,7 @@ pub(crate) fn read(arguments: Vec<OsString>, environment: &Environment, is_left:
 }
 
 impl Reading {
-    /// Adds what a stronger layer says.
+    /// Merges a layer of higher precedence.
     fn add(&mut self, stronger: Self) {
         self.settings.extend(stronger.settings);
         self.problems.extend(stronger.problems);

@@ -57,7 +57,7 @@ fn read_mode(name: &str, environment: &Environment, reading: &mut Reading) {
     let origin = Origin::Variable(name.to_owned());
     let mode = text.to_str().unwrap_or_default().to_ascii_lowercase();
     let roles: &[(&str, bool)] = match mode.as_str() {
-        // What a weaker layer says is taken back, such as a variable of the image.
+        // Overrides layers of lower precedence, such as a variable of the container image.
         "standalone" | "local" => &[("master", false), ("worker", false)],
         "master" => &[("master", true)],
         "worker" => &[("worker", true)],

@@ -13,10 +13,10 @@ use crate::local_cluster::LocalCluster;
 /// How long the load goes on before the leader is killed.
 const KILL_AFTER: Duration = Duration::from_secs(8);
 
-/// How long the load is looked at before and after.
+/// How long the load is measured before and after the failover.
 const WINDOW: Duration = Duration::from_secs(3);
 
-/// How often it is looked at.
+/// How often the target and the cluster are polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// How long a new leader may take.

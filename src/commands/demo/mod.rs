@@ -86,7 +86,7 @@ pub(super) fn run() -> anyhow::Result<Exit> {
     })
 }
 
-/// Says whether the report has the requests that the target counted.
+/// Prints and returns whether the report's request count matches the target's.
 fn compare(view: &RunView, counted: u64) -> bool {
     let reported = view.http_exchanges;
     let agree = (reported..=reported + view.interrupted).contains(&counted);
@@ -100,7 +100,7 @@ fn options() -> anyhow::Result<Box<RunOptions>> {
     let typed = ["akrida", "-f", "demo.yml", "--headless", "--processes", "1", "-u", USERS, "-r", "25", "-t", RUN_TIME];
     match cli::parse(typed.map(OsString::from), &surroundings()) {
         Ok(Invocation::Run(mut options)) => {
-            // An operator who looks at its pages may stop it there.
+            // An operator may stop the run from the web UI.
             options.params.may_be_stopped = true;
             Ok(options)
         }

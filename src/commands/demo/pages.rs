@@ -7,7 +7,7 @@ use akrida_report::live::LiveView;
 
 use crate::local_cluster::LocalCluster;
 
-/// The pages of a master that is not killed, and what ends them.
+/// The web UI of a master that is not killed, and the signals that stop it.
 #[derive(Debug)]
 pub(super) struct Pages {
     master: String,
@@ -16,11 +16,11 @@ pub(super) struct Pages {
 }
 
 impl Pages {
-    /// Those of this cluster; `None` if nobody watches a terminal, as in continuous integration, or if the program has no
-    /// pages.
+    /// The web UI of this cluster; `None` without an interactive terminal, as in CI, or if the program was built
+    /// without the web UI.
     ///
     /// # Errors
-    /// When signals cannot be listened for.
+    /// If the signal handlers cannot be installed.
     pub(super) async fn from_cluster(cluster: &LocalCluster) -> io::Result<Option<Self>> {
         if !cfg!(feature = "ui") || !io::stderr().is_terminal() || !LiveView::is_possible() {
             return Ok(None);
@@ -32,17 +32,17 @@ impl Pages {
         Ok(Some(Self { master, address, signals }))
     }
 
-    /// Where to look, while the load goes on.
+    /// The message with the web UI's address while the load runs.
     pub(super) fn invitation(&self) -> String {
         format!("watch it in a browser at {}, the web UI of {}, which is not killed\n", self.address, self.master)
     }
 
-    /// Where to look on when all is over.
+    /// The message with the web UI's address after the run.
     pub(super) fn farewell(&self) -> String {
         format!("\nthe web UI stays at {} until Ctrl-C\n", self.address)
     }
 
-    /// Waits until the demo is to end. A signal that came while the load went on has said so already.
+    /// Waits for a signal to end the demo. A signal received during the run counts too.
     pub(super) async fn stay(mut self) {
         self.signals.next().await;
     }

@@ -20,13 +20,13 @@ const WORKERS_EVERY: Duration = Duration::from_millis(100);
 /// A master that has not answered within this time is silent.
 const SILENT_AFTER: Duration = Duration::from_millis(300);
 
-/// Looks at the masters until it is dropped.
+/// Polls the masters until it is dropped.
 pub(super) struct LeaderProbe {
     seen: Rc<RefCell<Vec<Probe>>>,
     looking: Vec<JoinHandle<()>>,
 }
 
-/// What was seen at one look at one master.
+/// The result of polling one master once.
 #[derive(Clone, Debug)]
 pub(super) struct Probe {
     /// When the answer was there, or was given up.
@@ -51,7 +51,7 @@ enum Observation {
     },
 }
 
-/// A look at which a master led.
+/// A poll at which a master was leader.
 struct Lead {
     at: Instant,
     term: u64,
@@ -61,7 +61,7 @@ struct Lead {
 /// The workers of a leader.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Workers {
-    /// Those that are there and that it has heard of.
+    /// Workers that are present and have contacted this leader.
     pub(super) attached: usize,
     /// How often any of them was lost so far.
     pub(super) losses: u32,
@@ -82,7 +82,7 @@ impl LeaderProbe {
         Self { looking: masters.iter().enumerate().map(look).collect(), seen: Rc::clone(&seen) }
     }
 
-    /// The longest time between two looks at which a master led, from an instant on.
+    /// The longest interval after `since` between two polls that found a leader.
     pub(super) fn leaderless_since(&self, since: Instant) -> Duration {
         let mut led_at = since;
         let mut longest = Duration::ZERO;
@@ -96,7 +96,7 @@ impl LeaderProbe {
     /// When at least these workers were attached to a leader, and stayed with it, after an instant; `None` while some lack.
     /// Leaders before `from_term` count only if no other came: one that is taken away has them all until then.
     pub(super) fn attached_since(&self, since: Instant, least: Workers, from_term: u64) -> Option<Duration> {
-        // One that was killed may be back before its leader says that it is missing: its loss tells.
+        // A killed worker may be back before the leader reports it missing, so the loss count is checked too.
         let is_enough = |workers: Workers| workers.attached >= least.attached && workers.losses >= least.losses;
         let has_all = |lead: &&Lead| lead.workers.is_some_and(is_enough);
         let mut leads = self.leaders_since(since);
@@ -196,8 +196,8 @@ async fn workers_of(client: &awc::Client, master: &MasterUrl) -> Option<Workers>
 mod tests {
     use super::*;
 
-    /// When four workers were back, by looks at leaders: milliseconds after the fault, term, and attached workers. They
-    /// are awaited from term 3 on.
+    /// When four workers were reattached, given polls of leaders: milliseconds after the fault, term, and attached
+    /// workers. They are awaited from term 3 on.
     fn back_ms(looks: &[(u64, u64, usize)]) -> Option<u128> {
         let since = Instant::now();
         let leads = |&(ms, term, attached): &(u64, u64, usize)| Probe {

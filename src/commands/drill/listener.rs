@@ -1,4 +1,4 @@
-//! Follows the live feed as a web page does, and measures how long it hears no news.
+//! Follows the live feed as the web UI does, and measures the gaps between updates.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -13,7 +13,7 @@ use serde_json::Value;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-/// A page looks for another master after this silence.
+/// The web UI tries another master after this much silence.
 const SILENCE: Duration = Duration::from_secs(4);
 
 /// Between two attempts.
@@ -39,7 +39,7 @@ impl Listener {
     /// The longest time without news from one instant to another.
     pub(super) fn longest_gap(&self, from: Instant, to: Instant) -> Duration {
         let heard = self.heard.borrow();
-        // What was heard last before counts, too: silence may have begun with it.
+        // The last update before `from` counts too: a gap may have begun with it.
         let before = heard.iter().rev().find(|at| **at <= from).copied().unwrap_or(from);
         let within = heard.iter().copied().filter(|at| *at > from && *at < to);
         let instants: Vec<_> = [before].into_iter().chain(within).chain([to]).collect();
@@ -90,7 +90,7 @@ async fn follow(
     }
 }
 
-/// The entry of the log that an event takes in; `None` of one that says only that the master is there.
+/// The log index that an event covers; `None` for a heartbeat.
 fn news(text: &Bytes) -> Option<u64> {
     let event: Value = serde_json::from_slice(text).ok()?;
     (event["kind"] == "state").then(|| event["index"].as_u64())?

@@ -36,7 +36,7 @@ const LAYOUT: Layout = Layout {
 /// How long a run may take to begin or to end.
 const RUN_WAIT: Duration = Duration::from_secs(60);
 
-/// Between two looks at it.
+/// The interval between polls.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Does the drills, each with a run of its own, whose result is held against the count of the target.

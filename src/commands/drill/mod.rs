@@ -1,11 +1,11 @@
-//! `akrida drill`: takes masters and workers of a cluster away, one way after the other, and measures from the outside what
-//! that costs.
+//! `akrida drill`: injects faults into a cluster's masters and workers, one kind after another, and measures their
+//! impact from the outside.
 //!
-//! - `course`: one drill: a control window, the fault, and the time until the cluster is whole again
-//! - `leader_probe`: who leads and which workers are attached, looked at all the time
-//! - `listener`: a page that follows the live feed
-//! - `local`: a cluster, a target and a run of its own
-//! - `plan`: whom a drill takes away
+//! - `runner`: one drill: a control window, the fault, and the time until the cluster has recovered
+//! - `leader_probe`: continuously polls which master is leader and which workers are attached
+//! - `listener`: follows the live feed as the web UI does
+//! - `local`: a local cluster, target and run for the drill
+//! - `plan`: which nodes a drill takes down
 //! - `roster`: which master is at which address
 
 mod leader_probe;

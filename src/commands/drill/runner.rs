@@ -17,10 +17,10 @@ use super::roster::Roster;
 use crate::drill::verdict::ATTACHED_WITHIN;
 use crate::drill::{DrillOutcome, Load, RequestCounts};
 
-/// How long the cluster is looked at before.
+/// How long the cluster is observed before the fault.
 const CONTROL: Duration = Duration::from_secs(5);
 
-/// How long it is looked at from the beginning of a fault on, at least.
+/// The minimum time for which the cluster is observed from the start of a fault.
 const WINDOW: Duration = Duration::from_secs(6);
 
 /// How long a leader is stalled or is cut off: longer than it takes to elect another one.
@@ -32,13 +32,13 @@ const WHOLE_WAIT: Duration = Duration::from_secs(60);
 /// What workers have measured is in the run after so long.
 const SETTLED: Duration = Duration::from_millis(2_500);
 
-/// Between two looks at the whole cluster.
+/// The interval between polls of the whole cluster.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Entries that a master may lack and count as caught up.
 const BEHIND_MAX: u64 = 50;
 
-/// Faults are ordered once: whoever does not answer may have done what it was told.
+/// Fault requests are not retried: a node that does not respond may still have executed the request.
 const ONCE: RetryPolicy = RetryPolicy { total: Duration::ZERO, pause_min: Duration::ZERO, pause_max: Duration::ZERO };
 
 /// Where drills are done.
@@ -52,7 +52,7 @@ pub(super) struct DrillRunner {
 /// When the faults of a drill began.
 struct Began {
     first: Instant,
-    /// The same by the clock of whoever it was done to.
+    /// The same instant on the affected node's clock.
     first_unix_ms: u64,
     /// Workers are waited for from then on: masters that start again one after the other may take minutes.
     last: Instant,
@@ -115,7 +115,7 @@ impl DrillRunner {
             sleep(POLL_INTERVAL).await;
         }
         await_whole(&self.client).await?;
-        // The last look that counts was before this one.
+        // The last poll that counts precedes this one.
         sleep(SETTLED).await;
         let end = self.view(run).await?;
         let load = match (&start, &begin, &end) {

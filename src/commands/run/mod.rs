@@ -136,7 +136,7 @@ pub(super) fn start_run(options: &RunOptions, bundle: Arc<Bundle>) -> StartRun {
 pub(super) struct RunEnd {
     /// What it means for the exit code.
     pub(super) exit: Exit,
-    /// Its figures; `None` if it was not followed to its end.
+    /// The run's statistics; `None` if it was not followed to its end.
     pub(super) view: Option<Arc<RunView>>,
     /// Whether the operator who followed it has stopped it.
     pub(super) is_stopped_from_here: bool,
@@ -216,7 +216,7 @@ async fn without_workers(
     Some(Exit::Failed { code: 1 })
 }
 
-/// Waits until so many workers with these tags are there. Without a word about it in the options, nobody waits.
+/// Waits until the expected number of workers with these tags is connected. Returns at once if no option asks for that.
 async fn await_workers(client: &ClusterClient, tags: &[String], wanted: ExpectedWorkers) -> Result<(), String> {
     if wanted == ExpectedWorkers::default() {
         return Ok(());

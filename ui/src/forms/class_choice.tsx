@@ -75,7 +75,7 @@ function ClassDetails({ known, place }: { known: UserClass; place: number }) {
   );
 }
 
-/** What was chosen, for the masters; nothing if it is what the scenario says. */
+/** The selection to send to the masters; nothing if it equals the scenario's own. */
 export function chosenClasses(form: FormData, classes: UserClass[]) {
   const wishes = classes.flatMap((known, place) => (form.has(`class${place}`) ? [wishOf(form, known, place)] : []));
   const isAsWritten = classes.every(({ weight, fixed_count }, place) => {

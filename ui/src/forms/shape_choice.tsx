@@ -13,7 +13,7 @@ interface Props {
   children: ComponentChildren;
 }
 
-/** Who says how much load there is in a scenario that says so itself. A locustfile may have several load shapes for that. */
+/** Selects what controls the load of a scenario that defines its own. A locustfile may have several load shapes. */
 export function ShapeChoice({ shapes, children }: Props) {
   const [chosen, setChosen] = useState(shapes[0]?.name ?? "");
   const shape = shapes.find(({ name }) => name === chosen);

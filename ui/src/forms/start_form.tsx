@@ -27,7 +27,7 @@ import { QueueChoice, queueKeys } from "./queue_choice";
 import { ShapeChoice } from "./shape_choice";
 import { WorkerChoice, workerKeys } from "./worker_choice";
 
-/** Until the masters have said what they offer. */
+/** The fallback until the masters have sent their defaults. */
 const LEAST: Load = {
   users: 1,
   spawn_rate_per_s: 1,
@@ -47,7 +47,7 @@ interface Props {
   named?: string | null;
   /** An edited text of that scenario, to run in its place. */
   edited?: Scenario;
-  /** Whether somebody sees the form. */
+  /** Whether the form is visible. */
   isShown?: boolean;
   done: () => void;
 }
@@ -69,7 +69,7 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
   }, [lacksDefault, scenarios[0]?.name]);
   const [draft] = useDraft(ofMasters.value, name);
   const isWithoutDraft = ofMasters.value !== null && draft !== null && draft !== ofMasters.value.text;
-  // The load of a run that somebody else starts meanwhile does not get into a form that is being filled in.
+  // A run that another user starts meanwhile must not change the load in a form that is being filled in.
   const [before] = useState(last);
   // A named scenario has its own load.
   const load = offered(name === null ? before : null, scenario);
@@ -77,7 +77,7 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
   const isScript = scenario?.format === "k6";
   const arrivalRate = load.arrival_rate_per_s;
   const isTaken = last !== null && last.status !== "stopped" && !takesConcurrentRuns(cluster);
-  // Only what somebody typed: the host of the last run may have been that of its scenario, which has another one now.
+  // Only typed values are kept: the last run's host may have come from its scenario, which has another one now.
   const ownHost = `host.${name ?? scenario?.name}`;
   const ownThresholds = `thresholds.${name ?? scenario?.name}`;
   const offeredThresholds = load.thresholds.join("\n");

@@ -84,7 +84,7 @@ function Tokens() {
     try {
       setMade(await actOnce<{ name: string; token: string }>("api/v1/tokens", body));
     } finally {
-      // It may be there although nobody answered: then it can be revoked.
+      // The token may exist even if no response arrived; reloading the list lets the user revoke it.
       setChange((before) => before + 1);
     }
   });

@@ -36,7 +36,7 @@ const FILES = {
 
 interface Props {
   ids: string[];
-  /** Runs are asked for anew when this changes. */
+  /** Runs are refetched when this changes. */
   again: unknown;
   changed: () => void;
   deleted: (id: string) => void;
@@ -121,7 +121,7 @@ function baseFirst({ run: one }: Summary, { run: other }: Summary): number {
   );
 }
 
-/** What people say of a run. */
+/** The user's annotations of a run. */
 interface Words {
   label: string;
   notes: string;
@@ -138,7 +138,7 @@ function RunCard({ run: summary, number, changed, deleted }: CardProps) {
   const { run, verdict, validity, thresholds } = summary;
   const mayAct = mayChange(useIdentity(), run.owner);
   const cluster = useCluster();
-  // Who writes notes looks at other pages for the figures. Nothing while nobody writes.
+  // The draft persists, because the user may check statistics on other pages while writing. Null when not editing.
   const [typed, setTyped] = useLasting<Words | null>(`words of ${run.id}`, null);
   const button = useRef<HTMLButtonElement>(null);
   const title = number === null ? "Run" : `Run ${number}`;
@@ -214,7 +214,7 @@ interface WordsProps {
   done: () => void;
 }
 
-/** Changes what people say of a run. */
+/** Edits the label and notes of a run. */
 function WordsForm({ id, typed, type, done }: WordsProps) {
   const typing = (event: TargetedInputEvent<HTMLFormElement>) => {
     const form = new FormData(event.currentTarget);

@@ -16,7 +16,7 @@ import type { Line, Point, Run, Threshold } from "../types";
 const ROWS_MAX = 5;
 const CHART_HEIGHT_PX = 215;
 
-/** One screen: what runs, whether it passes, and where to look next. */
+/** One screen: what is running, whether it passes, and links to the details. */
 export function Overview({ run, points, theme }: { run: Run; points: Point[]; theme: string }) {
   const { run: head, incidents, thresholds, endpoints } = run;
   const shown = useMemo(() => settled(head, points), [head.status, points]);

@@ -97,7 +97,7 @@ export function RunTable({ runs, comparisons }: Props) {
 
 interface RowsProps {
   row: Row;
-  /** The compared figures of each run, by `figureKey`. */
+  /** The compared statistics of each run, by `figureKey`. */
   changes: Map<string, ComparedFigure>[];
   measures: Measure[];
 }

@@ -74,7 +74,7 @@ export function Runs({ runsKey, theme }: Props) {
   const listed = useLook<RunListed[]>("api/v1/runs", 10_000, again);
   const toggle = (id: string) =>
     setChosen((before) => {
-      // Masters forget old runs, and nobody could take the tick away from one that is not in the list.
+      // Masters delete old runs, and the user could not deselect one that is no longer listed.
       const others = before.filter((known) => known !== id && listed.value?.some((row) => row.id === known));
       return before.includes(id) ? others : [...others.slice(1 - CHOSEN_MAX), id];
     });
@@ -104,7 +104,7 @@ export function Runs({ runsKey, theme }: Props) {
   const words = text.toLowerCase().split(/\s+/);
   const rows = (listed.value ?? []).filter((row) => words.every((word) => has(row, word)));
   const chosenRows = (listed.value ?? []).filter((row) => chosen.includes(row.id));
-  // One that goes on has more requests with each look at the list, and its figures are to be of the same moment.
+  // An active run has more requests with each poll of the list, and its statistics must be from the same moment.
   const requests = chosenRows.map((row) => row.requests);
   const isFiltered = rows.length < (listed.value?.length ?? 0);
   const isForgotten = listed.value !== null && chosenRows.length < chosen.length;
@@ -151,7 +151,7 @@ function emptyText(listed: RunListed[] | null, isFiltered: boolean): string {
   return isFiltered ? "No runs match the filter." : "No runs yet.";
 }
 
-/** What a word must look like to be looked for in dates: "release 12" is not every run of December. */
+/** The pattern of search terms that are matched against dates: "release 12" must not match every run in December. */
 const OF_DATES = /^\d{4}$|[-:]/;
 
 /** Whether the filter finds a run by this word. */

@@ -23,7 +23,7 @@ import {
 } from "../sharing";
 import type { Run, Scenario } from "../types";
 
-/** How long nothing is typed before the masters look at the text. */
+/** The debounce delay before the masters validate the text. */
 const PAUSE_MS = 300;
 
 /** After how long they are asked again when they did not answer. */
@@ -199,7 +199,7 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
   );
 }
 
-/** What the masters say of a text, a moment after it was changed; nothing is asked without one. */
+/** The masters' validation of a text, shortly after it changes; no request is sent without a text. */
 function useChecked(text: string | null, name: string | null): [Scenario | null, string | null] {
   const [checked, setChecked] = useState<Scenario | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
@@ -259,7 +259,7 @@ function Outline({ scenario, name, run }: { scenario: Scenario; name: string | n
       </section>
     );
   }
-  // What the run of this scenario is held to has figures already. It may have had another text, or more thresholds.
+  // The run of this scenario already has threshold results. It may have had another text, or more thresholds.
   const ofRun = run?.run.scenario === (name ?? scenario.name) ? run.thresholds : [];
   const judged = ofRun.filter(({ text }) => scenario.thresholds.includes(text));
   const others = scenario.thresholds.filter((text) => judged.every((threshold) => threshold.text !== text));

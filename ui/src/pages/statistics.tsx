@@ -55,7 +55,7 @@ const CURRENT_RATES: Column<Line>[] = [
   perSecond("failures_per_s", "Current Failures/s", (line) => line.current_failures_per_s ?? 0),
 ];
 
-/** Of a run that is over, its last seconds say little: these are what reports and files have. */
+/** The last seconds of a finished run are not representative, so it shows the mean rates, as reports and files do. */
 const MEAN_RATES: Column<Line>[] = [
   perSecond("rps", "RPS", (line) => line.rps),
   perSecond("failures_per_s", "Failures/s", (line) => line.failures_per_s),

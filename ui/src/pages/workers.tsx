@@ -56,7 +56,7 @@ const RESOURCES: Column<Worker>[] = [
   { key: "version", title: "Version", show: (row) => row.version, sort: (row) => row.version, isText: true },
 ];
 
-/** Whether no leader hears of a worker. Its users may go on meanwhile. */
+/** Whether no leader receives a worker's heartbeats. Its users may keep running meanwhile. */
 function isUnheard(worker: Worker): boolean {
   return isPresent(worker) && worker.heard_ms_ago === null;
 }

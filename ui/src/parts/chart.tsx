@@ -39,10 +39,10 @@ interface Props {
 /** Seconds between two marks of the time axis: labels have no fractions. */
 const STEPS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400];
 
-/** A limit that is further above the curves is said at the upper edge, or it would flatten them. */
+/** A limit further above the curves than this factor is labelled at the top edge, or it would flatten them. */
 const LIMIT_SHOWN_UP_TO = 2.5;
 
-/** A point that is as wide is drawn as a step, as in reports: its figures are of all that time. */
+/** A point this wide is drawn as a step, as in reports, because its values cover its whole width. */
 const STEP_FROM_S = 1.999;
 
 const NO_LIMITS: Limit[] = [];
@@ -102,7 +102,7 @@ export function TimeChart({
           width: 2,
           dash: (curve.dash ?? []).map((length) => length * devicePixelRatio),
           points: { show: false, size: 4, fill: colorOf(element, curve.color), filter: isolatedPoints },
-          // Without a cursor the newest figure is shown.
+          // Without a cursor, the latest value is shown.
           value: (made: uPlot, value: number | null, place: number, at: number | null) =>
             shownOr(at === null ? made.data[place]?.at(-2) : value, curve.show),
         })),
@@ -169,12 +169,12 @@ export function figureAxis(
   return { ...axisOf(element), size: 64, values: (_, splits) => splits.map(format) };
 }
 
-/** Tells the seconds of a chart as people read them. */
+/** Returns a formatter for the time values of a chart. */
 export function momentOf(run: RunHead): (at: number) => string {
   return (at) => timeSince(at * 1_000, run.started_unix_ms);
 }
 
-/** Where the axis of figures ends: some way above the curves, and above the limits that are near. */
+/** The top of the value axis: somewhat above the curves and any nearby limits. */
 export function topOf(max: number, limits = NO_LIMITS): number {
   const near = limits.map((limit) => limit.value).filter((value) => value <= max * LIMIT_SHOWN_UP_TO);
   const top = Math.max(max, ...near);

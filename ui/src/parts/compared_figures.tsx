@@ -7,7 +7,7 @@ import { Path } from "./path";
 import { type Column, Table } from "./table";
 import { ResultBadge } from "./verdict";
 
-/** A thousand names have five thousand figures; the filter finds the rest. */
+/** A thousand names have five thousand statistics; the filter finds the rest. */
 const ROWS_MAX = 500;
 
 const KINDS: Record<string, string> = { group: "transaction" };
@@ -53,7 +53,7 @@ function nameColumn(run: Run): Column<ComparedFigure> {
   return { key: "name", title: "Name", show, isText: true, isWide: true, isPrimary: true };
 }
 
-/** The figures, then the metrics that have none. */
+/** The compared statistics, then the metrics that have none. */
 function rowsOf({ figures, metrics }: Comparison): ComparedFigure[] {
   const judged = new Set(figures.filter(({ kind }) => kind === "metric").map(({ endpoint }) => endpoint));
   const unjudged = { regression: false, result: null, is_decisive: false, change: null, is_relative: false };
@@ -77,7 +77,7 @@ interface Props {
   isComplete: boolean;
 }
 
-/** The figures that decide a comparison, regressions first, and all others on request. */
+/** The statistics that decide a comparison, regressions first, and all others on request. */
 export function ComparedFigures({ comparison, run, isComplete }: Props) {
   const [showsAll, setShowsAll] = useLasting(`all figures of ${run.run.id}`, false);
   const [text, setText] = useLasting(`figure filter of ${run.run.id}`, "");

@@ -19,7 +19,7 @@ interface Props {
   comparison: Comparison;
   /** The new run. */
   run: Run;
-  /** Whether it has every figure. A run's own comparison has only the notable ones. */
+  /** Whether the comparison has every statistic. A run's own comparison has only the notable ones. */
   isComplete: boolean;
 }
 

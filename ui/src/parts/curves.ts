@@ -30,7 +30,7 @@ export const LATENCIES = [
   percentile("p99", "--curve-3", (point) => point.p99_us),
 ];
 
-/** Only arrivals have a scheduled start. The model does not tell: that of a k6 script is "mixed". */
+/** Only arrivals have a scheduled start. The model cannot decide this: that of a k6 script is "mixed". */
 export function latencyTitle({ arrivals }: Run): string {
   return arrivals ? "Response times from the scheduled start (ms)" : "Response times (ms)";
 }

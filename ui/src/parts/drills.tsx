@@ -77,7 +77,7 @@ function DrillForm({ feed, obstacle }: { feed: Feed; obstacle: string | null }) 
   const [said, setSaid] = useState<string | null>(null);
   const [isBusy, problem, submit] = useAction(async (form) => {
     setSaid(null);
-    // Of the feed itself: whoever looks at another page meanwhile takes this form away, and the drill goes on.
+    // Reads the feed directly: navigating to another page unmounts this form while the drill continues.
     const { node, leaderless_ms, attached_ms } = await drill(form.get("drill") as DrillName, () => feed.current);
     const workers =
       attached_ms === null ? "some workers did not reconnect" : `workers reconnected after ${seconds(attached_ms)}`;

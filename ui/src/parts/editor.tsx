@@ -46,7 +46,7 @@ function indent(event: TargetedKeyboardEvent<HTMLTextAreaElement>) {
   const blanks = line.match(/^ */)?.[0] ?? "";
   if (blanks !== "") {
     event.preventDefault();
-    // The only way to type for somebody that can be undone.
+    // The only way to insert text that the user can undo.
     document.execCommand("insertText", false, `\n${blanks}`);
   }
 }

@@ -7,7 +7,7 @@ const SHOWN_MAX = 12;
 
 /** A master and how long it led. */
 interface Reign extends Election {
-  /** Null if nobody saw its end and no leader followed it. */
+  /** Null if its end was not observed and no leader followed it. */
   lengthMs: number | null;
   /** Whether the length is only an upper bound: the time until the next election. */
   isUncertain: boolean;

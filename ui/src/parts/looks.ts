@@ -1,4 +1,4 @@
-// How the curves of several runs or endpoints are told apart.
+// Styles that distinguish the curves of several runs or endpoints.
 
 import type uPlot from "uplot";
 
@@ -6,7 +6,7 @@ import { colorOf } from "./plot";
 
 interface Looks {
   color: string;
-  /** For whoever cannot tell the colours apart. */
+  /** For users who cannot distinguish the colours. */
   dash: number[];
   /** How the legend shows the dashes: a style of CSS borders. */
   border: string;
@@ -23,7 +23,7 @@ const LOOKS: Looks[] = [
 
 const at = (place: number) => LOOKS[place % LOOKS.length] ?? FIRST;
 
-/** The looks of a curve by its place among the others. */
+/** The style of a curve, by its index. */
 export function looksOf(element: HTMLElement, place: number): uPlot.Series {
   const { color, dash } = at(place);
   return {
@@ -36,7 +36,7 @@ export function looksOf(element: HTMLElement, place: number): uPlot.Series {
 
 const COLORS = 5;
 
-/** Twenty different looks: each colour, then each again with the next dash. */
+/** Twenty distinct styles: each colour, then each again with the next dash pattern. */
 export function seriesLooks(index: number): Looks {
   return { ...at(Math.floor(index / COLORS)), color: `--curve-${(index % COLORS) + 1}` };
 }

@@ -11,7 +11,7 @@ export function Notice({ kind, children }: { kind: "problem" | "warning" | "hint
   );
 }
 
-/** What stands in place of what the masters have not said yet. */
+/** The placeholder until the masters respond. */
 export const ASKING = "Loading…";
 
 /** What a page shows until the masters have answered; they are asked again when they do not. */

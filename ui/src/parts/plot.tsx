@@ -11,15 +11,15 @@ export type Options = Omit<uPlot.Options, "width" | "height" | "padding">;
 
 interface Props {
   title: string;
-  /** What a screen reader says of the picture. */
+  /** The chart's label for screen readers. */
   label: string;
   data: uPlot.AlignedData;
   options: (element: HTMLElement) => Options;
-  /** The picture is made anew when one of these changes; a canvas does not follow the colours of the page. */
+  /** The chart is recreated when one of these changes; a canvas does not follow the colours of the page. */
   remade: unknown[];
   points?: number;
   height?: number | undefined;
-  /** What the picture is of: who looks at a part of it finds that part again after a look at other pages. */
+  /** The key under which the zoom range persists while the user visits other pages. */
   of?: string;
   /** Whether a link led to this chart, which then takes the focus. */
   isLinked?: boolean;
@@ -34,10 +34,10 @@ interface Part {
 
 const HEIGHT = 260;
 
-/** The parts that somebody looks at, by what they are of. */
+/** The zoom range of each chart, by its key. */
 const parts = new Map<string, Part>();
 
-/** A figure with a title that can be saved as an image. */
+/** A chart with a title that can be saved as an image. */
 export function Plot({ title, label, data, options, remade, points, height = HEIGHT, of, isLinked, children }: Props) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
@@ -124,7 +124,7 @@ export function Plot({ title, label, data, options, remade, points, height = HEI
   );
 }
 
-/** Shows other data, and the same part of them if somebody looks at a part. */
+/** Replaces the data, and keeps the zoom range if the user has zoomed in. */
 function setData(plot: uPlot, data: uPlot.AlignedData) {
   const part = partShown(plot);
   plot.setData(data);
@@ -133,7 +133,7 @@ function setData(plot: uPlot, data: uPlot.AlignedData) {
   }
 }
 
-/** The part that somebody looks at, in which nothing new appears; nothing if it is all there is. */
+/** The zoom range, in which no new data appears; null if the whole chart is shown. */
 function partShown({ data: [places], scales }: uPlot): Part | null {
   const [first, last] = [places.at(0) ?? 0, places.at(-1) ?? 0];
   const [min, max] = [scales.x?.min ?? first, scales.x?.max ?? last];
@@ -150,7 +150,7 @@ export function colorOf(element: HTMLElement, name: string): string {
   return getComputedStyle(element).getPropertyValue(name).trim();
 }
 
-/** What all axes look like. */
+/** The style of all axes. */
 export function axisOf(element: HTMLElement): uPlot.Axis {
   const grid = colorOf(element, "--grid");
   return {

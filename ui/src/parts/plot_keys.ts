@@ -22,7 +22,7 @@ export function heedKey(plot: uPlot, event: KeyboardEvent) {
   }
 }
 
-/** To the next point that has a figure. */
+/** Moves the cursor to the next point that has a value. */
 function moveCursor(plot: uPlot, step: number) {
   const [places, ...figures] = plot.data;
   const [first, last] = plot.series[0]?.idxs ?? [0, places.length - 1];

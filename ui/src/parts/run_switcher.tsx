@@ -4,7 +4,7 @@ import { switchRun } from "../page_names";
 import { isDistributed, useCluster } from "../sharing";
 import type { RunHead, RunLabel } from "../types";
 
-/** Names the run that the pages show, and offers the active and queued ones. */
+/** Names the run that the web UI shows, and offers the active and queued ones. */
 export function RunSwitcher({ shown }: { shown: RunHead | null }) {
   const cluster = useCluster();
   const describe = (run: RunLabel) =>

@@ -12,12 +12,12 @@ interface Props {
   runs: Summary[];
   /** What the legend calls them. */
   names: string[];
-  /** The figure that is compared. */
+  /** The statistic that is compared. */
   curve: Curve;
   theme: string;
 }
 
-/** One figure of several runs, a curve for each from its own start. */
+/** One statistic of several runs, with a curve for each from its own start. */
 export function RunsChart({ title, runs, names, curve, theme }: Props) {
   const data = useMemo(() => joined(runs, curve), [runs, curve]);
   const sinceStart = (seconds: number) => wholeDuration(seconds * 1_000);

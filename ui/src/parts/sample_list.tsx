@@ -88,7 +88,7 @@ function Trace({ trace }: Pick<Sample, "trace">) {
     return null;
   }
   const id = <code>{trace.id}</code>;
-  // Whoever starts a run chooses the template, and a `javascript:` link would run in the reader's session.
+  // The user who starts a run chooses the template, and a `javascript:` link would run in the reader's session.
   const url = trace.url !== null && /^https?:\/\//i.test(trace.url) ? trace.url : null;
   return (
     <p class="trace">

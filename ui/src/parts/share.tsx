@@ -1,4 +1,4 @@
-/** A figure on a bar that shows how much of the whole it is. */
+/** A value on a bar that shows its share of the total. */
 export function Share({ of, text }: { of: number; text: string }) {
   const width = Math.min(Math.max(of, 0), 1) * 100;
   return (

@@ -72,7 +72,7 @@ export function SpectrumChart({ shapes, theme, children }: Props) {
   );
 }
 
-/** The percentile at a place of the axis, with as many digits as tell it from its neighbours. */
+/** The percentile at a position on the axis, with enough digits to distinguish it from its neighbours. */
 function percentOf(x: number): string {
   const percent = (1 - 10 ** -x) * 100;
   return String(Number(percent.toFixed(Math.max(0, Math.ceil(x - 1.001)))));
@@ -80,7 +80,7 @@ function percentOf(x: number): string {
 
 function dataOf(shapes: Shape[]): uPlot.AlignedData {
   const tables = shapes.map(({ spectrum }): uPlot.AlignedData => {
-    // The slowest request has no place on an axis without an end: the figures beside the chart name it.
+    // The maximum has no position on an unbounded axis; the statistics beside the chart show it.
     const points = spectrum.filter(([quantile]) => quantile < 1);
     return [points.map(([quantile]) => nines(quantile)), points.map(([, us]) => us)];
   });

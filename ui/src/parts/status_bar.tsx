@@ -66,7 +66,7 @@ export function StatusBar({ feed, isQuorumLost, children }: Props) {
   );
 }
 
-/** Why the figures may be old; nothing if they are those of now. */
+/** Why the statistics may be stale; empty if they are current. */
 function troubleOf({ isConnected, isLed }: FeedState): string {
   if (!isConnected) {
     return "Connection lost; reconnecting…";

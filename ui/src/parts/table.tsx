@@ -57,7 +57,7 @@ export function Table<Row>(props: Props<Row>) {
   );
   const sortBy = (column: Column<Row>) => {
     const isSame = order?.key === column.key;
-    // Figures are most telling from the top.
+    // Numeric columns sort in descending order first, because the highest values matter most.
     setOrder({ key: column.key, isDown: isSame ? !order.isDown : !column.isText });
   };
   const sorted = inOrder(rows, columns, order);

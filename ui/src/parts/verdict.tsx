@@ -4,7 +4,7 @@ import { LongList } from "./long_list";
 
 const WORDS = { passed: "passed", failed: "failed", aborted: "aborted the run", no_data: "no data" };
 
-/** What a run with this verdict is worth, as the reports say it. */
+/** What each verdict means for the results, worded as in the reports. */
 const MEANINGS = {
   VALID: "the results describe the target",
   DEGRADED: "the run was disturbed: compare the results with care",
@@ -28,7 +28,7 @@ const RESULT_TONES = {
   no_baseline: "calm",
 } as const;
 
-/** The result of a comparison, or of one of its figures. */
+/** The result of a comparison, or of one of its statistics. */
 export function ResultBadge({ result }: { result: Comparison["result"] }) {
   return <Badge word={result.replace("_", " ")} tone={RESULT_TONES[result]} />;
 }
@@ -99,7 +99,7 @@ function wordFor(verdict: Threshold["verdict"], isOver: boolean): string {
   return isOver || verdict === "aborted" ? WORDS[verdict] : { ...WORDS, passed: "passing", failed: "failing" }[verdict];
 }
 
-/** The colour of a threshold. While a run goes on, no figure is not a bad one. */
+/** The colour of a threshold. During a run, missing data is not a failure. */
 export function toneOf(verdict: Threshold["verdict"], isOver: boolean) {
   if (verdict === "passed") {
     return "good";

@@ -21,7 +21,7 @@ const DRIFT_POINTS_MIN: usize = 8;
 /// Kendall's rank correlation of latency with time. A level that merely wanders rarely reaches it.
 const DRIFT_TAU_MIN: f64 = 0.8;
 
-/// The figures at one level of load.
+/// The statistics at one load level.
 struct Step {
     load: f64,
     requests: f64,

@@ -241,7 +241,7 @@ fn remove_wait_from_first_events(measured: &mut Measurements) {
     }
 }
 
-/// Errors that would fail any run: exceptions, and failed requests unless a threshold says how many there may be.
+/// Errors that would fail any run: exceptions, and failed requests unless a threshold specifies how many are allowed.
 fn unallowed_errors(measured: &Measurements, criteria: Criteria<'_>) -> Option<TargetLimit> {
     let allows_failures = criteria.thresholds.iter().any(|threshold| threshold.metric.is_of_failures());
     let has_uncovered = criteria.spec.is_strict && find_uncovered(measured, criteria.thresholds).next().is_some();
@@ -251,8 +251,8 @@ fn unallowed_errors(measured: &Measurements, criteria: Criteria<'_>) -> Option<T
     (!measured.exceptions.is_empty()).then_some(TargetLimit::Exceptions)
 }
 
-/// Whether a part of a step or a probe exceeds an upper limit, or falls short of a share. Other lower limits, and figures per
-/// second, need the whole step.
+/// Whether part of a step or probe exceeds an upper limit, or falls short of a required ratio. Other lower limits and
+/// per-second rates need the whole step.
 pub(super) fn violates_limit(measured: &Measurements, criteria: Criteria<'_>) -> bool {
     let stats = RunStats { total: measured.clone(), ..RunStats::default() };
     let applies_to_part = |threshold: &&Threshold| match threshold.operator {

@@ -216,7 +216,7 @@ impl Search {
         }
         let start_s = progress.newest_s + self.lead_s;
         let probe = Trial::probe(criteria.spec, start_s, trial.recovery_deadline_s(criteria.spec));
-        // A probe that never reached the workers says nothing about the target.
+        // A probe that never reached the workers is no evidence about the target.
         let may_give_up = is_overdue && (trial.due > 0 || self.lead_s == LEAD_MAX_S);
         let (has_recovered, may_give_up) = match trial.purpose {
             Purpose::Probe { .. } => (is_idle && trial.shows_recovery(criteria), may_give_up),
@@ -224,7 +224,7 @@ impl Search {
                 let step = trial.evaluate(&self.steps, plan, criteria);
                 let has_passed = step.verdict == StepVerdict::Passed;
                 self.steps.push(step);
-                // Without a step that has passed, nothing tells what recovery looks like.
+                // Until a step has passed, there is no baseline by which to detect recovery.
                 (is_idle && (has_passed || Bracket::from_steps(&self.steps).held.is_none()), !is_idle)
             }
         };

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::threshold::result::ThresholdResult;
 
-/// A step that is over. Its figures leave out the settling time, and include the requests that ended after its load.
+/// A completed step. Its statistics exclude the settling time and include requests that finished after its load ended.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Step {
     /// The planned rate.
@@ -85,7 +85,7 @@ pub enum GeneratorLimit {
     MaxUsers,
 }
 
-/// Why a step says nothing.
+/// Why a step is inconclusive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Disturbance {
     WorkerLost,

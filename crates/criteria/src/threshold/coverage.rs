@@ -1,4 +1,4 @@
-//! Which failures the thresholds of a run look at.
+//! Which failures the thresholds of a run cover.
 
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{EndpointMeasurements, Measurements};

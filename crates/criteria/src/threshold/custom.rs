@@ -1,7 +1,8 @@
-//! Thresholds on custom metrics: their limits, which metrics they fit, and their figures.
+//! Thresholds on custom metrics: their limits, which metrics they fit, and their observed values.
 //!
-//! The text alone decides what a threshold is about. A limit without a unit, `count`, `sum`, `value` and `rate` are valid
-//! only for a custom metric. A time is about requests, and about a stream's trend only if no request has the name.
+//! The expression alone determines what a threshold applies to. A limit without a unit, `count`, `sum`, `value` and
+//! `rate` are valid only for a custom metric. A duration applies to requests, and to a stream's trend only if no
+//! request has the name.
 
 use akrida_model::document::closest;
 use akrida_model::document::problem::shown;
@@ -91,7 +92,7 @@ impl Threshold {
         if self.fits(kind) { Ok(()) } else { Err(format!("`{name}` is a {}; allowed: {allowed}", kind.as_str())) }
     }
 
-    /// Whether a metric of this kind has the figure that it asks for, in the unit of its limit.
+    /// Whether a metric of this kind provides the threshold's statistic, in the unit of its limit.
     pub(super) fn fits(&self, kind: MetricKind) -> bool {
         match (kind, self.metric, self.limit.unit) {
             (_, Metric::Count, _)
@@ -106,7 +107,8 @@ impl Threshold {
         }
     }
 
-    /// The figure of values that were recorded in so much time, in millionths. Without any, what adds up is 0.
+    /// The statistic of the values recorded during `width_us`, in millionths. Without values, additive statistics are
+    /// 0.
     pub(super) fn custom_figure(&self, values: Option<&MetricValues>, width_us: u64) -> Option<Fraction> {
         let sum = values.map_or(0, |values| values.sum().0);
         let value = match self.metric {

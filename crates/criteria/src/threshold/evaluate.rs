@@ -1,7 +1,7 @@
-//! Judges thresholds, once a second while a run goes on and finally at its end.
+//! Evaluates thresholds once a second during a run, and a final time at its end.
 //!
-//! Pure and cheap to replicate: a handful of whole numbers a threshold, and sums of the last seconds. The caller that
-//! advances the watch says how many seconds of plan time are complete, that is behind the watermark.
+//! Pure and cheap to replicate: a few integers per threshold, and sums of the last seconds. The caller that advances
+//! the watch specifies how many seconds of plan time are complete, that is, behind the watermark.
 
 use std::ops::RangeInclusive;
 
@@ -36,7 +36,7 @@ struct ThresholdState {
     violated_since_s: Option<u64>,
     /// Seconds of that in which there was something to judge.
     violated_s: u64,
-    /// The figure that kept the limit least.
+    /// The worst value observed, relative to the limit.
     worst: Option<Quantity>,
     /// When it failed and on what.
     failed: Option<(Violation, Quantity)>,
@@ -48,9 +48,9 @@ impl ThresholdWatch {
         self.seconds.add(thresholds, stats, intervals);
     }
 
-    /// Judges the seconds of plan time that are new, each once. A second is judged when every worker has reported it, as
-    /// they have the first `complete_s`, or when a threshold waits no longer for those that have not. Only the first `end_s`
-    /// are judged: seconds in which users were told to stop say nothing about the target.
+    /// Evaluates each new second of plan time once: when every worker has reported it (true of the first `complete_s`),
+    /// or when a threshold stops waiting for the missing workers. Only the first `end_s` seconds are evaluated: those
+    /// in which users are being stopped are not representative of the target.
     pub fn advance(&mut self, thresholds: &[Threshold], stats: &RunStats, complete_s: u64, end_s: u64) {
         let newest_s = stats.newest_s();
         self.states.resize(thresholds.len(), ThresholdState::default());
@@ -132,8 +132,8 @@ impl ThresholdState {
         }
     }
 
-    /// Judges seconds one after the other by the figure at the end of each, and fails after so many without a break in which
-    /// the limit was not kept.
+    /// Evaluates seconds in order, each by the value at its end, and fails after `fails_after_s` consecutive seconds
+    /// that violate the limit.
     fn judge(
         &mut self,
         threshold: &Threshold,
@@ -224,7 +224,7 @@ impl Threshold {
         after_us.div_ceil(1_000_000).max(since_us / 1_000_000 + 1)
     }
 
-    /// Whether the limit is kept by a figure of a run that goes on.
+    /// Whether a value from a run in progress satisfies the limit.
     fn is_kept_by(&self, figure: Fraction) -> bool {
         if self.judged == Judged::Continuously && self.metric.only_grows() {
             figure.may_still_keep(self.operator, self.limit)
@@ -234,7 +234,7 @@ impl Threshold {
     }
 }
 
-/// The one of two figures that keeps a limit less.
+/// The worse of two values, relative to the threshold's limit.
 fn worse(threshold: &Threshold, one: Quantity, other: Quantity) -> Quantity {
     let limit = threshold.limit.signed();
     let other_is_worse = match threshold.operator {

@@ -1,4 +1,4 @@
-//! Computes the figure of a metric from merged statistics, exactly.
+//! Computes the exact value of a metric from merged statistics.
 
 use std::cmp::Ordering;
 use std::ops::Range;
@@ -26,7 +26,7 @@ pub struct Observations<'a> {
     pub missed_arrivals: u64,
 }
 
-/// A figure as a fraction: a mean or a rate need not be a whole number of its unit.
+/// A value as a fraction: a mean or a rate need not be an integer in its unit.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Fraction {
     numerator: i128,
@@ -44,7 +44,7 @@ pub(super) enum Found {
     NoSuchName,
 }
 
-/// The requests, or the values of a custom metric, that a threshold looks at.
+/// The requests, or the values of a custom metric, that a threshold applies to.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Sample {
@@ -80,12 +80,12 @@ impl Fraction {
         limit.with_signed(Fixed::quotient(self.numerator, self.denominator).0)
     }
 
-    /// How the figure compares with a limit.
+    /// Compares the value with a limit.
     fn compared(self, limit: Quantity) -> Ordering {
         self.numerator.cmp(&limit.signed().saturating_mul(self.denominator))
     }
 
-    /// Whether the figure keeps the limit.
+    /// Whether the value satisfies the limit.
     pub(super) fn keeps(self, operator: Operator, limit: Quantity) -> bool {
         let order = self.compared(limit);
         match operator {
@@ -98,7 +98,7 @@ impl Fraction {
         }
     }
 
-    /// Whether a figure that can only grow may still come to keep the limit.
+    /// Whether a value that can only grow may still end up satisfying the limit.
     pub(super) fn may_still_keep(self, operator: Operator, limit: Quantity) -> bool {
         let order = self.compared(limit);
         match operator {
@@ -110,7 +110,7 @@ impl Fraction {
 }
 
 impl Threshold {
-    /// The figure since the start of the statistics.
+    /// The value since the start of the statistics.
     pub(super) fn total(&self, figures: &Observations<'_>) -> Found {
         let stats = figures.stats;
         if self.metric == Metric::MissedArrivals {
@@ -121,8 +121,8 @@ impl Threshold {
         sample.figure(self, width_us).map_or(Found::NoRequests, Found::Figure)
     }
 
-    /// The figure of everything so far, in a run that goes on. A rate is that of the first `until_s` seconds of plan time: of
-    /// later ones, some workers have not reported their part.
+    /// The cumulative value in a run in progress. A rate covers only the first `until_s` seconds of plan time, because
+    /// some workers have not reported the later ones.
     pub(super) fn so_far(&self, stats: &RunStats, seconds: &Seconds, until_s: u64) -> Option<Fraction> {
         let mut sample = self.sample(stats, &stats.total)?;
         if self.is_per_second() {
@@ -131,7 +131,7 @@ impl Threshold {
         sample.figure(self, self.active_us(stats, stats.since_us..until_s.saturating_mul(1_000_000)))
     }
 
-    /// The figure in the window that ends with the first `until_s` seconds of plan time.
+    /// The value in the window that ends `until_s` seconds into plan time.
     pub(super) fn in_window(&self, stats: &RunStats, seconds: &Seconds, until_s: u64) -> Option<Fraction> {
         let from_s = until_s.saturating_sub(CURRENT_WINDOW.as_secs());
         let from_us = stats.since_us.max(from_s * 1_000_000);
@@ -151,7 +151,7 @@ impl Threshold {
         sources.active_us(loads, within_us)
     }
 
-    /// Whether it looks at the requests of an endpoint.
+    /// Whether the threshold applies to the requests of an endpoint.
     #[must_use]
     pub fn applies_to(&self, key: &EndpointKey) -> bool {
         self.target.as_deref().is_none_or(|target| names(key, target))
@@ -164,8 +164,9 @@ impl Threshold {
         (is_upper_bound && self.limit.unit == Unit::Microseconds && !self.is_custom()).then_some(self.limit.value)
     }
 
-    /// The figure if the unanswered requests had ended when they were cut off, and their number, if that breaks the limit.
-    /// The true figure can only be higher. With `for`, a request must have been over the limit for that long.
+    /// The value if the unanswered requests had finished when they were cut off, and their count, if that value
+    /// violates the limit. The true value can only be higher. With `for`, a request must have been over the limit for
+    /// that long.
     pub(super) fn broken_by_unanswered(&self, stats: &RunStats) -> Option<(Fraction, u64)> {
         let limit_us = self.latency_limit_us()?;
         let Measurements { endpoints, unanswered, unfinished_timings, .. } = &stats.total;
@@ -287,7 +288,7 @@ impl Sample {
         self.values.iter_mut().for_each(MetricValues::forget_distribution);
     }
 
-    /// The figure, if the requests ended in so much time; `None` if there is nothing to take it from.
+    /// The value for requests that finished within `width_us`; `None` if there is no data.
     fn figure(&self, threshold: &Threshold, width_us: u64) -> Option<Fraction> {
         let values = self.values.as_ref().filter(|values| threshold.fits(values.kind()));
         if threshold.is_custom() || (values.is_some() && self.requests == 0) {

@@ -33,7 +33,7 @@ pub struct Threshold {
     /// What it is measured of: the name of requests or of a transaction, possibly with the method in front (`GET /a`,
     /// `GROUP checkout`); all requests when `None`.
     pub target: Option<Arc<str>>,
-    /// How the figure compares with the limit.
+    /// How the observed value is compared with the limit.
     pub operator: Operator,
     /// The limit, in the unit of the metric.
     pub limit: Quantity,
@@ -59,7 +59,7 @@ pub enum Judged {
     },
 }
 
-/// What a threshold looks at.
+/// The statistic that a threshold checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Metric {
     /// A percentile of the latencies, in thousandths of a percent (99 900 is p99.9), as `Histogram::quantile_us`.
@@ -88,14 +88,14 @@ pub enum Metric {
     Sum,
     /// The last value of a gauge.
     Value,
-    /// The share of a rate, or the growth of a counter per second; the unit of the limit tells which.
+    /// The ratio of a rate metric, or a counter's increase per second; the unit of the limit determines which.
     Rate,
-    /// A figure of a metric that a script has recorded itself, judged by the rules in [`script`].
+    /// A statistic of a metric that a script recorded itself, evaluated by the rules in [`script`].
     #[serde(rename = "K6")]
     Script(script::Aggregate),
 }
 
-/// How a figure has to compare with the limit.
+/// How an observed value must compare with the limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Operator {
     /// `<`
@@ -113,7 +113,7 @@ pub enum Operator {
 }
 
 impl Threshold {
-    /// Whether it looks at single seconds while the run goes on, and not only at everything so far.
+    /// Whether the threshold needs per-second data during the run, and not only the cumulative totals.
     fn looks_at_seconds(&self) -> bool {
         match self.judged {
             Judged::AtEnd => false,
@@ -146,7 +146,7 @@ impl Threshold {
 }
 
 impl Metric {
-    /// The unit of its figures and limits, unless a custom metric has another.
+    /// The unit of the metric's values and limits, unless a custom metric has another.
     #[must_use]
     pub fn unit(self) -> Unit {
         match self {
@@ -162,13 +162,13 @@ impl Metric {
         matches!(self, Self::Requests | Self::Failures | Self::Count)
     }
 
-    /// Whether it says how many requests may fail.
+    /// Whether a threshold on this metric limits failed requests.
     #[must_use]
     pub fn is_of_failures(self) -> bool {
         matches!(self, Self::FailRatio | Self::FailuresPerS | Self::Failures)
     }
 
-    /// Whether the figure of a whole run can only grow.
+    /// Whether the value for a whole run can only grow.
     #[must_use]
     pub fn only_grows(self) -> bool {
         self.is_count() || self == Self::Max

@@ -58,7 +58,7 @@ pub struct ParseError {
     pub reason: String,
 }
 
-/// What is said about a threshold beside its text.
+/// The options of a threshold beside its expression.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     /// Whether the run is stopped as soon as the threshold has failed.

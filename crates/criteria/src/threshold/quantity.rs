@@ -1,11 +1,11 @@
-//! Figures and limits: whole numbers of a small unit, and how they are shown.
+//! Observed values and limits: integers in a small unit, and their formatting.
 
 use std::fmt;
 
 use akrida_model::stats::metrics::Fixed;
 use serde::{Deserialize, Serialize};
 
-/// A figure or a limit.
+/// An observed value or a limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quantity {
     /// How many of the unit.
@@ -13,7 +13,7 @@ pub struct Quantity {
     pub unit: Unit,
 }
 
-/// The unit of a figure or a limit.
+/// The unit of an observed value or a limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Unit {

@@ -14,12 +14,12 @@ pub struct ThresholdResult {
     pub text: Arc<str>,
     /// Whether it was kept.
     pub verdict: Verdict,
-    /// The figure that decided: that of the whole run, or with `for` that of the window in which it failed, or else of
-    /// the window that came closest to it or went furthest beyond it.
+    /// The deciding value: that of the whole run or, with `for`, that of the window in which the threshold failed, or
+    /// else of the window that came closest to the limit or exceeded it most.
     pub observed: Option<Quantity>,
     /// When it failed in the course of the run.
     pub violation: Option<Violation>,
-    /// Why there is no figure, or no exact one.
+    /// Why the observed value is missing or inexact.
     pub reason: Option<Arc<str>>,
 }
 
@@ -33,7 +33,7 @@ pub enum Verdict {
     Failed,
     /// It was not, and the run was stopped because of it.
     Aborted,
-    /// Nothing was measured that could tell.
+    /// There was no data to evaluate.
     NoData,
 }
 
@@ -47,7 +47,7 @@ pub struct Violation {
 }
 
 impl Verdict {
-    /// Whether the threshold lets the run pass. One without data does not: what nobody measured is not kept.
+    /// Whether the threshold lets the run pass. One without data does not: an unmeasured limit does not count as met.
     #[must_use]
     pub fn is_kept(self) -> bool {
         self == Self::Passed

@@ -1,5 +1,5 @@
-//! Thresholds that a script defines on its own metrics. Their figures and rules are those of the script's program, so that
-//! both reach the same verdict.
+//! Thresholds that a script defines on its own metrics. Values and rules follow the script's program, so that both
+//! reach the same verdict.
 
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_model::stats::run::RunStats;
@@ -15,7 +15,7 @@ pub(super) const ABORT_CHECK_EVERY_S: u64 = 2;
 /// The reason in the result of a threshold whose metric is empty.
 pub const NO_SAMPLES: &str = "no samples";
 
-/// A figure of a metric.
+/// A statistic of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Aggregate {
     /// A counter's sum, or the number of a trend's values.
@@ -37,7 +37,7 @@ pub enum Aggregate {
 }
 
 impl Aggregate {
-    /// The figure as a numerator and a denominator, unless the metric is empty.
+    /// The value as a numerator and a denominator; `None` if the metric is empty.
     #[must_use]
     pub fn compute(self, values: &MetricValues, duration_us: u64) -> Option<(Fixed, u64)> {
         let last = values.last()?;
@@ -76,7 +76,7 @@ pub(super) fn measure_so_far(threshold: &Threshold, stats: &RunStats, complete_s
     measure(threshold, stats, load_us.saturating_add(stats.total.script.hooks_us))
 }
 
-/// Without samples a share passes, and any other figure is 0.
+/// Without samples a ratio passes, and any other statistic is 0.
 pub(super) fn judge(threshold: &Threshold, figures: &Observations<'_>) -> ThresholdResult {
     let measured = measure(threshold, figures.stats, figures.until_us);
     let figure = measured.or(Fraction::new(0, 1).filter(|_| threshold.metric != Metric::Script(Aggregate::Share)));

@@ -1,6 +1,6 @@
-//! Keeps the last seconds of a run as thresholds look at them.
+//! Keeps the last seconds of a run for threshold evaluation.
 //!
-//! Requests are added up by what thresholds name, so that a window is a few sums, however many endpoints there are.
+//! Requests are summed per threshold target, so that a window is a few sums regardless of the number of endpoints.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -21,7 +21,7 @@ impl Seconds {
     /// Adds intervals that `stats` has just merged.
     pub(super) fn add(&mut self, thresholds: &[Threshold], stats: &RunStats, intervals: &MergedIntervals) {
         let looking = thresholds.iter().filter(|threshold| threshold.looks_at_seconds());
-        // Several may look at the same requests.
+        // Several thresholds may have the same target.
         let by_target: BTreeMap<_, _> = looking.map(|threshold| (&threshold.target, threshold)).collect();
         for (&(segment, second), interval) in &intervals.seconds {
             if segment != stats.segment {
@@ -44,7 +44,7 @@ impl Seconds {
         self.0.entry(second).or_default().entry(target.clone()).or_default()
     }
 
-    /// What ended in some seconds at what a threshold looks at, second by second.
+    /// The per-second samples of a threshold's target within `seconds`.
     pub(super) fn select<'s>(
         &'s self,
         threshold: &'s Threshold,

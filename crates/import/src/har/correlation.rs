@@ -196,7 +196,7 @@ impl Response {
     }
 }
 
-/// The place of a value as `extract` has it, if it can be told from others.
+/// The location of a value in `extract` syntax, if it is unambiguous.
 fn locate(value: &str, place: &ValueLocation, body: &str) -> Option<Value> {
     match place {
         ValueLocation::Body(fallback) => value_path::locate(value, body).or(fallback.clone()),

@@ -99,7 +99,7 @@ fn is_implied(body: &Body, media_type: &str) -> bool {
     }
 }
 
-/// Tells the cookies that a user of the scenario gets from responses from those that only the browser had.
+/// Distinguishes cookies that a scenario user receives in responses from those that only the browser had.
 #[derive(Default)]
 pub(super) struct Cookies {
     /// The values that responses have set, by name.

@@ -1,4 +1,4 @@
-//! Finds the values in a response that look as if they had been made for one visitor.
+//! Finds the values in a response that appear to be generated per visitor.
 
 use std::sync::LazyLock;
 

@@ -1,4 +1,4 @@
-//! Finds where a value stands in the body of a response, as `extract` says it.
+//! Locates a value in a response body, in `extract` syntax.
 
 use serde_json::{Value, json};
 
@@ -7,10 +7,10 @@ use super::tokens::{is_random, is_token_char, words};
 /// Occurrences of a value that are tried.
 const OCCURRENCES_MAX: usize = 8;
 
-/// A longer text in front of a value is not what says which one it is.
+/// Maximum length of the prefix that identifies a value; a longer one is unlikely to be its label.
 const BEFORE_BYTES_MAX: usize = 200;
 
-/// The place of a word in a body, if it can be told from all others.
+/// The location of a word in a body, if it is unambiguous.
 pub(super) fn locate(word: &str, body: &str) -> Option<Value> {
     let in_json = serde_json::from_str::<Value>(body).ok().and_then(|body| path(&body, word));
     let by_pattern = || pattern(word, body).map(|pattern| json!({ "regex": pattern }));
@@ -65,7 +65,7 @@ fn constant_end(before: &str) -> &str {
     &before[[parameter, path, token].into_iter().flatten().max().unwrap_or(0)..]
 }
 
-/// Where the text begins that says what the next value is: its tag, or the name in front of it in a script.
+/// The start of the text that identifies the next value: its tag, or the name before it in a script.
 fn begin_of_name(before: &str) -> usize {
     let behind = |found: Option<usize>| found.map_or(0, |at| at + 1);
     let tag = before.rfind('<');

@@ -56,7 +56,7 @@ pub(crate) const IRRELEVANT: &[&str] = &[
     // What the server sends.
     "responses",
     "produces",
-    // Looked at where an operation refers to them.
+    // Read only where an operation refers to them.
     "components",
     "definitions",
     "securityDefinitions",

@@ -68,7 +68,7 @@ pub(crate) fn draft(
     let (mut tasks, mut names) = (Vec::new(), TaskNames::default());
     for item in collection.items_of("item") {
         let steps = import.steps(item);
-        // What is said of a part without requests is said of the next one.
+        // Notes on an item without requests carry over to the next task.
         if !steps.is_empty() {
             tasks.push(Task {
                 comments: import.notes.take(),

@@ -1,4 +1,4 @@
-//! Tells by its name whether a field, header or variable holds a secret.
+//! Detects from its name whether a field, header or variable holds a secret.
 
 use akrida_model::secret_names::is_secret_field;
 

@@ -1,5 +1,5 @@
-//! JSON, strictly: `serde_json` says whether a text is JSON and where it is not; the tree is then read from a text that
-//! is known to be well formed.
+//! Strict JSON: `serde_json` validates the text and locates errors; the tree is then read from text that is known to be
+//! well formed.
 
 use serde_json::Number;
 

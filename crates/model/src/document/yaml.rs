@@ -50,7 +50,7 @@ pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
 fn hint(error: &str, line: &str) -> &'static str {
     match error {
         _ if line.starts_with("```") => "; remove the Markdown code fence",
-        // The parser says this of nothing else. Others are not as strict, so many have such files.
+        // The parser reports this error for no other cause. Other parsers are more lenient, so such files are common.
         "invalid indentation" => "; in { } and [ ], no line begins further left than the key in front of them",
         // `Accept: */*` is no alias, whatever YAML takes it for.
         _ if error.contains("anchor") || error.starts_with("unexpected character") => {

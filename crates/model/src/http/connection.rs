@@ -1,5 +1,5 @@
-//! The connection rules of a user class: age, number of requests, source addresses, proxy, HTTP/2,
-//! look-ups of names, and the HTTP client.
+//! The connection rules of a user class: age, number of requests, source addresses, proxy, HTTP/2, DNS resolution, and
+//! the HTTP client.
 
 use core::net::IpAddr;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub struct ConnectionRules {
     pub http2: bool,
     /// Whether they must, and plain connections speak it with prior knowledge (h2c). Implies `http2`.
     pub http2_only: bool,
-    /// When names are looked up.
+    /// When host names are resolved.
     pub dns: DnsPolicy,
     /// What speaks HTTP/1.1.
     pub client: HttpClient,

@@ -1,4 +1,4 @@
-//! When the names of servers are looked up.
+//! When host names are resolved.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use crate::document::duration_of;
 use crate::document::problem::shown;
 use crate::limits::CONNECTION_AGE_MAX;
 
-/// When users look up the name that they connect to.
+/// When users resolve the host name that they connect to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DnsPolicy {
     /// Once in a run; a run then measures the target and not the name server.

@@ -292,7 +292,7 @@ impl ArrivalPlan {
         }
         let in_stages = self.instant_in_stages(level);
         match self.held.first() {
-            // Nothing was due before the edits, whatever the stages say of the time after them.
+            // Nothing was due before the edits, and the stages do not apply after them.
             Some(first) if first.level() == 0 => {
                 self.held.iter().find(|held| held.rate.per_million_s > 0).map(|held| held.from_us)
             }

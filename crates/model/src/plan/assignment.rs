@@ -28,14 +28,14 @@ pub fn users_in(slot: u16, users: u64) -> u64 {
     users / SLOTS_U64 + u64::from(u64::from(slot) < users % SLOTS_U64)
 }
 
-/// The slots in which any user of a plan with `users` users lives, ascending. For most plans they are few of all.
+/// The slots that contain any user of a plan with `users` users, ascending. Most plans occupy only a few slots.
 pub fn with_users(users: u64) -> impl Iterator<Item = u16> {
     (0..users.min(SLOTS_U64)).map(|slot| slot as u16)
 }
 
-/// Deals slots, given in ascending order, by the weights of the takers: after any number of slots each taker has its
-/// share of them, to within about one. Of a plan with `users` users nobody gets more than it takes; a slot that nobody
-/// takes goes to `None`. What a taker still takes goes down with what it got.
+/// Assigns slots, given in ascending order, by the recipients' weights: after any number of slots, each recipient has
+/// its share to within about one. For a plan with `users` users, no recipient gets more than its capacity; a slot that
+/// none can take is assigned to `None`. Each assignment reduces the recipient's remaining capacity.
 #[must_use]
 pub fn deal(slots: &[u16], takers: &mut [SlotRecipient], users: u64) -> Vec<(u16, Option<u16>)> {
     if takers.first().is_some_and(|first| takers.iter().all(|taker| taker.takes_any_like(first))) {

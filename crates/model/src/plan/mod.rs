@@ -1,7 +1,7 @@
-//! The load plan: how many users there are at an instant of plan time, and who runs them.
+//! The load plan: how many users there are at an instant of plan time, and which worker runs them.
 //!
 //! A plan is a pure function from plan time (microseconds since the start of the run) to load. Every worker holds the
-//! whole plan and a set of slots; from these it knows its share without asking anybody.
+//! whole plan and a set of slots, from which it computes its share without coordination.
 
 pub mod arrivals;
 pub mod assignment;
@@ -126,7 +126,7 @@ impl Plan {
     fn with_stage(&self, at_us: u64, users: u64, rate: SpawnRate) -> Self {
         let mut edited = self.clone();
         edited.stages.retain(|stage| stage.starts_at_us < at_us);
-        // Not from what an edit at the same instant would have begun: nobody but this stage has those users start.
+        // Ignores an earlier edit at the same instant: only this stage is left to start those users.
         let from_users = if edited.stages.is_empty() { 0 } else { edited.users_before_end(at_us) };
         edited.stages.push(Stage { starts_at_us: at_us, from_users, to_users: users, rate });
         edited

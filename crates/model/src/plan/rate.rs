@@ -28,7 +28,7 @@ impl SpawnRate {
         valid.then_some(Self { users_per_million_s: users_per_million_s as u64 })
     }
 
-    /// What people are told who have asked for a rate that cannot be.
+    /// The error message for a rate that is out of range.
     #[must_use]
     pub fn out_of_range() -> String {
         format!("the rate is out of range; allowed: more than 0, up to {} a second", limits::SPAWN_RATE_MAX_PER_S)

@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use crate::limits::{ITERATION_LEASE_INTERVALS, ROW_LEASE_MAX};
 use crate::plan::loads::IterationCount;
 
-/// What stands for a feeder in a request for iterations. It names the participant, so that a late request from before a
-/// worker was lost leases nothing to its successor, which would never hear of it.
+/// Takes the place of a feeder in a request for iterations. It identifies the participant, so that a delayed request
+/// from a lost worker leases nothing to its successor, which would never learn of the lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct IterationPool {
     /// The number of the load.

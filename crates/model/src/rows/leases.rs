@@ -1,8 +1,8 @@
 //! Rows that only one user may have: leased to workers in ranges, each row to one worker at a time.
 //!
-//! [`RowLeases`] is part of the replicated state. A worker leases about ten seconds of its demand, says now and then which
-//! rows it is done with, and at its end gives back what it did not use. Of a lost worker nobody knows which rows it
-//! used, so all that it had are burnt: counted, and not handed out again.
+//! [`RowLeases`] is part of the replicated state. A worker leases about ten seconds of its demand, periodically reports
+//! the rows that it has consumed, and returns the unused ones when it stops. It is unknown which rows a lost worker
+//! used, so all of its rows are discarded (`burnt`): counted, and not leased again.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::limits::{ROW_LEASE_MAX, ROW_LEASE_RANGES_MAX};
 pub struct RowLeases {
     rows: u64,
     recycles: bool,
-    /// Rows that nobody has.
+    /// Rows that are available for leasing.
     free: RowSet,
     leased: BTreeMap<WorkerId, RowSet>,
     burnt: u64,
@@ -75,10 +75,10 @@ impl RowLeases {
         Ok(())
     }
 
-    /// A worker ends gracefully: what it did not use is free again, the rest of its rows were used.
+    /// Handles a worker's graceful stop: its unused rows become free again, and the rest count as used.
     ///
     /// # Errors
-    /// When it does not hold what it says it did not use.
+    /// If the worker does not hold the rows that it reports as unused.
     pub fn close(&mut self, worker: &WorkerId, unused: &[RowRange]) -> Result<(), NotLeased> {
         self.held(worker, unused)?;
         self.leased.remove(worker);
@@ -86,7 +86,7 @@ impl RowLeases {
         Ok(())
     }
 
-    /// A worker is lost: what it had is burnt. Says how many rows that is.
+    /// Discards the rows of a lost worker and returns their count.
     pub fn lost(&mut self, worker: &WorkerId) -> u64 {
         let burnt = self.leased.remove(worker).map_or(0, |held| held.count());
         self.burnt += burnt;
@@ -122,7 +122,7 @@ impl RowLeases {
         self.leased.contains_key(worker)
     }
 
-    /// Rows of which nobody knows whether they were used, because their worker was lost; of all passes.
+    /// Rows that were discarded because their worker was lost and may have used them, over all passes.
     #[must_use]
     pub fn burnt(&self) -> u64 {
         self.burnt

@@ -60,7 +60,7 @@ pub fn check_trace_url(template: &str) -> Result<(), String> {
     }
 }
 
-/// What a W3C `traceparent` header tells about its trace.
+/// The trace information in a W3C `traceparent` header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct TraceContext {
     /// The high and the low half of the trace id.

@@ -1,5 +1,5 @@
-//! The buckets of a histogram. Copies share them, and those of a sum are added up when they are first read: a view has
-//! several histograms for each name, and most views are never looked at in such detail.
+//! The buckets of a histogram. Copies share them, and those of a sum are added lazily on the first read: a view has
+//! several histograms per name, and most views are never read in such detail.
 
 use std::fmt;
 use std::ops::Deref;
@@ -146,7 +146,7 @@ pub(super) fn add_up_equal(buckets: &mut Vec<Bucket>) {
     });
 }
 
-/// The number of buckets below an index. Totals have few gaps, and without any the distance between indexes tells it.
+/// The number of buckets below an index. Totals have few gaps, and without gaps it equals the distance between indexes.
 #[inline]
 fn position(buckets: &[Bucket], index: u32) -> usize {
     let Some(&(first, _)) = buckets.first() else { return 0 };

@@ -21,7 +21,7 @@ pub struct Histogram {
     max_us: u64,
 }
 
-/// Exact figures that accompany the buckets of a dense histogram.
+/// Exact statistics that accompany the buckets of a dense histogram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Exact {
     /// The sum of all values.
@@ -40,7 +40,7 @@ impl Histogram {
         Self { digits, buckets: Buckets::Empty, count: 0, sum_us: 0, min_us: 0, max_us: 0 }
     }
 
-    /// Values that others have counted, with their exact figures. What is counted several times is added.
+    /// Builds a histogram from external counts and their exact statistics. Counts for the same value are added.
     #[must_use]
     pub fn from_counts(digits: u8, counts: impl IntoIterator<Item = (u64, u64)>, exact: Exact) -> Self {
         let mut buckets: Vec<_> = counts

@@ -22,10 +22,10 @@ use crate::ids::WorkerId;
 use crate::limits;
 use crate::samples::Samples;
 
-/// The kind of generator error that tells of users which did not start because a worker had no memory for them.
+/// The kind of generator error for users that did not start because a worker had no memory for them.
 pub const NO_MEMORY_FOR_USERS: &str = "no memory left for users";
 
-/// The kind of generator error that tells of an interval whose statistics a panic has destroyed.
+/// The kind of generator error for an interval whose statistics were lost in a panic.
 pub const STATISTICS_LOST: &str = "statistics were lost";
 
 /// Everything that was measured in a span.
@@ -100,7 +100,7 @@ pub struct EndpointMeasurements {
     pub corrected: Histogram,
     /// Bytes of response bodies, decoded from no content encoding.
     pub content_bytes: u64,
-    /// Time to establish a TCP connection, of requests that did, name look-up included.
+    /// Time to establish a TCP connection, including DNS resolution, for requests that opened one.
     pub connect: Histogram,
     /// Time of the TLS handshake, of requests that did one.
     pub tls: Histogram,
@@ -288,7 +288,7 @@ impl Measurements {
         self.omissions.merge(&other.omissions);
     }
 
-    /// Says on which worker the exceptions happened.
+    /// Records the worker on which the exceptions occurred.
     pub fn stamp(&mut self, worker: &WorkerId) {
         for count in self.exceptions.values_mut() {
             count.nodes.insert(worker.clone());

@@ -1,7 +1,7 @@
-//! Statistics, from a single sample to the merged figures of a cluster.
+//! Statistics, from a single sample to the merged totals of a cluster.
 //!
-//! A [`recorder::Recorder`] has a single writer and takes samples without locks and, for names it knows, without
-//! allocation. Once an interval it is drained into [`measurements::Measurements`], which merge: over the arbiters of a
+//! A [`recorder::Recorder`] has a single writer and records samples without locks and, for known names, without
+//! allocation. Once per interval it is drained into [`measurements::Measurements`], which merge: over the arbiters of a
 //! worker into a [`delta::Delta`], over workers and intervals into [`run::RunStats`]. Merging in any order and grouping
 //! equals recording in one place.
 

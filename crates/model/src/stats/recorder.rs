@@ -51,7 +51,7 @@ pub struct Sample<'a> {
 /// Parts of a latency, as far as they occurred.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Phases {
-    /// Time to establish the TCP connection, name look-up included.
+    /// Time to establish the TCP connection, including DNS resolution.
     pub connect_us: Option<u64>,
     /// Time of the TLS handshake.
     pub tls_us: Option<u64>,

@@ -10,7 +10,7 @@ use crate::limits::{LATENCY_DIGITS, PHASE_DIGITS};
 /// What a [`Recorder`](super::recorder::Recorder) has recorded in an interval.
 #[derive(Debug, Default)]
 pub struct Recording {
-    /// All but what follows, which is recorded too often for a look-up by name.
+    /// Everything except the fields below, which are recorded too often for a lookup by name.
     pub rest: Measurements,
     pub(super) endpoints: Vec<(EndpointKey, Box<EndpointTimers>)>,
     pub(super) schedule_lag: Timer<PHASE_DIGITS>,

@@ -32,7 +32,7 @@ pub struct MergedInterval {
     pub from_us: u64,
     /// The latest end of the intervals, in plan time.
     pub to_us: u64,
-    /// Each worker's own figures.
+    /// Per-worker statistics.
     pub workers: BTreeMap<WorkerId, WorkerInterval>,
     /// What was measured.
     pub measurements: Measurements,
@@ -41,7 +41,7 @@ pub struct MergedInterval {
     pub load: Option<MergedLoadReports>,
 }
 
-/// What a worker says of itself in an interval.
+/// What a worker reports about itself for an interval.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkerInterval {
     /// Its users per class at the end of the interval.
@@ -127,7 +127,7 @@ pub struct RunStats {
     pub series: Series,
     /// The first segment that the series has points of.
     pub series_since_segment: u32,
-    /// Each worker's latest figures.
+    /// Each worker's latest statistics.
     pub workers: BTreeMap<WorkerId, WorkerStats>,
     /// How latencies were spread over the time that the series is of.
     #[serde(default)]

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::measurements::is_zero;
 use crate::limits;
 
-/// The figures of one interval.
+/// The statistics of one interval.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Point {
     /// Its start, in plan time.
@@ -149,8 +149,8 @@ impl Point {
         self.latency_sum_us = self.latency_sum_us.saturating_add(other.latency_sum_us);
     }
 
-    /// Takes in a neighbour that is narrower than a second. Percentiles do not add up; those of the point with more
-    /// requests stand, as a few requests at an edge say little.
+    /// Merges an adjacent point that is narrower than a second. Percentiles are not additive; those of the point with
+    /// more requests are kept, because a few requests at an edge are not representative.
     #[must_use]
     pub fn joined(&self, edge: &Self) -> Self {
         let Self { p50_us, p95_us, p99_us, .. } = if edge.timed() > self.timed() { *edge } else { *self };

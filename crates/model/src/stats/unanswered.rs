@@ -15,9 +15,9 @@ pub enum RequestState {
     Pending,
     /// It is a stream whose events still come.
     Streaming,
-    /// It is meant to wait, so its age says nothing about the target.
+    /// The request is expected to wait, so its age does not reflect the target's performance.
     Waiting,
-    /// The target owes its answer, but it has a timeout of its own: only earlier answers tell whether it is late.
+    /// The response is pending, but the request has its own timeout: only earlier responses show whether it is late.
     WithinTimeout,
 }
 

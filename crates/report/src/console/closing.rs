@@ -1,4 +1,4 @@
-//! The lines after Locust's tables: transactions, exceptions, thresholds, and how far the figures can be trusted.
+//! The lines after Locust's tables: transactions, exceptions, thresholds, and the validity of the results.
 
 use std::collections::BTreeSet;
 

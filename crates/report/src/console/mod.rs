@@ -1,9 +1,9 @@
-//! The tables on the console, laid out as Locust's.
+//! The console tables, in Locust's layout.
 //!
-//! Periodic tables show current rates, the final ones those of the whole run. Unlike Locust's, percentiles come from
-//! the full histogram, times below 10 ms have decimals, columns widen for what would not fit, and a closing block says
-//! what the run's figures are worth. In an open model, where latency counts from when a request was due, a second table
-//! of percentiles counts from when it was sent.
+//! Periodic tables show current rates, the final ones those of the whole run. Unlike in Locust, percentiles come from
+//! the full histogram, times below 10 ms have decimals, columns widen to fit their content, and a closing block reports
+//! the validity of the results. In an open model, where latency is measured from when a request was due, a second table
+//! of percentiles measures from when it was sent.
 //!
 //! A terminal that is too narrow for Locust's layout gets compact tables, with fewer columns and shortened names.
 

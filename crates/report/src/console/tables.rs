@@ -130,7 +130,7 @@ fn percentile_cells(requests: u64, latency: Option<&Histogram>) -> [String; REPO
     cells
 }
 
-/// Rows of a type, a name and `N` figures.
+/// Rows of a type, a name and `N` values.
 struct Table<const N: usize> {
     titles: [String; N],
     rows: Vec<Row<N>>,
@@ -196,7 +196,7 @@ impl<const N: usize> Table<N> {
         lines.join("\n") + "\n"
     }
 
-    /// The width of the type column and of each figure: Locust's, or what the longest cell needs.
+    /// The width of the type column and of each value column: Locust's, or what the longest cell needs.
     fn widths<const M: usize>(&self) -> [usize; M] {
         let kind = self.all_rows().map(|row| row.kind.chars().count()).max().unwrap_or(0);
         let mut widths = [kind.max(TYPE_WIDTH); M];

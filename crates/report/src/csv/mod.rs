@@ -106,7 +106,7 @@ impl CsvWriter {
         if is_over { self.write_series(view) } else { Ok(()) }
     }
 
-    /// Writes all files of a run that nobody has followed: its history is the whole time series.
+    /// Writes all files for a run that was not followed live: the history is the whole time series.
     ///
     /// # Errors
     /// As [`Self::create`].

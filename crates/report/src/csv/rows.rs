@@ -102,10 +102,10 @@ pub fn history_rows(view: &RunView, full: bool) -> String {
     text(rows)
 }
 
-/// The whole history of a run from its time series, in the columns of `PREFIX_stats_history.csv`: a row for each second of
-/// the aggregate, more apart in the older half of a long run. A row has the time at its end, as those that are written
-/// while the run lasts, and totals begin again after a warm-up. Percentiles are those of its second, and only three are
-/// kept; what nobody knows any more is `N/A`.
+/// The whole history of a run from its time series, in the columns of `PREFIX_stats_history.csv`: one aggregate row per
+/// second, and fewer in the older half of a long run. A row is stamped with its end time, like those written during the
+/// run, and totals restart after a warm-up. Percentiles are those of the row's second, and only three are stored;
+/// values that are no longer available are `N/A`.
 #[must_use]
 pub fn history(view: &RunView) -> String {
     history_header() + &text(aggregate_history(view).map(|(_, row)| row))
@@ -148,7 +148,7 @@ pub(super) fn aggregate_history(view: &RunView) -> impl Iterator<Item = (u64, Ve
     })
 }
 
-/// A text as a cell. A target has a say in some, and spreadsheets would run what begins like a formula.
+/// Escapes a text for a cell. The target controls some texts, and spreadsheets execute what begins like a formula.
 pub(super) fn cell(text: &str) -> String {
     let apostrophe = if text.starts_with(['=', '+', '-', '@', '\t', '\r']) { "'" } else { "" };
     format!("{apostrophe}{text}")

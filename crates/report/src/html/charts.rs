@@ -36,7 +36,7 @@ pub(super) struct Series {
     tooltips_max: usize,
 }
 
-/// A point that is wider than this is drawn as a step: its figures are of all that time.
+/// A point wider than this is drawn as a step, because its values cover its whole width.
 const STEP_FROM_S: f64 = 1.999;
 
 impl Series {

@@ -128,7 +128,7 @@ fn facts(view: &RunView) -> Vec<(&'static str, String)> {
     facts.extend(view.loads.iter().map(|load| ("Load", crate::loads::in_words(load))));
     facts.extend(crate::loads::iterations_in_words(view).map(|counts| ("Iterations", counts)));
     if !view.users_per_class.is_empty() {
-        // After a run there are no users, and that says nothing.
+        // After a run the user counts are zero, which is not worth showing.
         let classes = view.users_per_class.iter().map(|(name, users)| match view.user_count {
             0 => name.to_string(),
             _ => format!("{name} ({})", grouped(*users)),

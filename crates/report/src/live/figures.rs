@@ -1,4 +1,4 @@
-//! Formats figures in few characters.
+//! Formats numbers compactly.
 
 use akrida_model::stats::histogram::Histogram;
 

@@ -14,11 +14,11 @@ use super::line::{Line, Style, left_aligned};
 /// What the view knows and the run does not.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Moment {
-    /// How long ago the figures arrived.
+    /// How long ago the statistics arrived.
     pub since_view: Duration,
     /// Whether the user has already asked for the end of the run.
     pub stop_asked: bool,
-    /// Whether the run follows a load shape, which nobody cuts off.
+    /// Whether the run follows a load shape, which the keys cannot override.
     pub is_shaped: bool,
 }
 
@@ -52,7 +52,7 @@ pub fn frame(view: &RunView, moment: Moment, size: (u16, u16)) -> Vec<Line> {
     lines.into_iter().take(rows).map(|line| line.fit(columns)).collect()
 }
 
-/// What is shown before the first figures arrive.
+/// The lines shown before the first statistics arrive.
 #[must_use]
 pub fn waiting(stop_asked: bool, size: (u16, u16)) -> Vec<Line> {
     let lines =
@@ -81,7 +81,7 @@ fn style_of(verdict: validity::Verdict) -> Style {
     }
 }
 
-/// The first of the weightiest reasons to doubt the figures.
+/// The first of the most severe reasons why the results are unreliable.
 fn doubt(view: &RunView) -> Option<Line> {
     let worst = view.validity.reasons.iter().find(|(verdict, _)| *verdict == view.validity.verdict)?;
     (worst.0 > validity::Verdict::Valid).then(|| Line::styled(style_of(worst.0), &worst.1))
@@ -263,7 +263,7 @@ fn details(view: &RunView, roomy: bool, columns: usize, rows: usize) -> Vec<Line
     lines
 }
 
-/// A column of figures: its title, width and content.
+/// A statistics column: its title, width and content.
 type Column = (&'static str, usize, fn(&EndpointView) -> String);
 
 /// In the order in which they are shown, with their rank: the highest go first when there is no room.

@@ -14,13 +14,13 @@ pub(super) const LOG_LINES_MAX: usize = 1_000;
 /// Bytes of a log line that are printed while the view is up; the rest is cut.
 pub(super) const LOG_LINE_BYTES_MAX: usize = 4_096;
 
-/// How often the view looks for keys.
+/// How often the view polls for key presses.
 pub(super) const INPUT_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Bytes of input read at once: all that a terminal holds back.
 pub(super) const INPUT_BYTES: usize = 4_096;
 
-/// Age from which the figures shown are called old.
+/// Age from which the displayed statistics are marked as stale.
 pub(super) const OLD_FIGURES: Duration = Duration::from_secs(3);
 
 /// The most error lines that are shown.

@@ -6,10 +6,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::limits::{LOG_LINE_BYTES_MAX, LOG_LINES_MAX};
 
-/// Where to write the log: standard error, or above the block of the live view while there is one on that terminal. Each
-/// write is one entry of the log, of one or more lines.
+/// The log's destination: standard error, or above the live view while one is shown on that terminal. Each write is one
+/// log entry of one or more lines.
 ///
-/// A thread that logs never waits for the view. If more is logged than it prints, it says how many lines were left out.
+/// A thread that logs never waits for the view. If the view cannot keep up, it reports how many lines were dropped.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LogLines;
 

@@ -23,13 +23,13 @@ use super::screen;
 /// The exit code of a program that ctrl-c ended, as shells have it.
 const INTERRUPTED: i32 = 130;
 
-/// A live view on the terminal; it ends when this is dropped.
+/// A live view on the terminal; it closes when this is dropped.
 ///
-/// While it is up it has the terminal, and SIGINT, SIGTERM and SIGQUIT mean the same as ctrl-c: at first
-/// [`KeyAction::Stop`], then [`KeyAction::Quit`]; should the process still be there at the third, the view ends it. They are
-/// heard also while the terminal takes nothing, as when the connection to it hangs.
-/// When the terminal is closed (SIGHUP) the run is to stop as well. The handlers stay when the view has ended:
-/// from then on these signals do nothing but what the program itself makes of them.
+/// While open, it owns the terminal, and SIGINT, SIGTERM and SIGQUIT act like ctrl-c: the first sends
+/// [`KeyAction::Stop`], the second [`KeyAction::Quit`], and at the third the view terminates the process. Signals are
+/// handled even while the terminal blocks output, as when the connection to it hangs. Closing the terminal (SIGHUP)
+/// also stops the run. The handlers stay installed after the view has closed: from then on, these signals have no
+/// effect unless the program handles them itself.
 #[derive(Debug)]
 pub struct LiveView {
     end: Option<oneshot::Sender<()>>,
@@ -37,20 +37,20 @@ pub struct LiveView {
 }
 
 impl LiveView {
-    /// Whether there is an operator to look at it: both standard input and output are a terminal that understands
-    /// cursor movements, the process is in its foreground, and it is not that of a continuous integration service.
+    /// Whether an operator can watch the view: standard input and output are both a terminal that supports cursor
+    /// movement, and the process is in its foreground and not running in CI.
     #[must_use]
     pub fn is_possible() -> bool {
         let variable = |name: &str| std::env::var(name).ok();
         io::stdin().is_terminal() && io::stdout().is_terminal() && in_foreground() && is_wanted(variable)
     }
 
-    /// Takes the terminal and shows what comes out of `views` until [`LiveView::finish`]. What the user asks for goes
-    /// to `actions`; changes of the number of users are lost while that channel is full. `is_shaped` says that the run
-    /// follows a load shape, which they do not cut off.
+    /// Takes over the terminal and shows the updates from `views` until [`LiveView::finish`]. The user's commands are
+    /// sent to `actions`; changes of the user count are dropped while that channel is full. `is_shaped` specifies that
+    /// the run follows a load shape, which such changes cannot override.
     ///
     /// # Errors
-    /// When the terminal cannot be put into raw mode, has a live view already, or the process lacks the resources.
+    /// If the terminal cannot be put into raw mode or already has a live view, or the process lacks the resources.
     pub fn start(
         views: watch::Receiver<Option<Arc<RunView>>>,
         actions: mpsc::Sender<KeyAction>,
@@ -115,7 +115,7 @@ struct View {
     interrupts: Signals,
     quit: Signal,
     hangup: Signal,
-    /// The newest figures, and when they arrived.
+    /// The latest statistics, and when they arrived.
     latest: Option<(Arc<RunView>, Instant)>,
     /// How often the user has asked for the end.
     ends: u32,
@@ -200,7 +200,7 @@ impl View {
         }
     }
 
-    /// Nobody sees the run any more, so it is to stop. Several signs of this count once.
+    /// Stops the run, because the operator can no longer see it. Repeated calls count once.
     async fn lose_terminal(&mut self) {
         if self.has_terminal {
             self.give_terminal_back().await;
@@ -209,13 +209,13 @@ impl View {
         }
     }
 
-    /// One that takes nothing keeps nobody from leaving.
+    /// Restores the terminal with a timeout, so that a blocked terminal cannot prevent the exit.
     async fn give_terminal_back(&mut self) {
         self.has_terminal = false;
         let _ = timeout(RESTORE_WAIT, spawn_blocking(screen::restore_terminal)).await;
     }
 
-    /// The view never waits for the task that acts: a key that is not heard can be pressed again.
+    /// Never waits for the receiving task: if a key press is dropped, the user can repeat it.
     fn send(&self, action: KeyAction) {
         let _ = self.actions.try_send(action);
     }

@@ -111,7 +111,7 @@ pub enum DataProblem {
     /// A JSON row that gives a value twice.
     #[error("the row has `{0}` twice")]
     DuplicateKey(String),
-    /// What the parser of the format says.
+    /// The error message of the format's parser.
     #[error("{0}")]
     Syntax(String),
 }

@@ -174,7 +174,7 @@ impl TableBuilder {
             table.ends.push(table.text.len() as u32);
         }
         debug_assert!(table.ends.len().is_multiple_of(table.columns.len()), "one cell for each column");
-        // A value may take more bytes here than in the file. A row is far smaller than what the ends can still tell apart.
+        // A value may take more bytes here than in the file. One row is far too small to overflow the end offsets.
         if table.text.len() > DATA_BYTES_MAX { Err(DataProblem::TooLarge(table.text.len())) } else { Ok(()) }
     }
 

@@ -34,7 +34,7 @@ impl<'n> Decoder<'n> {
         }
     }
 
-    /// A JSON value. Nobody means to send an object as a text, with all its quotes escaped.
+    /// Decodes a JSON value. An object sent as a string, with all its quotes escaped, is always a mistake.
     fn json_body(&mut self, cursor: &Cursor<'n>) -> Option<ValueTemplate> {
         if let NodeValue::Text(text) = &cursor.node.value
             && holds_json(text)

@@ -23,7 +23,7 @@ use crate::model::{
 use crate::native::Settings;
 use crate::secrets::SecretRules;
 
-/// What a document says.
+/// A decoded scenario document.
 pub(super) struct Document {
     pub(super) host: Option<Arc<str>>,
     pub(super) classes: Vec<UserClass>,
@@ -36,7 +36,7 @@ pub(super) struct Document {
     pub(super) observe: Observe,
 }
 
-/// What the document says for all classes.
+/// The document's defaults for all classes.
 struct Defaults {
     variables: Named<ValueTemplate>,
     requests: RequestDefaults,
@@ -95,7 +95,7 @@ impl<'n> Decoder<'n> {
         })
     }
 
-    /// What a program says beside the users that are its code. The feeders that it names are with the decoder's.
+    /// Decodes the settings of a program whose users are code. The feeders that they name are stored in the decoder.
     pub(super) fn settings(&mut self, cursor: &Cursor<'n>) -> Option<Settings> {
         let object = self.object(cursor, &SETTINGS)?;
         self.declare_metrics(&object);

@@ -1,4 +1,4 @@
-//! What users of all classes do beside their tasks, unless a class says it for its own.
+//! The steps that users of all classes run beside their tasks, unless a class defines its own.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ pub(super) struct Shared<'n> {
 }
 
 impl<'n> Decoder<'n> {
-    /// Notes those that the document says.
+    /// Decodes and stores the document's default steps.
     pub(super) fn note_default_steps(&mut self, document: &Object<'n>) {
         let drawn_before = std::mem::take(&mut self.names.drawn);
         let shared = self.all(document.given(KEYS), |decoder, (key, at)| {

@@ -6,7 +6,7 @@ use akrida_template::value::number;
 
 use crate::json_query::JsonQuery;
 
-/// Looks through a document that is not yet decoded.
+/// Scans a document before it is decoded.
 pub(super) fn collect(document: &Node) -> VariableHints {
     let mut hints = VariableHints::default();
     visit(document, false, &mut hints);

@@ -113,11 +113,11 @@ tables! {
     JSON_CHECK = "json_check" ["equals" "contains" "regex" "exists" "<" "<=" ">" ">="];
     /// An entry of `extract`.
     EXTRACT = "extract" ["json" "regex" "group" "css" "attribute" "xpath" "header" "cookie" "status" "all" "default" "secret"];
-    /// An entry of `data` that says more than its file.
+    /// An entry of `data` with options beside its file.
     FEEDER = "feeder" ["file" "format" "delimiter" "encoding" "header_line" "pick" "on_exhausted" "per" "secret"];
     /// The value of `connection`.
     CONNECTION = "connection" ["max_age" "max_requests" "source" "proxy" "http2" "dns" "client" "unix_socket"];
-    /// An entry of `thresholds` that says more than its expression.
+    /// An entry of `thresholds` with options beside its expression.
     THRESHOLD = "threshold" ["expr" "abort" "after"];
     /// The value of `validity`.
     VALIDITY = "validity" ["degraded_lag" "invalid_lag" "invalid_lost_arrivals" "accept"];
@@ -141,8 +141,8 @@ tables! {
     USER_STAGE = "user_stage" ["users" "spawn_rate" "for"];
 }
 
-/// What a program says in a text of its own beside the users that are code: a part of the document, so the published
-/// schema does not have it.
+/// The settings text of a program whose users are code. It is a subset of the document, so the published schema omits
+/// it.
 pub(crate) const SETTINGS: Keys = Keys {
     #[cfg(test)]
     name: "settings",
@@ -168,7 +168,7 @@ pub(crate) const CLASS_SETTINGS: Keys = Keys {
     keys: &["load"],
 };
 
-/// Steps by the key that says what a step does.
+/// The keys of each kind of step, by the key that selects the kind.
 pub(crate) type StepKeys = [(&'static str, &'static Keys)];
 
 /// The steps of a task.

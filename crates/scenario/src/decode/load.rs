@@ -107,7 +107,7 @@ impl<'n> Decoder<'n> {
         })
     }
 
-    /// Stages of users, or none when the command line says how many there are.
+    /// Decodes stages of users; there are none if the command line sets the user count.
     fn user_stages(&mut self, object: &Object<'n>, users: Option<Cursor<'n>>) -> Option<LoadModel> {
         for key in ["distribution", "late_arrivals", "max_users"] {
             if let Some(cursor) = object.get(key) {

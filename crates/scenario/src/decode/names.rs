@@ -49,7 +49,7 @@ struct Used {
 }
 
 impl<'n> Names<'n> {
-    /// The names that a document sets. It is looked through before it is decoded, so that a step with a problem still
+    /// The names that a document sets. The document is scanned before it is decoded, so that an invalid step still
     /// counts as setting its variables.
     pub(super) fn from_document(document: &'n Node) -> Self {
         let mut set = BTreeSet::new();
@@ -179,7 +179,7 @@ impl<'n> Decoder<'n> {
     }
 }
 
-/// Whether a feeder of this name has this column, or there is none to tell.
+/// Whether a feeder of this name has this column; also true if there is no such feeder.
 fn has_column(feeders: &[Feeder], name: &str, column: &str) -> bool {
     let mut named = feeders.iter().filter(|feeder| *feeder.name == *name).peekable();
     named.peek().is_none() || named.any(|feeder| feeder.table.column(column).is_some())

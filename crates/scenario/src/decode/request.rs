@@ -137,11 +137,11 @@ impl<'n> Decoder<'n> {
     }
 }
 
-/// Checks the URL of a request as far as it can be told before its templates are rendered.
+/// Validates a request's URL as far as is possible before its templates are rendered.
 fn check_url(text: &str) -> Result<(), String> {
     let is_template = text.contains("{{") || text.contains("{%");
     if EnvironmentVariable::meant_in(text).is_some() {
-        // Compiling it says what is wrong.
+        // Compiling the template reports the error.
         return Ok(());
     }
     // Before a template, a dollar sign is just that.

@@ -52,7 +52,7 @@ impl<'n> Decoder<'n> {
         }
     }
 
-    /// The one key that says which of the allowed things a step does.
+    /// The one key that determines which of the allowed kinds a step is.
     pub(super) fn step_kind(
         &mut self,
         cursor: &Cursor<'n>,
@@ -136,7 +136,7 @@ impl<'n> Decoder<'n> {
         None
     }
 
-    /// What `if` says: the condition, and what is done when it holds and when it does not. `steps` decodes a list.
+    /// Decodes `if`: the condition, and the steps for when it is true and false. `steps` decodes a list.
     pub(super) fn branches<S>(
         &mut self,
         object: &Object<'n>,
@@ -154,7 +154,7 @@ impl<'n> Decoder<'n> {
         self.compiled(cursor, compiled)
     }
 
-    /// What `repeat` says: how often, until when, and what. `steps` decodes a list.
+    /// Decodes `repeat`: the count, the exit condition and the steps. `steps` decodes a list.
     pub(super) fn repetition<S>(
         &mut self,
         object: &Object<'n>,
@@ -178,7 +178,7 @@ impl<'n> Decoder<'n> {
         Some(Template::Literal(count.to_string().into()))
     }
 
-    /// What `group` says: its name, and what is timed. `steps` decodes a list.
+    /// Decodes `group`: its name and the timed steps. `steps` decodes a list.
     pub(super) fn transaction<S>(
         &mut self,
         object: &Object<'n>,

@@ -44,7 +44,7 @@ enum SetState<'n> {
     },
 }
 
-/// What a nested set says about itself beside its tasks.
+/// The options of a nested set beside its tasks.
 struct SetOptions {
     order: Option<TaskOrder>,
     wait_time: Option<WaitTime>,
@@ -283,7 +283,7 @@ impl<'n> Decoder<'n> {
 }
 
 impl SetOptions {
-    /// A nested set of these tasks: one pick or one pass unless it says otherwise.
+    /// A nested set of these tasks: one pick or one pass by default.
     fn around(self, tasks: Vec<Task>) -> TaskSet {
         TaskSet {
             order: self.order.unwrap_or(TaskOrder::Random),
@@ -293,7 +293,7 @@ impl SetOptions {
         }
     }
 
-    /// A named set with what its user says differently.
+    /// A named set, overridden by the options at the place of use.
     fn over(self, set: TaskSet) -> TaskSet {
         TaskSet {
             order: self.order.unwrap_or(set.order),

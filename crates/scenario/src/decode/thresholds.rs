@@ -1,4 +1,4 @@
-//! `thresholds`: texts, or objects that also say when to judge and whether to stop the run.
+//! `thresholds`: strings, or objects that also specify when to evaluate and whether to stop the run.
 
 use akrida_criteria::accepted_gap::{ACCEPTED_GAPS_MAX, AcceptedGap};
 use akrida_criteria::threshold::Threshold;
@@ -51,7 +51,7 @@ impl<'n> Decoder<'n> {
             self.problem(cursor, "expected the key `expr`");
             return None;
         };
-        // Of an option with a problem nothing is known, but the expression is looked at all the same.
+        // The expression is checked even if an option is invalid and its value therefore unknown.
         let options = Options { abort: abort.flatten().unwrap_or(false), after_s: after_s.flatten() };
         let threshold = self.expression(&expression, options);
         abort.and(after_s).and(threshold)

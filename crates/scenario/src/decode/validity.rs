@@ -1,4 +1,4 @@
-//! The value of `validity`: when the figures of a run are doubted.
+//! The value of `validity`: the limits beyond which a run's results are unreliable.
 
 use std::time::Duration;
 

@@ -26,7 +26,7 @@ impl<'n> Decoder<'n> {
         self.compile(cursor, text)
     }
 
-    /// Compiles a text that stands at a node. Nobody means to send the name of a variable in place of its value.
+    /// Compiles the text at a node. Sending the name of a variable in place of its value is always a mistake.
     pub(super) fn compile(&mut self, cursor: &Cursor<'n>, text: &str) -> Option<Template> {
         if let Some(variable) = EnvironmentVariable::meant_in(text) {
             let written = variable.key();

@@ -13,7 +13,7 @@ pub struct ArrivalSource {
     share: ArrivalShare,
     /// Where the last one lay on the integral.
     level: u128,
-    /// The next index to look at.
+    /// The next index to examine.
     next_index: u64,
 }
 

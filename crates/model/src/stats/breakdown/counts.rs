@@ -1,4 +1,4 @@
-//! The exact figures of some requests.
+//! The exact statistics of a set of requests.
 
 use serde::{Deserialize, Serialize};
 

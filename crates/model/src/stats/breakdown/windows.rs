@@ -1,4 +1,4 @@
-//! The measured time of a run in a few windows, with whole histograms. They show how much a figure varies over time.
+//! The measured time of a run in a few windows, with full histograms. They show how much a statistic varies over time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
