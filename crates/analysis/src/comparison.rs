@@ -36,7 +36,7 @@ pub struct Comparison {
     pub base: String,
     /// The id of the new run.
     pub new: String,
-    /// How much worse a figure may be, as a fraction.
+    /// Tolerated regression of a statistic, as a fraction.
     pub tolerance: f64,
     /// Whether the result is regressed.
     pub regressed: bool,
@@ -58,7 +58,7 @@ pub struct Comparison {
     pub run_time_needed_s: Option<f64>,
     /// What explains a regression.
     pub findings: Vec<Finding>,
-    /// All figures; in the summary of a run, those of the aggregate and up to 100 that decide.
+    /// All compared statistics; in the summary of a run, those of the aggregate and up to 100 decisive ones.
     pub figures: Vec<FigureChange>,
     /// The metrics that are not judged.
     pub metrics: Vec<ListedMetric>,

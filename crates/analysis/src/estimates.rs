@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::load::PlannedLoad;
 
-/// What comparisons need of a run: its figures, with intervals that all hold together at a confidence of 98 %.
+/// The input of comparisons: a run's statistics, with intervals that hold jointly at 98 % confidence.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Estimates {
     /// The runs that they are of.
     pub runs: Vec<RunFacts>,
     /// The aggregate, requests, transactions and metrics.
     pub subjects: Vec<Subject>,
-    /// The metrics that are only listed: the name of a figure, and its value.
+    /// The metrics that are only listed: the name of a statistic, and its value.
     #[schemars(with = "BTreeMap<String, [serde_json::Value; 2]>")]
     pub other_metrics: BTreeMap<String, (String, Option<f64>)>,
 }
@@ -61,7 +61,7 @@ pub enum SubjectKind {
     Metric,
 }
 
-/// Something that has figures.
+/// Something that has statistics.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Subject {
     /// Whether it is the total, an endpoint, a group or a metric.
@@ -70,7 +70,7 @@ pub struct Subject {
     pub name: String,
     /// How many values were measured.
     pub count: u64,
-    /// Whether a threshold says that higher values are better.
+    /// Whether a threshold implies that higher values are better.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_higher_better: bool,
     /// Whether some of several runs lack it.
@@ -78,7 +78,7 @@ pub struct Subject {
     pub is_occasional: bool,
     /// Microseconds per request in connecting, the TLS handshake, waiting for the first byte, and receiving.
     pub phases_us: Option<[f64; 4]>,
-    /// By the name of the figure.
+    /// Keyed by the name of the statistic.
     #[schemars(with = "BTreeMap<String, Estimate>")]
     pub figures: BTreeMap<Figure, Estimate>,
 }
@@ -98,7 +98,7 @@ pub enum Figure {
     Mean,
 }
 
-/// A figure and its interval.
+/// A statistic and its confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Estimate {
     /// The measured value.

@@ -34,12 +34,12 @@ pub enum Outcome {
     NoBaseline,
 }
 
-/// One figure in the baseline and in the new run.
+/// One statistic in the baseline and in the new run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct FigureChange {
     /// The name of a request or transaction with its method, that of a metric, or Aggregated.
     pub endpoint: String,
-    /// The kind of subject that the figure belongs to.
+    /// The kind of subject that the statistic belongs to.
     pub kind: SubjectKind,
     /// The statistic that is compared, such as a percentile.
     pub figure: Figure,

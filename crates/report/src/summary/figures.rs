@@ -84,7 +84,7 @@ struct Figures {
     service_latency_us: Option<Distribution>,
     /// Latencies of the requests that passed, always from when they were sent.
     ok_latency_us: Distribution,
-    /// Time to connect, name look-up included, of the requests that did.
+    /// Time to connect, including DNS resolution, for requests that opened a connection.
     connect_us: Distribution,
     /// Time of the TLS handshake, of the requests that did one.
     tls_us: Distribution,
@@ -112,8 +112,8 @@ impl Figures {
     }
 }
 
-/// Figures of a histogram in microseconds; null where nothing was recorded. Percentiles are exact to the digits of the
-/// histogram: three for latencies, two for phases and the schedule lag.
+/// Statistics of a histogram in microseconds; null where nothing was recorded. Percentiles are exact to the digits of
+/// the histogram: three for latencies, two for phases and the schedule lag.
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Distribution {
     /// Values recorded.

@@ -145,9 +145,9 @@ pub(super) struct Drill {
     load_permille: Option<u32>,
     /// The second with the fewest requests from then on, in thousandths of the load before; null if there was none.
     worst_second_permille: Option<u32>,
-    /// How late the generator started what it had planned from then on, 99th percentile; null if nobody measured it.
+    /// The 99th percentile of the generator's schedule lag from then on; null if it was not measured.
     schedule_lag_p99_us: Option<u64>,
-    /// The longest silence of the live feed for a page on the master concerned; null if nobody listened.
+    /// The longest gap in the live feed for a web UI on the affected master; null if no client was listening.
     feed_gap_ms: Option<u64>,
     /// Requests that workers had sent and that are not in the result.
     lost: u64,

@@ -51,9 +51,9 @@ pub fn series(points: &[HistoryPoint]) -> Value {
     json!(points.iter().map(Point::new).collect::<Vec<_>>())
 }
 
-/// What --summary-json writes, schema version 1. Times are microseconds unless the key says otherwise; points in time
-/// are UTC. Readers should ignore keys that they do not know: later versions of Akrida may add some without a new
-/// schema version.
+/// What --summary-json writes, schema version 1. Durations are microseconds unless the key specifies otherwise;
+/// timestamps are UTC. Readers should ignore unknown keys: later versions of Akrida may add some without a new schema
+/// version.
 #[derive(Serialize, JsonSchema)]
 struct Summary<'v> {
     #[serde(flatten)]
@@ -131,8 +131,8 @@ pub(super) struct Overview<'v> {
     /// The interrupted requests by name, the oldest first.
     #[schemars(extend("optional" = true))]
     unanswered: Vec<UnansweredRow<'v>>,
-    /// Custom metrics and the trends of streams, by name; absent without any. A figure that a metric does not have is
-    /// null.
+    /// Custom metrics and the trends of streams, by name; absent without any. A statistic that a metric does not have
+    /// is null.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     metrics: Vec<Metric>,
     /// The built-in metrics that have values, by name; absent without any.

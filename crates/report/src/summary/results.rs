@@ -92,18 +92,18 @@ impl Verdict {
 pub(super) struct Threshold {
     /// The threshold as it was written.
     text: Arc<str>,
-    /// `aborted`: it failed and stopped the run. `no_data`: nothing was measured that could tell.
+    /// `aborted`: it failed and stopped the run. `no_data`: there was no data to evaluate.
     verdict: ThresholdVerdict,
-    /// The figure that decided; null if there was none.
+    /// The deciding value; null if there was none.
     observed: Option<Number>,
     /// The unit of `observed`: microseconds, a share of the whole (0 to 1), per second, pieces, or a plain number of a
     /// custom metric.
     unit: Option<Unit>,
     /// When it failed in the course of the run, in seconds since the run began.
     violation: Option<Violation>,
-    /// Why there is no figure.
+    /// Why there is no observed value.
     reason: Option<Arc<str>>,
-    /// The limit of the figure: `metric` as it was written, `of` the endpoint or null for all requests, `value` in
+    /// The threshold's limit: `metric` as it was written, `of` the endpoint or null for all requests, `value` in
     /// `unit`.
     #[schemars(extend("optional" = true))]
     limit: Option<Limit>,

@@ -32,10 +32,10 @@ pub(super) struct Run {
     model: &'static str,
     #[schemars(extend("enum" = ["ready", "spawning", "running", "stopping", "stopped"]))]
     status: &'static str,
-    /// Why the run stopped: its time was over, an operator asked for it, a threshold with `abort` failed, the rows of a
-    /// `unique` feeder were used up, a worker was lost and the run was told to end then, no worker got ready, its
-    /// setup failed, its iterations were over, or the code of its locustfile ended it; `search_ended` if its capacity
-    /// search did. Null while it goes on.
+    /// Why the run stopped: its time was over, an operator requested it, a threshold with `abort` failed, the rows of a
+    /// `unique` feeder were exhausted, a worker was lost and the run was configured to stop then, no worker became
+    /// ready, its setup failed, its iterations were complete, or the code of its locustfile ended it; `search_ended` if
+    /// its capacity search did. Null while it is running.
     #[schemars(extend("enum" = [
         "run_time", "requested", "threshold", "data_exhausted", "worker_lost", "no_worker_ready", "setup_failed",
         "quit", "iterations", "search_ended", null
@@ -57,7 +57,7 @@ pub(super) struct Run {
     seed: Option<u64>,
     /// Length of the warm-up at the start that does not count, in seconds; 0 without one. The series keeps it.
     warm_up_s: f64,
-    /// Whether these are still figures of the warm-up: it goes on, or the run ended in it.
+    /// Whether these statistics are still from the warm-up: it is in progress, or the run ended during it.
     is_warming_up: bool,
     /// Users asked for in the current stage of the load; in an open model the most users that serve arrivals.
     target_users: u64,
@@ -224,7 +224,7 @@ pub(super) struct Arrivals {
     late: u64,
     /// Those that were given up.
     dropped: u64,
-    /// Those that nobody took up or gave up; of a Poisson process only those that chance cannot account for.
+    /// Those that were neither started nor dropped; for a Poisson process, only those that chance cannot account for.
     missed: u64,
 }
 
