@@ -8,7 +8,7 @@
 //! - [`master`]: a master's copy of the state, and its part as the leader
 //! - [`wiring`]: connects a master with its log and its workers
 //! - [`membership`]: the steps of adding, removing and replacing masters
-//! - [`autostart`]: starts the run that masters were told to start, once
+//! - [`autostart`]: starts the configured autostart run exactly once
 //! - [`master_side`]: the host of a run's master-side code, and its message streams with workers
 //! - [`chunks`]: replicates large data files
 //! - [`exit`]: the exit codes of the program

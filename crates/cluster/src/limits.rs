@@ -38,8 +38,8 @@ pub const USERS_CHANGED_PER_TICK_MAX: u64 = 2_000;
 /// Of those, the users that it starts between two checks of its memory.
 pub const USERS_STARTED_PER_TICK_MAX: usize = 500;
 
-/// How old a launch may be when a worker takes plan time from it. One that may be older, because the worker or the network
-/// stalled, is answered with a heartbeat, whose answer tells plan time again.
+/// The maximum age of a launch message from which a worker takes plan time. If it may be older, because the worker or
+/// the network stalled, the worker sends a heartbeat, whose response carries plan time again.
 pub const LAUNCH_AGE_MAX: Duration = Duration::from_millis(500);
 
 /// How long a worker that is to launch asks for plan time until it takes whatever answer comes.
@@ -58,20 +58,20 @@ pub const LAST_ROWS_WAIT: Duration = Duration::from_secs(30);
 /// of the others to end, too.
 pub const OTHERS_END_WAIT: Duration = Duration::from_secs(5);
 
-/// How often workers send heartbeats unless the configuration says otherwise.
+/// The default interval of worker heartbeats.
 pub const HEARTBEAT: Duration = Duration::from_secs(1);
 
 /// The most often that a leader can ask for heartbeats.
 pub const HEARTBEAT_MIN: Duration = Duration::from_millis(10);
 
-/// How long a worker waits for an answer before it says the same again.
+/// How long a worker waits for a response before it resends a message.
 pub const SAY_AGAIN: Duration = Duration::from_secs(3);
 
 /// How long a worker waits at most for word of its deltas before it sends them again to a leader that takes long: an entry
 /// may follow the one before it only after [`SYNC_INTERVAL`].
 pub const DELTAS_AGAIN_MAX: Duration = SYNC_INTERVAL.saturating_mul(2);
 
-/// How often a worker says by itself that it has released slots. Later it does so when it is asked.
+/// How many times a worker reports released slots unprompted. After that it does so only on request.
 pub const RELEASED_SAID_MAX: u32 = 10;
 
 /// Deltas that are on their way to a leader at once.
@@ -164,10 +164,10 @@ pub const DELTAS_BUFFERED_BYTES_MAX: usize = 512 * 1024 * 1024;
 /// the masters much the same, however few workers it has: workers that are ahead wait, so that all merge together again.
 pub const BATCH_SECONDS_BYTES_MAX: usize = 256 * 1024;
 
-/// How long a new leader waits for a majority of the participants to say where they are in plan time; then one is enough.
+/// How long a new leader waits for a majority of the participants to report their plan time; then one is enough.
 pub const PLAN_TIME_WAIT: Duration = Duration::from_secs(1);
 
-/// How long a new leader waits for any participant to say where it is in plan time before it goes by the statistics.
+/// How long a new leader waits for any participant to report its plan time before it falls back to the statistics.
 pub const PLAN_TIME_GUESS_AFTER: Duration = Duration::from_secs(10);
 
 /// How long an operator's command waits for a new leader to learn plan time. Well below the time that clients wait for a
@@ -183,20 +183,20 @@ pub const ESTIMATED_OUTAGE_MAX: Duration = Duration::from_secs(3_600);
 /// How far a majority of the participants may be ahead in plan time before the leader adopts their time.
 pub const PLAN_TIME_BEHIND_MAX: Duration = Duration::from_millis(500);
 
-/// How far ahead in plan time an edit takes effect: as long as word of it may take to every worker, and then to all of its
-/// arbiters. A worker that hears of it later keeps the old rate of arrivals for longer than others.
+/// How far ahead in plan time an edit takes effect: the time it may need to reach every worker, and then all of its
+/// arbiters. A worker that receives it later keeps the old arrival rate for longer than the others.
 pub const EDIT_AHEAD: Duration = LAUNCH_AHEAD.saturating_add(HANDOVER_AHEAD);
 
 /// How long before a load with iterations is due the leader begins it, so that workers start it on time.
 pub const BEGIN_LOAD_AHEAD: Duration = Duration::from_secs(1);
 
-/// How soon a leader says something again that a worker has not confirmed.
+/// How soon a leader resends a message that a worker has not confirmed.
 pub const REMIND_EVERY: Duration = Duration::from_secs(2);
 
 /// How soon a leader sends a scenario again to a worker that does not seem to have it.
 pub const SEND_SCENARIO_AGAIN: Duration = Duration::from_secs(10);
 
-/// How long a leader waits for the next delta of a worker before it tells the worker what it has.
+/// How long a leader waits for a worker's next delta before it sends the worker which deltas it has.
 pub const DELTAS_OVERDUE: Duration = Duration::from_secs(5);
 
 /// How often a leader repeats the plan to the workers of a run, whether it has changed or not.
@@ -244,7 +244,7 @@ pub const HOST_ROUTES_MAX: usize = 64;
 /// Warnings of workers that may wait for the log at once. Workers repeat the others.
 pub const WARNINGS_IN_FLIGHT_MAX: usize = 64;
 
-/// Lines of its log that a worker tells the leader.
+/// How many lines of its log a worker sends to the leader.
 pub const WORKER_LOG_LINES_MAX: usize = 100;
 
 /// Bytes of such a line.
@@ -259,7 +259,7 @@ pub const QUEUE_RENEWAL_RECENT: Duration = Duration::from_secs(3);
 /// How late a heartbeat, or the answer to it, may be before its sender counts as unresponsive.
 pub const HEARTBEAT_GRACE: Duration = Duration::from_secs(2);
 
-/// How often a worker that no leader answers tells the masters that it can reach.
+/// How often a worker that gets no response from a leader reports that to the masters that it can reach.
 pub const NO_LEADER_EVERY: Duration = Duration::from_millis(500);
 
 /// How long it must have done so under one leader to count, and how long one such message counts.

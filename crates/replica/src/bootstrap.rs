@@ -1,9 +1,9 @@
 //! Founds a group, and lets a master without data join one.
 //!
-//! A group is founded once, and only if every configured master answers that it has no data: the first one in the
-//! configured order draws the cluster id and tells the others. A master without data in a cluster that exists has lost
-//! its disk. It must not come back under its old id, of which others remember confirmations, and it must not found a
-//! second cluster. It waits until an operator puts it in place of the one that it was.
+//! A group is bootstrapped once, and only if every configured master reports that it has no data: the first in the
+//! configured order generates the cluster id and sends it to the others. A master without data in an existing cluster
+//! has lost its disk. It must not return under its old id, whose acknowledgements the others remember, and it must not
+//! bootstrap a second cluster. It waits until an operator replaces its old membership with it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::stored::NamedMember;
 /// Steps after which the last word of another master is no longer believed.
 const FRESH_STEPS: u64 = 10;
 
-/// What masters tell each other before, and beside, Raft's own messages.
+/// Messages that masters exchange before, and alongside, Raft's own.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BootstrapMessage {
     /// I have no data.
@@ -36,7 +36,7 @@ pub enum BootstrapMessage {
     /// The cluster is founded, and you are a part of it.
     Found {
         cluster: ClusterId,
-        /// Everybody, in order.
+        /// All voters, in order.
         voters: Vec<NamedMember>,
     },
     /// You are a member of this cluster: start with an empty log.
@@ -67,7 +67,7 @@ impl BootstrapMessage {
     }
 }
 
-/// What a master without data is told at the start.
+/// The startup configuration of a master without data.
 #[derive(Clone, Debug)]
 pub struct BootstrapConfig {
     /// Its configured name.
@@ -92,7 +92,7 @@ pub enum BootstrapOutput {
     /// This master founds the cluster, or is part of its founding: write it, then start with the founding log.
     Founded {
         cluster: ClusterId,
-        /// Everybody, in order.
+        /// All voters, in order.
         voters: Vec<NamedMember>,
     },
     /// This master joins a cluster: write it, then start with an empty log.
@@ -102,7 +102,7 @@ pub enum BootstrapOutput {
 /// Why a master without data waits.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WaitReason {
-    /// Not everybody has answered.
+    /// Some masters have not responded.
     #[error(
         "waiting for {} to answer: a cluster is bootstrapped only when every configured master does; if there is a \
          cluster already and this master is new to it, run `akrida cluster add {name} HOST`; if it has moved, the \
@@ -114,7 +114,7 @@ pub enum WaitReason {
         /// This master.
         name: Arc<str>,
     },
-    /// Everybody is there; the first master founds the cluster.
+    /// All masters are present; the first one bootstraps the cluster.
     #[error("waiting for {0} to bootstrap the cluster")]
     Founder(Arc<str>),
     #[error(
@@ -124,7 +124,7 @@ pub enum WaitReason {
     )]
     ClusterExists {
         cluster: ClusterId,
-        /// Who said so.
+        /// The master that reported it.
         master: Arc<str>,
         /// This master.
         name: Arc<str>,
@@ -143,7 +143,7 @@ pub struct Bootstrap {
     is_done: bool,
 }
 
-/// What another master last said.
+/// The state that another master last reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PeerState {
     Empty(RaftId),
@@ -152,7 +152,6 @@ enum PeerState {
 }
 
 impl Bootstrap {
-    /// Nobody has said anything.
     #[must_use]
     pub fn new(config: BootstrapConfig) -> Self {
         Self { config, step: 0, said: BTreeMap::new(), is_done: false }
@@ -171,7 +170,7 @@ impl Bootstrap {
         due
     }
 
-    /// Another master says something. Links are authenticated: `from` is who it is.
+    /// Handles a message from another master. Links are authenticated, so `from` can be trusted.
     pub fn receive(&mut self, from: &str, message: BootstrapMessage) -> Vec<BootstrapOutput> {
         let Some(from) = self.others().find(|name| ***name == *from).cloned() else { return Vec::new() };
         if self.is_done {
@@ -259,7 +258,7 @@ impl Bootstrap {
     }
 }
 
-/// What a member of a cluster tells a master without data.
+/// A cluster member's response to a master without data.
 #[must_use]
 pub fn answer(cluster: ClusterId, own: RaftId, asks: RaftId, is_member: bool) -> BootstrapMessage {
     if is_member { BootstrapMessage::Join { cluster, id: asks } } else { BootstrapMessage::Member { cluster, id: own } }

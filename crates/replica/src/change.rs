@@ -32,7 +32,7 @@ pub enum ChangeRefused {
     /// The one before is not finished.
     #[error("a membership change is already in progress")]
     UnderWay,
-    /// It changes nothing, contradicts itself, or leaves nobody.
+    /// It changes nothing, contradicts itself, or leaves no voter.
     #[error("invalid membership change: {0}")]
     Senseless(&'static str),
     /// The masters that would be left could not elect a leader.
@@ -63,7 +63,7 @@ impl Replica {
         }
         makes_sense(&change, &conf)?;
         if let Err(refused) = self.check_quorum(&change, &conf, |id| self.is_healthy(id)) {
-            // A new leader has not heard from everybody yet.
+            // A new leader has not had responses from all members yet.
             let is_new = self.ticks - self.leadership.elected_tick <= self.config.election_ticks as u64;
             return Err(if is_new { ChangeRefused::UnderWay } else { refused });
         }
@@ -113,7 +113,7 @@ impl Replica {
             self.propose_members(with_names(unknown, &change.add));
             return;
         }
-        // In a young log everybody is nearly caught up, also a member that is not there.
+        // With a short log every member is nearly caught up, even an absent one.
         let has_learned = |id| self.is_healthy(id) && self.has_answered(id) && self.is_caught_up(id);
         let learns = |member: &&NamedMember| !conf.voters.contains(&member.id.0) && !has_learned(member.id.0);
         if change.add.iter().any(|member| learns(&member)) {

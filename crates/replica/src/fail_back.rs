@@ -1,7 +1,8 @@
 //! Decides when a better master gets leadership back.
 //!
-//! raft-rs uses priorities only while it votes: a master that was away for an election stays a follower, whatever its
-//! priority. So the leader looks for better ones itself. A fail-back is never urgent, so it waits until no run is active.
+//! raft-rs uses priorities only while it votes: a master that missed an election stays a follower, whatever its
+//! priority. So the leader itself checks for better candidates. A fail-back is never urgent, so it waits until no run
+//! is active.
 
 use std::collections::BTreeMap;
 
@@ -50,12 +51,13 @@ pub struct FailBack {
 }
 
 impl FailBack {
-    /// Leadership is lost: the next one begins to look again. The time of the last transfer stays.
+    /// Leadership is lost: the next term as leader evaluates candidates from scratch. The time of the last transfer is
+    /// kept.
     pub fn lost_lead(&mut self) {
         self.fit_since.clear();
     }
 
-    /// Who should get leadership now, if anybody. Called with every tick while this master leads.
+    /// The member to transfer leadership to now, if any. Called on every tick while this master is leader.
     pub fn decide(
         &mut self,
         rule: FailBackRule,

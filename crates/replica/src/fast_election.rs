@@ -1,7 +1,7 @@
 //! Elects a leader without waiting for an election timeout, when the group has none.
 //!
-//! The timeout protects a leader that is only slow. A master that has just started, or has lost its quorum, cannot tell
-//! whether there is one, so it asks: while it has no leader it sends probes to the other voters. A leader answers a probe
+//! The timeout protects a leader that is only slow. A master that has just started, or has lost its quorum, does not
+//! know whether there is one, so while it has no leader it sends probes to the other voters. A leader answers a probe
 //! with a heartbeat. Masters without a leader learn from the probes who else has none, and only the best of them
 //! campaigns. That is an ordinary campaign with a pre-vote, and the timeouts keep running in case it fails.
 

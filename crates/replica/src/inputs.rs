@@ -27,7 +27,7 @@ use crate::timeouts::Timeouts;
 use crate::window::Window;
 use crate::{limits, snapshots};
 
-/// A master's part in the group. After each call, [`take`](Self::take) tells what follows from it.
+/// A master's part in the group. After each call, [`take`](Self::take) returns the resulting outputs.
 pub struct Replica {
     pub(super) config: ReplicaConfig,
     pub(super) node: RawNode<MemoryLog>,
@@ -49,7 +49,7 @@ pub struct Replica {
     pub(super) fast_election: FastElection,
     /// Members that were removed and may not know it.
     pub(super) removal_notices: Vec<RemovalNotice>,
-    /// When each member was last heard, and what it said of itself.
+    /// When each member last sent a message, and what it reported about itself.
     pub(super) heard: BTreeMap<u64, PeerReport>,
     /// Since when each follower has been without an answer to a snapshot.
     pub(super) snapshots_sent: BTreeMap<u64, u64>,
@@ -153,11 +153,12 @@ impl Replica {
         self.proceed();
     }
 
-    /// A message of another master has come; tells whose. While a snapshot is being written, messages are lost.
+    /// Handles a message from another master and returns the sender. Messages are dropped while a snapshot is being
+    /// written.
     ///
     /// # Errors
-    /// When it is garbage, not for this replica, or says what cannot be: as when this master lost entries that it had
-    /// confirmed. It was ignored.
+    /// If the message is malformed, misaddressed or impossible, as when this master lost entries that it had
+    /// acknowledged. The message is then ignored.
     pub fn receive(&mut self, message: &[u8]) -> Result<RaftId, Refused> {
         let mut message = Message::parse_from_bytes(message).map_err(|error| Refused::Malformed(error.to_string()))?;
         let from = RaftId(message.from);
@@ -189,8 +190,8 @@ impl Replica {
         Ok(from)
     }
 
-    /// Proposes a record. It comes back as committed, or as [`LogEvent::Dropped`], or not at all if leadership is lost
-    /// before anybody knows. Only a replica that has said [`LogEvent::Leads`] takes proposals.
+    /// Proposes a record. It comes back as committed, as [`LogEvent::Dropped`], or not at all if leadership is lost
+    /// before the outcome is known. Only a replica that has emitted [`LogEvent::Leads`] accepts proposals.
     pub fn propose(&mut self, proposal: ProposalId, record: Bytes) {
         let takes = self.leads() && !record.is_empty() && record.len() <= limits::RAFT_RECORD_BYTES_MAX;
         if !takes || self.node.propose(Vec::new(), record.to_vec()).is_err() {
@@ -210,8 +211,8 @@ impl Replica {
         self.proceed();
     }
 
-    /// Gives leadership to another voter, as an operator wants it: nobody takes it back until the next election.
-    /// Ignored unless this replica leads.
+    /// Transfers leadership to another voter at an operator's request: there is no fail-back until the next election.
+    /// Ignored unless this replica is leader.
     pub fn transfer(&mut self, to: RaftId) {
         self.transfer_because(to, TransferReason::Operator);
         self.proceed();
@@ -226,8 +227,8 @@ impl Replica {
         self.proceed();
     }
 
-    /// Makes this replica a better or worse leader. One that should not lead must have a low priority: as a voter it
-    /// refuses candidates with a lower one, so otherwise nobody might be elected.
+    /// Sets this replica's election priority. One that should not be leader must have a low priority: as a voter it
+    /// rejects candidates with a lower one, so otherwise no leader might be elected.
     pub fn set_priority(&mut self, priority: i64) {
         self.config.priority = priority;
         self.node.set_priority(priority);
@@ -277,9 +278,10 @@ impl Replica {
         self.proceed();
     }
 
-    /// The process of this member has ended, as far as can be told from outside. If it led, a new leader is elected at once
-    /// rather than after a timeout. It may be wrong: then the others, which still hear the leader, give no votes; and
-    /// if all were wrong, a living leader is replaced as by a transfer. Tells whether this changes anything.
+    /// Reports that this member's process appears to have exited. If it was leader, a new one is elected at once rather
+    /// than after a timeout. The report may be wrong: then the other members, which still receive from the leader,
+    /// grant no votes; and if all of them were wrong, a live leader is replaced as in a transfer. Returns whether this
+    /// changes anything.
     pub fn ended(&mut self, member: RaftId) -> bool {
         let follows_it = self.node.raft.state == StateRole::Follower && self.node.raft.leader_id == member.0;
         !self.is_deaf() && follows_it && self.timeouts.hasten(&mut self.node)
@@ -320,8 +322,8 @@ impl Replica {
         self.removed || self.writes.has_snapshot()
     }
 
-    /// Whether a candidate has an entry of a later term than this replica, which so cannot win against it. Where the logs
-    /// are equally long, raft-rs would refuse it for a lower priority all the same, and nobody would ever be elected.
+    /// Whether a candidate has an entry of a later term than this replica, which therefore cannot win against it. With
+    /// logs of equal length, raft-rs would still reject it for a lower priority, and no leader would ever be elected.
     fn is_behind(&self, message: &Message) -> bool {
         let is_candidate =
             matches!(message.get_msg_type(), MessageType::MsgRequestVote | MessageType::MsgRequestPreVote);

@@ -1,4 +1,4 @@
-//! Keeps track of leadership: who has it, what the shell was told of it, and who should get it.
+//! Tracks leadership: who has it, what was reported to the shell, and who should get it.
 
 use akrida_model::ids::RaftId;
 use raft::eraftpb::{Message, MessageType};
@@ -36,7 +36,7 @@ struct Contenders {
     members: Vec<u64>,
 }
 
-/// What the shell was told last.
+/// The state last reported to the shell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ReportedState {
     Leads(u64),
@@ -51,7 +51,7 @@ pub(super) enum TransferReason {
     Own,
 }
 
-/// What another master last said of itself.
+/// What another master last reported about itself.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PeerReport {
     pub(super) tick: u64,
@@ -91,7 +91,7 @@ impl Replica {
         self.fail_back.lost_lead();
     }
 
-    /// Says that this replica leads, once the first entry of its term was handed out.
+    /// Announces that this replica is leader, once the first entry of its term has been handed out.
     pub(super) fn announce_lead(&mut self) {
         let Some((term, index)) = self.leadership.own_first else { return };
         if !self.removed && self.is_leader() && !self.leads() && self.window.handed() >= index {
@@ -131,7 +131,7 @@ impl Replica {
         }
     }
 
-    /// Notes what a message says of its sender.
+    /// Records what a message reveals about its sender.
     pub(super) fn hear(&mut self, message: &Message) {
         let kind = message.get_msg_type();
         if kind == MessageType::MsgTimeoutNow && message.context == OPERATOR {
@@ -140,7 +140,7 @@ impl Replica {
         if self.node.raft.prs().get(message.from).is_none() {
             return;
         }
-        // A member that asks for votes hears no leader. It lives, but what a leader sends does not get there.
+        // A member that requests votes has no leader. It is alive, but the leader's messages do not reach it.
         if matches!(kind, MessageType::MsgRequestPreVote | MessageType::MsgRequestVote) {
             return;
         }
@@ -153,7 +153,7 @@ impl Replica {
         self.heard.retain(|member, _| prs.get(*member).is_some());
     }
 
-    /// Whether a member was heard within an election timeout, and did not only ask for votes.
+    /// Whether a member has sent anything other than vote requests within an election timeout.
     pub(super) fn is_healthy(&self, member: u64) -> bool {
         let since = |heard: &PeerReport| self.ticks - heard.tick;
         self.heard.get(&member).is_some_and(|heard| since(heard) <= self.config.election_ticks as u64)
@@ -222,7 +222,8 @@ impl Replica {
             return;
         }
         if let Some(heir) = self.best_of(able.into_iter()) {
-            // Also by a leader that could not write the first entry of its term, and so has never said that it leads.
+            // This includes a leader that could not write the first entry of its term, and so never announced its
+            // leadership.
             self.leadership.transfer = Some(TransferReason::Own);
             self.node.transfer_leader(heir.0);
         }
@@ -248,8 +249,8 @@ impl Replica {
         voters.into_iter()
     }
 
-    /// raft-rs waits for an answer to a snapshot for ever; the answer or the snapshot may be lost. After a while it is
-    /// told to find out what the follower has.
+    /// raft-rs waits forever for the response to a snapshot, but either may be lost. After a timeout, this makes it
+    /// probe the follower's log.
     pub(super) fn give_up_silent_snapshots(&mut self) {
         let patience = 10 * self.config.election_ticks as u64;
         let now = self.ticks;

@@ -2,8 +2,8 @@
 //!
 //! A master's part in the Raft group, as a function of its inputs.
 //!
-//! A [`Replica`] owns raft-rs' node over a log in memory. It is told of ticks, messages, proposals and finished writes,
-//! and answers with [`Output`]s: what to write, what to send, what is committed. It has no clock, no disk and no chance
+//! A [`Replica`] owns raft-rs' node over an in-memory log. It receives ticks, messages, proposals and completed writes,
+//! and returns [`Output`]s: what to write, what to send, what is committed. It has no clock, no disk and no randomness
 //! but its seed, so that a simulated cluster replays exactly.
 //!
 //! - [`config`]: the settings of a replica

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Entries in one message of Raft; a larger entry travels alone.
 pub const RAFT_MESSAGE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// Messages with entries that a leader sends to a follower before it hears of the first.
+/// Messages with entries that a leader may send to a follower before the first is acknowledged.
 pub const RAFT_INFLIGHT_MESSAGES_MAX: usize = 64;
 
 /// Largest record that may be proposed.

@@ -88,7 +88,7 @@ impl MemberNames {
         rmp_serde::to_vec(members).expect("names can be written").into()
     }
 
-    /// What cannot be read names nobody: the group works without names.
+    /// Undecodable bytes yield no names: the group works without them.
     pub(super) fn decode(bytes: &[u8]) -> Self {
         Self::new(rmp_serde::from_slice::<Vec<NamedMember>>(bytes).unwrap_or_default())
     }

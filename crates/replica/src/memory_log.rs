@@ -98,8 +98,8 @@ impl MemoryLog {
         self.snapshot = Some(snapshot);
     }
 
-    /// Takes a snapshot of this replica's own state, and drops entries that a tail before it does not need. Tells up to
-    /// where.
+    /// Stores a snapshot of this replica's own state, and drops the entries before it except for a tail. Returns the
+    /// index up to which entries were dropped.
     pub(super) fn compact(&mut self, snapshot: StoredSnapshot, tail_entries: u64, tail_bytes: usize) -> u64 {
         let mut floor = snapshot.index;
         let mut bytes = 0;

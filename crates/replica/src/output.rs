@@ -13,8 +13,8 @@ pub enum Output {
     Send(Send),
     /// To be written durably, in the order in which these come.
     Write(Write),
-    /// For the code that applies committed entries. After [`LogEvent::Committed`] and [`LogEvent::Restored`] the replica is told
-    /// with `applied`, after [`LogEvent::SnapshotWanted`] with `snapshot`.
+    /// For the code that applies committed entries. It must call `applied` after [`LogEvent::Committed`] and
+    /// [`LogEvent::Restored`], and `snapshot` after [`LogEvent::SnapshotWanted`].
     Tell(LogEvent),
     /// This master was removed from the group. The replica does nothing any more.
     Removed,
@@ -34,16 +34,16 @@ pub struct Send {
 /// One thing to write.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Write {
-    /// Something of the log; then the replica is told with `persisted`.
+    /// A write to the log; the shell then calls `persisted`.
     Log(Persist),
-    /// A snapshot of this replica's own state. Nobody waits for it: only [`Self::Compact`] must not overtake it.
+    /// A snapshot of this replica's own state. Nothing waits for it, but [`Self::Compact`] must not overtake it.
     Snapshot(StoredSnapshot),
     /// Entries up to this one may go from the disk, once the snapshots before this are written.
     Compact(u64),
 }
 
 impl Write {
-    /// What the replica is told with `persisted` once it is durable, if it waits for it.
+    /// The number to pass to `persisted` once the write is durable, if the replica waits for it.
     #[must_use]
     pub fn number(&self) -> Option<u64> {
         match self {

@@ -122,9 +122,9 @@ impl Replica {
         self.commit(&committed);
     }
 
-    /// Whether a follower's message may leave before what was handed out to be written is durable. The answer to a
-    /// heartbeat promises nothing: it says who leads now, and reads of the leader wait for it. A master whose disk hangs
-    /// falls silent all the same, so that nobody takes it for a healthy one.
+    /// Whether a follower's message may be sent before pending writes are durable. A heartbeat response promises
+    /// nothing: it confirms the current leader, whose reads wait for it. A master whose disk hangs still stops
+    /// responding, so that it is not mistaken for a healthy one.
     ///
     /// This holds even if the heartbeat has raised the term, and a crash forgets that. This replica may then vote again in
     /// that term, or follow a leader of an earlier one. But neither gets a majority by it: in each majority is one of those
@@ -238,7 +238,7 @@ impl Replica {
         }
     }
 
-    /// Whether it is the leader of raft's making, whatever it has said.
+    /// Whether raft-rs considers this replica the leader, whether or not that has been announced.
     pub(super) fn is_leader(&self) -> bool {
         self.node.raft.state == StateRole::Leader
     }

@@ -1,7 +1,7 @@
-//! Tells a member that it was removed.
+//! Notifies a member that it was removed.
 //!
-//! A leader that has applied a removal forgets the member, whose last message from it says at best that the entry exists,
-//! not that it is committed. It would go on asking for votes for ever. So the leader tells it a few times more.
+//! A leader that has applied a removal forgets the member, which at best has learned that the entry exists, not that it
+//! is committed. It would request votes forever. So the leader sends it a few removal notices.
 
 use raft::eraftpb::{Message, MessageType};
 use raft::{GetEntriesContext, Storage};
@@ -10,7 +10,7 @@ use crate::inputs::Replica;
 use crate::limits;
 use crate::members::ids;
 
-/// How often the leader tells it.
+/// How many times the leader sends the notice.
 const TIMES: u32 = 5;
 
 /// A member that was removed.
@@ -43,7 +43,7 @@ impl Replica {
         self.removal_notices.extend(notices);
     }
 
-    /// Tells those who are gone once more. Called with every tick.
+    /// Resends the notice to removed members. Called on every tick.
     pub(super) fn resend_removal_notices(&mut self) {
         if !self.is_leader() {
             self.removal_notices.clear();

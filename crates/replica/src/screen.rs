@@ -16,7 +16,7 @@ pub enum Refused {
     /// It cannot be read.
     #[error("the message cannot be read: {0}")]
     Malformed(String),
-    /// It is for another master, or from nobody.
+    /// It is for another master, or has no valid sender.
     #[error("the message is from {from:016x} for {to:016x}")]
     Misaddressed {
         /// Who sent it.
@@ -27,20 +27,20 @@ pub enum Refused {
     /// Masters do not send such messages to each other.
     #[error("a message of a kind that masters do not send: {0}")]
     Kind(String),
-    /// What it says cannot be.
+    /// Its content is impossible.
     #[error("the message contradicts itself: {0}")]
     Absurd(&'static str),
     /// The leader believes that this master has entries that it has not. It lost its disk and came back under its old id.
     #[error("the leader says that entry {commit} is here, but the log ends at {last}: were data lost?")]
     LostEntries {
-        /// What the leader says.
+        /// The commit index that the leader sent.
         commit: u64,
         /// Where the log ends.
         last: u64,
     },
 }
 
-/// Lets a message pass, or tells why not.
+/// Validates a message.
 pub(super) fn screen(message: &Message, node: &RawNode<MemoryLog>) -> Result<(), Refused> {
     let own = node.raft.id;
     if message.to != own || message.from == 0 || message.from == own {

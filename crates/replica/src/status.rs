@@ -63,9 +63,9 @@ pub struct MemberStatus {
     pub matched: Option<u64>,
     /// How many entries it lacks; known when `matched` is.
     pub lag: Option<u64>,
-    /// Whether it was heard within an election timeout; only a leader hears everybody.
+    /// Whether it sent a message within an election timeout; only a leader receives messages from all members.
     pub is_healthy: bool,
-    /// Its priority, once it has said it to this master as its leader.
+    /// Its priority, once it has reported it to this master as its leader.
     pub priority: Option<i64>,
 }
 
@@ -111,7 +111,7 @@ impl Replica {
     fn member_status(&self, id: u64) -> MemberStatus {
         let raft = &self.node.raft;
         let is_self = id == self.config.id.0;
-        // A new leader begins with 0 for everybody, which says nothing of what they have.
+        // A new leader starts with 0 for every member, which does not reflect their logs.
         let matched = raft.prs().get(id).map(|progress| progress.matched).filter(|at| self.is_leader() && *at > 0);
         MemberStatus {
             id: RaftId(id),

@@ -1,8 +1,8 @@
-//! Tells how many ticks are due.
+//! Computes how many ticks are due.
 
-/// Tells how many ticks are due. Ticks that were missed are caught up, so that a stalled thread does not go on believing
-/// in a leader that is gone; but no more than two election timeouts, which is as good as for ever. Times are
-/// microseconds of any one monotonic clock.
+/// Counts the ticks that are due. Missed ticks are caught up, so that a stalled thread does not keep following a leader
+/// that is gone; but at most two election timeouts of them, since more would change nothing. Times are microseconds on
+/// any one monotonic clock.
 #[derive(Debug)]
 pub struct TickClock {
     tick_us: u64,

@@ -1,4 +1,4 @@
-//! Gives a run that is about to start the figures of its pinned baseline.
+//! Gives a run that is about to start the statistics of its pinned baseline.
 
 use akrida_analysis::comparison::Rules;
 use akrida_state::baseline_spec::{BaselineMode, BaselineSpec};

@@ -1,4 +1,4 @@
-//! Whether the figures of a run describe its target, or the generator has spoiled them.
+//! Whether the results of a run describe its target, or the generator has distorted them.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,9 +9,9 @@ use crate::check::{Check, Status, join};
 pub enum Verdict {
     /// Nothing disturbed the measurement.
     Valid,
-    /// Something did, to a degree that matters when figures are compared.
+    /// The results are distorted enough to matter in comparisons.
     Degraded,
-    /// The figures do not describe the target.
+    /// The results do not describe the target.
     Invalid,
 }
 
@@ -32,7 +32,8 @@ impl Verdict {
 pub struct Validity {
     /// The verdict: the worst of the reasons.
     pub verdict: Verdict,
-    /// Why, each with its weight. What weighs as [`Verdict::Valid`] is worth knowing, and no reason to doubt the figures.
+    /// The reasons, each with its severity. A reason rated [`Verdict::Valid`] is informational and casts no doubt on
+    /// the results.
     pub reasons: Vec<(Verdict, String)>,
 }
 

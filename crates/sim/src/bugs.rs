@@ -16,15 +16,15 @@ pub enum Bug {
     PartialMerge,
     /// The requests of several workers are credited to one of them.
     MisattributeRequests,
-    /// A worker says that slots are released while their users still stop.
+    /// A worker reports slots as released while their users are still stopping.
     EarlyRelease,
-    /// Users of a worker that was paused go on without a look at the lease.
+    /// Users of a worker that was paused resume without checking the lease.
     BlindWake,
-    /// The disk says that something is durable when it is not.
+    /// The disk reports a write as durable when it is not.
     ForgetFsync,
     /// Term and vote are lost when a master dies.
     ForgetVote,
-    /// A master goes on as leader although it was told that it is none.
+    /// A master keeps acting as leader after it was notified that it has lost leadership.
     DeafLeader,
     /// Masters apply entries with their own clocks.
     OwnClock,

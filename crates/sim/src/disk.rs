@@ -45,7 +45,7 @@ impl Disk {
         self.durable.clone()
     }
 
-    /// Takes a write; tells when it is durable.
+    /// Queues a write; returns when it will be durable.
     pub(crate) fn take(&mut self, write: Write, now_us: u64, random: &mut Rng) -> u64 {
         self.under_way.push_back(write);
         self.busy_until_us = self.busy_until_us.max(now_us) + random.u64(50..=self.write_us.max(50));

@@ -42,7 +42,7 @@ pub(crate) enum Event {
     /// What is next on a connection may arrive at its master, or at its worker.
     Up(ConnectionId),
     Down(ConnectionId),
-    /// Both sides of all connections look whether the other one still says something.
+    /// Both sides of every connection check whether the peer is still alive.
     CheckLinks,
     /// A machine starts its process, if it has none.
     Start(Node),
@@ -63,9 +63,9 @@ pub(crate) enum Event {
     HostStatus(HostId, Box<HostStatus>),
     /// Clients renew their queued runs.
     RenewQueue,
-    /// The operator looks whether a change of members is done.
+    /// The operator checks whether a membership change is complete.
     Operator,
-    /// The world looks whether it has healed.
+    /// The world checks whether it has healed.
     CheckHealing,
 }
 
@@ -78,13 +78,13 @@ pub(crate) enum MasterEvent {
     /// A write is reported as durable.
     Persisted(u64),
     Peer(Send),
-    /// The coordinator says something to the raft thread.
+    /// A message from the coordinator to the raft thread.
     Raft(Inbox),
-    /// The raft thread has said something to the coordinator.
+    /// The raft thread has queued an event for the coordinator.
     Log,
     CoordinatorTick,
     AutostartTick,
-    /// It looks whether it has all chunks that its state names.
+    /// The master checks whether it has all chunks that its state refers to.
     ChunkTick,
     Chunks {
         from: usize,
@@ -121,12 +121,12 @@ pub(crate) enum WorkerEvent {
     },
     /// A user serves its arrival.
     Serve(u64),
-    /// A user that was told to stop has done so.
+    /// A user that was ordered to stop has stopped.
     UserEnded(u64),
 }
 
 impl MasterEvent {
-    /// Whether it is a timer: a process that was paused hears what came meanwhile before its timers go off.
+    /// Whether it is a timer: a process that was paused handles its queued messages before its timers fire.
     pub(crate) fn is_timer(&self) -> bool {
         matches!(
             self,

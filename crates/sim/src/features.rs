@@ -10,7 +10,7 @@ const SALT: u64 = 0x6665_6174_7572_6573;
 /// What the masters and clients of a seed use.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Features {
-    /// All masters are told to start a run by themselves.
+    /// All masters are configured to autostart a run.
     pub(crate) autostart: Option<AutostartOptions>,
     /// The runs of clients have a large data file.
     pub(crate) has_files: bool,

@@ -19,7 +19,7 @@ use crate::worker::{Process, Worker};
 use crate::workload::{OperatorRequest, spec};
 use crate::world::World;
 
-/// How often the world looks.
+/// How often healing is checked.
 const POLL_INTERVAL_US: u64 = 200 * MS;
 /// How long any stage may take. Longer than a lease, a drain, a rebalance and a few timeouts together, and than loads
 /// that follow each other while workers report every 10 s.
@@ -51,7 +51,7 @@ impl World {
         }
     }
 
-    /// Looks whether the next stage has come.
+    /// Checks whether the next stage has been reached.
     pub(crate) fn check_healing(&mut self) {
         self.schedule.after(POLL_INTERVAL_US, Event::CheckHealing);
         let now_us = self.schedule.now_us();
@@ -148,7 +148,7 @@ impl World {
         self.leader().map(|process| process.wiring.master().state())
     }
 
-    /// Where the run stands, if there is one; nothing at all while nobody leads.
+    /// The phase of the run, if there is one; the outer `None` means that there is no leader.
     fn phase(&self) -> Option<Option<RunPhase>> {
         Some(self.state()?.run().map(Run::phase))
     }
@@ -180,7 +180,7 @@ impl World {
             && self.has_autostart_ended()
     }
 
-    /// Whether every master that was told to start a run knows what became of it.
+    /// Whether every master configured to autostart a run knows its outcome.
     fn has_autostart_ended(&self) -> bool {
         let mut processes = self.masters.iter().filter_map(|master| master.process.as_ref());
         processes.all(|process| process.autostart.as_ref().is_none_or(|autostart| autostart.has_outcome()))
@@ -195,8 +195,8 @@ impl World {
         })
     }
 
-    /// Whether every user of the plan runs once, if its slot is to be run by anybody. In the open model, whether all arrivals
-    /// are served.
+    /// Whether all active runs have recovered: every user that should run does so exactly once. In the open model,
+    /// whether all arrivals are served.
     fn has_recovered(&self) -> bool {
         self.state().is_some_and(|state| state.active_runs().all(|run| self.has_run_recovered(run)))
     }
@@ -215,7 +215,7 @@ impl World {
             return true;
         }
         if run.live().all(|(_, known)| known.users_max.is_some()) && run.idle_users_max() > 0 {
-            // Its workers are too small for all of its users, and it says so.
+            // Its workers are too small for all of its users, and the run reports that.
             return true;
         }
         if run.plan().arrivals().is_some() {
@@ -254,8 +254,8 @@ impl World {
         }
     }
 
-    /// A worker that took part to the end has everything counted; if the run ended when all was well, that is
-    /// everybody.
+    /// Everything from a worker that took part to the end must be counted; if the run ended after faults had stopped,
+    /// that applies to every worker.
     fn check_ended_run(&mut self, id: RunId, all_was_well: bool) {
         let Some(run) = self.state().and_then(|state| state.find_run(id)) else { return };
         if all_was_well && !run.missing().is_empty() {

@@ -1,6 +1,6 @@
 //! The hosts of master-side code: one client and two masters. They claim runs and act on them, stall and restart.
 //!
-//! Each sends to all masters, so that a deposed leader hears it, too.
+//! Each sends to all masters, so that a deposed leader receives its messages too.
 
 use std::collections::VecDeque;
 
@@ -17,7 +17,7 @@ use crate::clock::{MS, SECOND};
 use crate::event::{Event, MasterEvent};
 use crate::world::World;
 
-/// In a shared cluster, so many sets of hosts each look after some of the runs.
+/// In a shared cluster, this many sets of hosts each serve some of the runs.
 const TEAMS: usize = 2;
 
 const TICK_US: u64 = 250 * MS;
@@ -28,7 +28,7 @@ pub(crate) struct Host {
     id: HostId,
     /// It neither sends nor receives before this, and keeps what it believes.
     stalled_until_us: u64,
-    /// The latest status of the run that it looks at.
+    /// The latest status of the run that it watches.
     status: Option<HostStatus>,
     /// Its actions that are not known to be applied.
     pending: VecDeque<(u64, HostAction)>,
@@ -42,7 +42,7 @@ impl Host {
         Self { id, stalled_until_us: 0, status: None, pending: VecDeque::new(), setup_ends_us: None }
     }
 
-    /// The status, if that says that it is the owner.
+    /// The status, if it names this host as the owner.
     fn owned(&self) -> Option<&HostStatus> {
         self.status.as_ref().filter(|status| status.owner.as_ref() == Some(&self.id))
     }

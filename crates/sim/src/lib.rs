@@ -1,7 +1,7 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
-//! A simulator of a whole cluster: masters with their disks, workers with their users, the network between them, and what
-//! goes wrong, in virtual time. A seed decides everything, so whatever it finds can be looked at again.
+//! A simulator of a whole cluster: masters with their disks, workers with their users, the network between them, and
+//! faults, in virtual time. A seed determines everything, so every failure can be reproduced.
 //!
 //! The decisions and their wiring are those of the program (`akrida-cluster`); the I/O is simulated. The harness knows
 //! more than any part of the cluster can: which requests were sent, what is on which disk, and what time it really is. With
@@ -66,7 +66,7 @@ pub struct SeedOutcome {
     pub virtual_us: u64,
 }
 
-/// Lives through a seed. A panic of the code that is simulated counts as a violation of [`Invariant::G`].
+/// Simulates one seed. A panic in the simulated code counts as a violation of [`Invariant::G`].
 #[must_use]
 pub fn live(seed: u64, bug: Option<Bug>, trace: TraceMode) -> SeedOutcome {
     let lived = catch_unwind(AssertUnwindSafe(|| {

@@ -1,4 +1,4 @@
-//! Connections of workers to masters: what is said on one arrives in order, up to where it breaks, or not at all.
+//! Connections of workers to masters: messages arrive in order until the connection breaks, and the rest are lost.
 //!
 //! Each side learns of a break by itself: from the other side's last word, if that still arrives, or because nothing has
 //! come for long enough.
@@ -13,7 +13,7 @@ use crate::event::{Event, MasterEvent, Node, WorkerEvent};
 use crate::message::{ConnectionId, Down, Up};
 use crate::world::World;
 
-/// How long a side waits for a sign of life. Shorter than in the program, so that more happens in a run.
+/// The idle timeout of a connection. Shorter than in the real program, so that more happens in a run.
 const IDLE_US: u64 = 5 * SECOND;
 const CHECK_EVERY_US: u64 = SECOND;
 /// How often what is under way on a cut line is tried again.
@@ -26,7 +26,7 @@ pub(crate) struct Connection {
     pub(crate) worker_life: u64,
     pub(crate) master_life: u64,
     pub(crate) incarnation: Incarnation,
-    /// Whether the worker said goodbye on it, and the master heard it.
+    /// Whether the master has received the worker's `Goodbye` on it.
     pub(crate) said_goodbye: bool,
     up: Way<Up>,
     down: Way<Down>,
@@ -37,7 +37,7 @@ pub(crate) struct Connection {
 struct Way<T> {
     under_way: VecDeque<(u64, T)>,
     last_due_us: u64,
-    /// Whether the process that receives on it still has it open, and when that side last had a sign of life.
+    /// Whether the receiving process still has it open; `heard_us` is when that side last saw activity.
     is_open: bool,
     heard_us: u64,
 }
@@ -47,7 +47,7 @@ impl<T> Way<T> {
         Self { under_way: VecDeque::new(), last_due_us: 0, is_open: true, heard_us: now_us }
     }
 
-    /// Adds what is sent last; tells when it arrives.
+    /// Appends a message; returns when it will arrive.
     fn push(&mut self, due_us: u64, what: T) -> u64 {
         self.last_due_us = self.last_due_us.max(due_us);
         self.under_way.push_back((self.last_due_us, what));
@@ -106,7 +106,7 @@ impl World {
         Some(id)
     }
 
-    /// A worker says something on a connection.
+    /// Sends a message from the worker to the master.
     pub(crate) fn send_up(&mut self, id: ConnectionId, what: Up) {
         let due_us = self.schedule.now_us() + self.network.delay(&mut self.random);
         if let Some(connection) = self.links.connections.get_mut(&id) {
@@ -115,7 +115,7 @@ impl World {
         }
     }
 
-    /// A master says something on a connection. A worker that does not keep up loses it.
+    /// Sends a message from the master to the worker. A worker that does not keep up loses the connection.
     pub(crate) fn send_down(&mut self, id: ConnectionId, what: Down) {
         let due_us = self.schedule.now_us() + self.network.delay(&mut self.random);
         let Some(connection) = self.links.connections.get_mut(&id) else { return };
@@ -161,7 +161,7 @@ impl World {
         connection.down.under_way.pop_front().map(|(_, what)| what)
     }
 
-    /// The worker's side is closed, by itself or because its process is gone. It may be that nobody hears of it.
+    /// Closes the worker's side, deliberately or because its process is gone. The master may not be notified.
     pub(crate) fn close_at_worker(&mut self, id: ConnectionId, says_so: bool) {
         let now_us = self.schedule.now_us();
         let Some(connection) = self.links.connections.get_mut(&id).filter(|known| known.down.is_open) else { return };
@@ -195,7 +195,7 @@ impl World {
         }
     }
 
-    /// Both sides of all connections look for a sign of life of the other one, and give up those without.
+    /// Both sides of every connection check that the peer is alive, and close the connection if it is not.
     pub(crate) fn check_links(&mut self) {
         self.start_link_checks();
         let now_us = self.schedule.now_us();
@@ -222,7 +222,8 @@ impl World {
         (0..self.workers.len()).for_each(|at| self.report_lack_of_leader(at));
     }
 
-    /// All connections of a process that has died. Whether the others hear of it is up to chance, but the same for all.
+    /// Closes all connections of a process that has died. Whether its peers are notified is random, but the same for
+    /// all.
     pub(crate) fn close_all_of(&mut self, node: Node, life: u64, says_so: bool) {
         let is_of = |known: &Connection| match node {
             Node::Master(at) => known.master == at && known.master_life == life,

@@ -88,7 +88,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Lives through the seeds, and names those that break an invariant.
+/// Simulates the seeds, and reports those that violate an invariant.
 fn simulate(options: &Options, tally: &mut Tally) -> io::Result<()> {
     let trace = if options.trace { TraceMode::Print } else { TraceMode::Off };
     let jobs = options.jobs.or_else(|| thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN);

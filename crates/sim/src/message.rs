@@ -24,7 +24,7 @@ pub(crate) enum Down {
     Closed,
 }
 
-/// What the coordinator says to the raft thread.
+/// A message from the coordinator to the raft thread.
 #[derive(Debug)]
 pub(crate) enum Inbox {
     /// The process of another master has ended.

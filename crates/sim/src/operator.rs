@@ -14,7 +14,7 @@ use crate::event::{Event, Node};
 use crate::invariants::members;
 use crate::world::World;
 
-/// How often the operator looks.
+/// How often the operator polls.
 const POLL_INTERVAL_US: u64 = 700 * MS;
 /// The most masters that the group is grown to, and the fewest that it is shrunk to.
 const MEMBERS_MAX: usize = 5;
@@ -127,7 +127,7 @@ impl World {
         self.operator.begin(Change { request, at, add: None, remove: Some(self.masters[at].id) });
     }
 
-    /// Looks whether the change is done, and asks again if not.
+    /// Checks whether the change is complete, and requests it again if not.
     pub(crate) fn operate(&mut self) {
         self.start_operator();
         if self.operator.key == 0 {

@@ -9,7 +9,7 @@ use crate::message::ActionId;
 pub(crate) enum Stage {
     /// Things go wrong.
     Chaos,
-    /// Everybody comes back, and every client hears what came of its action.
+    /// All nodes come back, and every client receives the outcome of its action.
     Gathering { since_us: u64 },
     /// The run that goes on gets all its users, or ends by itself. `queued` runs wait, and each that starts needs its own time.
     Recovering { since_us: u64, queued: usize },

@@ -76,7 +76,8 @@ impl Trace {
                 // A hasher takes everything.
                 let _ = self.hash.write_fmt(what);
             }
-            // A panic would pass for one of the cluster. The result is written to the same place, and tells of the error.
+            // A panic here would be mistaken for one in the cluster. The result goes to the same stream, and writing it
+            // reports the error.
             TraceMode::Print => drop(writeln!(io::stdout(), "{:>11.6} {what}", now_us as f64 / 1e6)),
         }
     }

@@ -1,5 +1,5 @@
-//! The clients of the cluster: they start, edit, reset and stop runs, through any master, and try again with the same key
-//! until they are told what came of it.
+//! The clients of the cluster: they start, edit, reset and stop runs through any master, and retry with the same key
+//! until they receive the outcome.
 
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::master::{CommandError, CommandResult};
@@ -195,7 +195,7 @@ impl World {
         }
     }
 
-    /// A client hears an answer.
+    /// Handles a response to a client.
     pub(crate) fn hear_answer(&mut self, id: ActionId, outcome: CommandResult) {
         if outcome.is_ok() {
             self.oracle.at_us(self.schedule.now_us());

@@ -24,7 +24,7 @@ pub const ANYBODY: &str = "anonymous";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// Look on.
+    /// Read-only access.
     Viewer,
     /// Start runs, and change and stop their own. From cluster version 5 on.
     Tester,
@@ -134,7 +134,7 @@ impl Access {
         self.sessions.get(hash)
     }
 
-    /// Everybody who is signed in.
+    /// The sessions of all signed-in users.
     pub fn sessions(&self) -> impl Iterator<Item = &Session> {
         self.sessions.values()
     }
@@ -221,8 +221,8 @@ impl Access {
         Ok(())
     }
 
-    /// The session that was not used for longest makes room: nobody is kept out by sessions that were left behind, and who
-    /// opens many ends own ones first.
+    /// Evicts the least recently used session to make room, so that abandoned sessions lock no user out. Unless the
+    /// table is full, a user who opens too many loses one of their own.
     fn open(&mut self, hash: SecretHash, author: &Author, time_ms: u64) {
         let (user, from) = (Arc::clone(&author.who), Arc::clone(&author.from));
         let own = self.sessions.values().filter(|session| session.user == user).count();
@@ -245,7 +245,7 @@ impl Session {
         unused > limits::SESSION_IDLE_MAX.as_millis() as u64 || open > limits::SESSION_AGE_MAX.as_millis() as u64
     }
 
-    /// Whether the state should be told that it is still used.
+    /// Whether its continued use should be recorded in the state.
     #[must_use]
     pub fn should_be_noted_at(&self, time_ms: u64) -> bool {
         time_ms.abs_diff(self.used_ms) > limits::SESSION_NOTED_EVERY.as_millis() as u64

@@ -105,7 +105,7 @@ impl ClusterState {
     }
 }
 
-/// Who asked for an entry; nobody for what masters do by themselves.
+/// Who requested an entry; `None` for entries that masters propose on their own.
 pub(super) fn author_of(entry: &Entry) -> Option<&Author> {
     let author = match (&entry.request, &entry.command) {
         (Some(request), _) => request.author.as_deref()?,

@@ -8,7 +8,7 @@ use crate::run::{Run, RunPhase};
 use crate::slots::{AdoptionPolicy, Moves, Share};
 use crate::{ClusterState, Effect};
 
-/// CPU use of all workers together, in thousandths, below which nobody counts as busier than the others.
+/// CPU use of all workers together, in thousandths, below which no worker counts as busier than the others.
 const IDLE_PERMILLE: u64 = 200;
 
 impl ClusterState {
@@ -69,7 +69,7 @@ impl ClusterState {
 }
 
 impl Run {
-    /// Deals all slots; nobody has users yet.
+    /// Assigns all slots; no worker has users yet.
     pub(super) fn deal_afresh(&mut self) -> Vec<Effect> {
         let users = self.plan().users_max();
         let concerned = self.slots.deal(&self.shares(), users);
@@ -85,7 +85,7 @@ impl Run {
         self.shares_by(|_, participant| weight(participant))
     }
 
-    /// After an edit: moves what is too much for its worker now, and what nobody ran for that reason.
+    /// After an edit: moves slots that now exceed their worker's limit, and those that were unassigned for that reason.
     pub(super) fn keep_within_bounds(&mut self) -> Vec<Effect> {
         let bounded = self.live().any(|(_, participant)| participant.users_max.is_some());
         match (bounded, self.phase()) {
@@ -122,7 +122,7 @@ impl Run {
         known.map(|(position, _)| position).ok_or_else(|| Refusal::UnknownWorker { worker: worker.clone() })
     }
 
-    /// What has to move so that everybody has its share.
+    /// The moves that give every worker its share.
     fn uneven(&self) -> Moves {
         let adopts = match self.spec.distribution.on_loss {
             LossPolicy::Replace => AdoptionPolicy::Everybody,
@@ -177,8 +177,8 @@ impl Run {
         self.live().map(share).collect()
     }
 
-    /// Workers that have no memory for all of their users: more would not run there either. Those that are still starting
-    /// theirs are none of them. Nobody unless another one is known to have memory left.
+    /// Workers that lack the memory for all of their users, so more would not run there either. Excludes workers that
+    /// are still starting users. Empty unless another worker is known to have memory left.
     fn full(&self) -> Vec<usize> {
         let reported = self.live().filter_map(|(position, participant)| {
             let stats = self.stats.workers.get(&participant.worker).filter(|stats| !stats.users.is_empty())?;

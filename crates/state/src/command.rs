@@ -35,7 +35,7 @@ pub enum Command {
         worker: WorkerId,
         /// Its current incarnation; a new one starts with no deltas, and proves that the one before is dead.
         incarnation: Incarnation,
-        /// What it says of itself.
+        /// The worker's self-description.
         profile: WorkerProfile,
     },
     /// A worker is no longer there, and none of its users is.
@@ -134,9 +134,9 @@ pub enum Command {
         /// What it did not use.
         unused: Vec<RowRange>,
     },
-    /// Names the masters. Who votes is decided by the group itself; this says where they are.
+    /// Sets the list of masters. The Raft group itself decides who votes; this only records their addresses.
     SetMembers(Vec<Member>),
-    /// Changes the load of the run from an instant of plan time on, as [`akrida_model::plan::Plan::edited`] says.
+    /// Changes the load of the run from an instant of plan time on: see [`akrida_model::plan::Plan::edited`].
     EditRun {
         run: RunId,
         /// From when.
@@ -175,8 +175,8 @@ pub enum Command {
     },
     /// Changes nothing: a request that is executed outside of the state is noted by its key.
     NoteRequest,
-    /// Names the masters, if they are still named as the client that wants that has seen them: of two that change them
-    /// at the same time, the second one has to look again.
+    /// Sets the list of masters if it is still the one that the client read (compare-and-swap): of two concurrent
+    /// changes, the second must reread it.
     ChangeMembers {
         seen: Vec<Member>,
         /// What they are to be.
@@ -190,10 +190,10 @@ pub enum Command {
         /// The name of the master.
         leader: Arc<str>,
     },
-    /// Changes what people say of a run that is kept.
+    /// Changes the description of a stored run.
     DescribeRun {
         run: RunId,
-        /// What they say.
+        /// The fields to change.
         words: RunDescription,
     },
     /// Changes who may do what.
@@ -282,8 +282,8 @@ pub enum Command {
     },
 }
 
-/// What people say of a run. What is `None` stays as it is when the entry is applied, so that one who changes the label and
-/// one who changes the notes at the same moment do not undo each other.
+/// The user-supplied description of a run. A field that is `None` is left unchanged when the entry is applied, so that
+/// concurrent edits of the label and the notes do not undo each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunDescription {
     /// Its label, as given with `--profile`; an empty one removes it.

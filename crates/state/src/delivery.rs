@@ -290,7 +290,8 @@ fn split_at_pause(span: LoadSpan, usual_us: u64) -> [LoadSpan; 2] {
     [LoadSpan { from_us, to_us: pause_us, time: served }, LoadSpan { from_us: pause_us, to_us, time: paused }]
 }
 
-/// A worker that was cut off hears of a stop late. What it delivered after the end must not make up for a gap before it.
+/// A worker that was cut off learns of a stop late. What it delivered after the end must not make up for a gap before
+/// it.
 fn cut_at_end(span: LoadSpan, spec: &RunSpec) -> LoadSpan {
     // Masters of 0.2.0 do not cut, and their runs have no gate.
     let Some(end_us) = spec.plan.ends_at_us().filter(|_| spec.gate.is_some()) else { return span };

@@ -164,7 +164,8 @@ impl Run {
         self.slots_changed(concerned)
     }
 
-    /// Ends the run when nobody takes part in it any more. Who gets ready takes over a load that nobody has seen to its end.
+    /// Ends the run when it has no participants left. A worker that is still preparing takes over the load, unless a
+    /// participant has run it to its end.
     pub(super) fn end_if_nobody_is_left(&mut self, time_ms: u64) -> Vec<Effect> {
         let is_through = self.participants.iter().any(|known| known.state == ParticipantState::Finished);
         let awaits_joiners = self.phase() == RunPhase::Active && !is_through;
@@ -180,7 +181,7 @@ impl Run {
         self.end(time_ms, &[])
     }
 
-    /// Up to where a worker's own figures are in the statistics, in plan time.
+    /// The plan time up to which the statistics include this worker's measurements.
     fn reported_until_us(&self, worker: &WorkerId) -> u64 {
         let second_us = INTERVAL.as_micros() as u64;
         self.stats.workers.get(worker).map_or(0, |stats| stats.until_s.saturating_mul(second_us))

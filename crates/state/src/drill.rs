@@ -25,10 +25,10 @@ pub struct DrillNote {
     pub doubled: u64,
     /// Whether everything was as it should be.
     pub passed: bool,
-    /// The longest silence of the live feed for a page on the master that it was done to; `None` if nobody listened.
+    /// The longest gap in the live feed for a web UI client of the targeted master; `None` if no client was listening.
     #[serde(default)]
     pub feed_gap_ms: Option<u64>,
-    /// The 99th percentile from the beginning on of how late the generator was, microseconds; `None` if nobody measured it.
+    /// The 99th percentile of the generator's lag since the drill began, in microseconds; `None` if not measured.
     #[serde(default)]
     pub lag_p99_us: Option<u64>,
     /// The second with the fewest requests, in thousandths of the rate before the beginning; `None` without load.

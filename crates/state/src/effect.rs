@@ -7,7 +7,7 @@ use akrida_model::rows::ranges::RowRange;
 /// What the leader does because a command was applied. Participants of the run are named by their position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Tell a worker what of its deltas is safe.
+    /// Send a worker which of its deltas are safe.
     Welcome {
         worker: WorkerId,
         /// What it may drop.
@@ -19,9 +19,9 @@ pub enum Effect {
     LaunchRun(RunId, Vec<usize>),
     /// Give the changed plan or statistics segment to the workers.
     UpdateRun(RunId),
-    /// Tell these participants which slots are theirs.
+    /// Send these participants their slots.
     Slots(RunId, Vec<usize>),
-    /// Tell workers that deltas up to these are safe.
+    /// Acknowledge to workers that deltas up to these are safe.
     Acknowledge { run: RunId, safe: Vec<(WorkerId, Seq)> },
     /// Give leased rows to a worker.
     Rows {

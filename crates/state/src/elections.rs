@@ -23,7 +23,7 @@ impl ClusterState {
         self.elections.iter()
     }
 
-    /// The master that leads notes it once a term; what is said again changes nothing.
+    /// The leader records its election once per term; duplicates are ignored.
     pub(super) fn note_leader(&mut self, term: u64, leader: &Arc<str>) -> Vec<Effect> {
         if self.elections.back().is_none_or(|last| last.term < term) {
             self.elections.push_back(Election { term, leader: Arc::clone(leader), at_unix_ms: self.clock_ms });

@@ -34,8 +34,8 @@ impl ClusterState {
         Ok(Vec::new())
     }
 
-    /// Ends the job of a lost worker. A worker says goodbye only when all of its results are applied, so it has never
-    /// started the job, and another may.
+    /// Ends the job of a lost worker. A worker sends `Goodbye` only when all of its results are applied, so such a
+    /// worker never started the job, and another may.
     pub(super) fn lose_hook_worker(&mut self, worker: &WorkerId, incarnation: Incarnation, reason: LossReason) {
         let is_its_job = |job: &HookJob| job.worker == *worker && job.incarnation == incarnation;
         for run in self.open_runs_mut(|run| run.hooks().and_then(|hooks| hooks.job.as_ref()).is_some_and(is_its_job)) {

@@ -112,7 +112,7 @@ impl MasterSide {
             HostAction::Stop(reason) if is_running => run.stop(at_us, reason, time_ms),
             HostAction::Finish { exit_code } => {
                 (self.finished, self.fallback) = (Some(Finished { exit_code }), None);
-                // Nobody would launch or steer it any more.
+                // No host is left to launch or control the run.
                 if is_running { run.stop(at_us, StopReason::Quit, time_ms) } else { Vec::new() }
             }
             HostAction::Warn(ref text) => {

@@ -1,10 +1,10 @@
 //! The scenario that masters bring for runs that name none, and the run that masters start by themselves.
 //!
-//! Several masters may be told to start the same run. The first one that leads writes down that it is to be started, and
-//! under which id; the master that leads when its workers are there starts it, once.
+//! Several masters may be configured to start the same run. The first to become leader records the intent and the run
+//! id; the master that is leader when the workers have arrived starts it, once.
 //!
-//! Masters that restart are told the same again. While one of those that were there before lives on, they come back to
-//! what it takes part in, even if that has ended; once all of them have restarted, a new run is meant.
+//! A restarted master has the same configuration again. While one of the earlier masters is still running, restarted
+//! ones rejoin its run, even if that has ended; once all of them have restarted, a new run is intended.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ pub type Present = BTreeMap<Arc<str>, Incarnation>;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IntendedRun {
     pub run: RunId,
-    /// A hash of what is to be run: masters that were told something else do not take part in it.
+    /// A hash of what is to be run: masters configured with a different run do not take part.
     pub command: u64,
     /// What has become of it.
     pub fate: IntentStatus,

@@ -110,7 +110,7 @@ pub struct ClusterState {
     clock_ms: u64,
     members: Vec<Member>,
     workers: BTreeMap<WorkerId, Worker>,
-    /// The run that was started last. A reader that looks at a run for long shares it: a change copies it then.
+    /// The run that was started last. Long-lived readers share it, and a change then copies it (copy-on-write).
     run: Option<Arc<Run>>,
     /// Runs that were started before it, newest first. Some may still be active.
     history: VecDeque<Arc<Run>>,

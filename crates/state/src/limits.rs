@@ -32,17 +32,17 @@ pub const FRAME_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// How long a leader waits for the last deltas of a run beyond the stop timeout before it ends the run without them.
 pub const LAST_DELTAS_WAIT: Duration = Duration::from_secs(15);
 
-/// How often workers that came later are taken into a run, at most, unless the configuration says otherwise.
+/// The default minimum interval at which late workers are added to a run.
 pub const REBALANCE_EVERY: Duration = Duration::from_secs(30);
 
-/// How far ahead the arrivals of slots change hands: long enough for all arbiters to hear of it, and more than the plan
-/// clocks of two workers differ.
+/// How far ahead the arrivals of slots are handed over: long enough for the change to reach all arbiters, and more than
+/// the plan clocks of two workers differ.
 pub const HANDOVER_AHEAD: Duration = Duration::from_millis(100);
 
-/// How long a silent worker stays part of its run unless the configuration says otherwise.
+/// How long a silent worker stays part of its run by default.
 pub const LOST_AFTER: Duration = Duration::from_secs(60);
 
-/// How far ahead of its first user a leader launches a run, so that every worker has heard of it at 0.
+/// How far ahead of its first user a leader launches a run, so that the launch reaches every worker by plan time 0.
 pub const LAUNCH_AHEAD: Duration = Duration::from_millis(200);
 
 /// Share of all slots below which evening out a load is not worth a move, as a divisor.
@@ -51,8 +51,8 @@ pub const REBALANCE_SLOTS_DIVISOR: u64 = 50;
 /// Requests with an idempotency key that are remembered at least so long.
 pub const REQUESTS_KEPT: Duration = Duration::from_secs(120);
 
-/// Requests with an idempotency key that are remembered however old they seem: the clocks of two leaders may differ by
-/// hours, and then a request of a moment ago looks old.
+/// Requests with an idempotency key that are remembered regardless of age: the clocks of two leaders may differ by
+/// hours, which makes a recent request appear old.
 pub const REQUESTS_KEPT_MIN: usize = 1_000;
 
 /// Requests with an idempotency key that are remembered at most.
@@ -171,5 +171,5 @@ pub const SCHEDULES_MAX: usize = 200;
 /// Occurrences that are kept of each schedule.
 pub const OCCURRENCES_KEPT_MAX: usize = 20;
 
-/// How long a run is exported after its end, so that its last figures are collected.
+/// How long a run is exported after its end, so that its final metrics are collected.
 pub const EXPORT_AFTER_END: Duration = Duration::from_secs(60);

@@ -58,7 +58,7 @@ impl Account {
 }
 
 impl LoadState {
-    /// Iterations that nobody has or had.
+    /// Iterations that are neither held nor used.
     fn free(&self, load: &ClassLoad) -> u64 {
         let spent = self.accounts.values().map(|account| account.used().saturating_add(account.held()));
         spent.fold(load.planned_iterations(), u64::saturating_sub)
@@ -99,8 +99,8 @@ impl Run {
         vec![Effect::UpdateRun(self.id)]
     }
 
-    /// Gives the users of departed participants to those that have their slots. Users with iterations of their own are not
-    /// replaced: nobody knows how many they have run.
+    /// Gives the users of departed participants to the new owners of their slots. Users with their own iteration count
+    /// are not replaced: how many iterations they have run is unknown.
     pub(super) fn replace_homes(&mut self) -> Option<Effect> {
         let mut has_changed = false;
         for load in 0..self.extension.loads.len() {

@@ -1,4 +1,4 @@
-//! The time that a run's figures are of.
+//! The time span that a run's statistics cover.
 
 use akrida_model::stats::endpoint::EndpointKind;
 use akrida_model::stats::metrics::builtin::{INTERRUPTED, SCHEDULE_LAG};
@@ -63,7 +63,7 @@ impl Run {
         plan_end_us.saturating_add(slowest_us).min(point.to_us).max(point.from_us)
     }
 
-    /// A run that has ended has no bundle that would say so. Stock Locust workers report no schedule lag.
+    /// Inferred, because a run that has ended no longer has its bundle. Stock Locust workers report no schedule lag.
     fn has_locust_users(&self) -> bool {
         let (spec, measured) = (self.spec(), &self.stats().total);
         std::path::Path::new(&*spec.scenario).extension().is_some_and(|extension| extension == "py")

@@ -23,7 +23,7 @@ pub struct Participant {
     /// Requests that it has counted itself up to its last delta that is merged.
     #[serde(default)]
     pub exchanges: u64,
-    /// The processes in which it runs users, if it has said so.
+    /// The number of processes in which it runs users, if it has reported that.
     #[serde(default)]
     pub processes: Option<u32>,
     /// The position of the participant whose place it has taken.
@@ -89,7 +89,7 @@ pub struct WorkerLoss {
     pub worker: WorkerId,
     /// Up to where the statistics of the run were when it was given up, in plan time.
     pub at_us: u64,
-    /// Up to where its own figures are in the statistics, in plan time. What it did after that is unknown.
+    /// The plan time up to which the statistics include its measurements. What it did after that is unknown.
     pub reported_until_us: u64,
     /// Why it was given up.
     pub reason: LossReason,

@@ -39,7 +39,7 @@ pub(super) fn place(spec: &RunSpec, candidates: &[Candidate<'_>]) -> Placement {
         if policy.requirements.is_some() && policy.queue.is_some() {
             return Placement { chosen: Err(describe_shortage(least, eligible.len(), &mismatches)), eligible };
         }
-        // It cannot wait for better ones. Those that are tried say exactly what they lack.
+        // The run cannot wait for better workers. Those that are tried report exactly what they lack.
         let may_try = |worker: &Worker| {
             worker.profile.has_tags(&policy.select_tags) && worker.unavailability != Some(Unavailability::Draining)
         };

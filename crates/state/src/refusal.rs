@@ -117,7 +117,8 @@ pub enum Refusal {
         /// Its name.
         worker: WorkerId,
     },
-    /// Workers are connected, and none has all tags that the run selects by. Never in the log: only who leads says so.
+    /// Workers are connected, but none has all the tags that the run selects by. Never in the log: only the leader
+    /// returns it.
     #[error("no connected worker has the requested tags: {tags} ({connected} connected)")]
     NoWorkerHasTags {
         tags: String,
@@ -211,7 +212,7 @@ pub enum Refusal {
     /// The limit of schedules is reached.
     #[error("a cluster has at most {} schedules; delete one first", limits::SCHEDULES_MAX)]
     TooManySchedules,
-    /// The schedule has changed since the leader looked at it.
+    /// The schedule has changed since the leader read it.
     #[error("the occurrence is settled already")]
     OccurrenceIsSettled,
 }

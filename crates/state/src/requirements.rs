@@ -73,7 +73,7 @@ impl WorkerPolicy {
         self.find_mismatch(worker).is_none()
     }
 
-    /// A worker of 0.2.0 does not say what it supports, and is tried.
+    /// A 0.2.0 worker does not report what it supports, so it is tried.
     pub(super) fn find_mismatch(&self, worker: &Worker) -> Option<Mismatch> {
         if !worker.profile.has_tags(&self.select_tags) {
             return Some(Mismatch::Tags);

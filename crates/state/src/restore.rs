@@ -9,9 +9,9 @@ use crate::run::RunPhase;
 use crate::worker::LossReason;
 
 impl ClusterState {
-    /// What a new cluster of one master begins with: all runs are kept, and the active ones have ended. Their workers
-    /// count as lost: what they have measured since is known to nobody, and they hold statistics that do not follow
-    /// what is known here.
+    /// Turns the state into that of a new single-master cluster: all runs are kept, and active ones are ended. Their
+    /// workers count as lost: what they have measured since is unknown, and the statistics that they hold do not
+    /// continue from this state.
     pub fn begin_anew(&mut self, founder: Member, now_unix_ms: u64) {
         self.schedules.values_mut().for_each(|schedule| schedule.restored_unix_ms = Some(now_unix_ms));
         self.members = vec![founder];
@@ -28,7 +28,7 @@ impl ClusterState {
         let time_ms = self.time_ms;
         for run in self.open_runs_mut(|run| run.phase() != RunPhase::Ended) {
             let missing: Vec<WorkerId> = run.live().map(|(_, participant)| participant.worker.clone()).collect();
-            // There is nobody to tell.
+            // No worker is left to receive the effects.
             let _ = run.end(time_ms, &missing);
         }
         self.abandon_hooks();

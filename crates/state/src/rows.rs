@@ -53,7 +53,7 @@ impl FeederRows {
         self.leases.close(worker, unused)
     }
 
-    /// A worker is gone: what it had is burnt, and what it was told is forgotten.
+    /// A worker is lost: its leased rows are discarded, along with the responses cached for it.
     pub(super) fn lose(&mut self, worker: &WorkerId) {
         self.answers.remove(worker);
         self.leases.lost(worker);

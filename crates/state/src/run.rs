@@ -148,7 +148,7 @@ pub enum RunPhase {
     Preparing,
     /// Load is generated.
     Active,
-    /// Users were told to stop; the last deltas are awaited.
+    /// Users were ordered to stop; the last deltas are awaited.
     Stopping,
     /// All deltas are merged, or given up by name.
     Ended,
@@ -222,7 +222,7 @@ impl Run {
         self.participants.find(worker, incarnation)
     }
 
-    /// Who has which slots; nobody any once it has ended.
+    /// The slot assignment; empty once the run has ended.
     #[must_use]
     pub fn slots(&self) -> &Slots {
         &self.slots
@@ -252,8 +252,8 @@ impl Run {
         self.edited_at_us
     }
 
-    /// When its statistics are reset by themselves, in plan time, as it looks at an instant: after the warm-up, or
-    /// when all users are spawned, or both. `None` if they do not, or have done so.
+    /// The plan time at which the statistics are reset automatically, as known at `at_us`: after the warm-up, when all
+    /// users are spawned, or the later of both. `None` if there is no such reset, or it has happened.
     #[must_use]
     pub fn fresh_start_us(&self, at_us: u64) -> Option<u64> {
         if self.stats.segment != self.early_segment {
@@ -317,8 +317,8 @@ impl Run {
         self.extension.row_sharing.as_ref().map_or(0, |sharing| sharing.stranded_rows)
     }
 
-    /// Arrivals of an open model that were due since the start of the statistics. With even gaps the plan says how many
-    /// that are; those of a Poisson process are counted as they come.
+    /// Arrivals of an open model that were due since the start of the statistics. With even gaps the plan determines
+    /// their number; those of a Poisson process are counted as they come.
     #[must_use]
     pub fn arrivals_due(&self) -> u64 {
         match self.spec.plan.distribution() {
@@ -328,9 +328,9 @@ impl Run {
         }
     }
 
-    /// What was served was due, too, although the plan may not have it: workers hear of a stop a moment after it, and cut the
-    /// statistics for a reset one after the other. So after a reset, only arrivals that all of them count there can be
-    /// missed.
+    /// An arrival that was served also counts as due, even if the plan does not contain it: workers receive a stop
+    /// slightly late, and do not all reset their statistics at the same instant. So after a reset, only arrivals that
+    /// all workers count in the new segment can be missed.
     fn planned_arrivals(&self) -> u64 {
         let RunStats { segment, since_us, until_us, .. } = self.stats;
         let apart_us = if segment == 0 { 0 } else { limits::HANDOVER_AHEAD.as_micros() as u64 };
@@ -339,8 +339,8 @@ impl Run {
         planned.max(counted.started.saturating_add(counted.dropped))
     }
 
-    /// Arrivals of an open model that were due and that nobody reported as started or dropped. While the run goes on,
-    /// those that wait for a user are not among them.
+    /// Arrivals of an open model that were due and that no worker reported as started or dropped. Until the run ends,
+    /// this excludes those that wait for a user.
     #[must_use]
     pub fn missed_arrivals(&self) -> u64 {
         let arrivals = self.stats.total.arrivals();
@@ -462,7 +462,7 @@ impl Run {
         feeder.is_some_and(|feeder| feeder.ends_with_last_row)
     }
 
-    /// Rows of `unique` feeders that went with lost workers: nobody knows whether they were used.
+    /// Rows of `unique` feeders that were leased to lost workers: whether they were used is unknown.
     #[must_use]
     pub fn burnt_rows(&self) -> u64 {
         self.burnt_rows + self.rows.iter().flatten().map(|feeder| feeder.leases().burnt()).sum::<u64>()

@@ -103,7 +103,7 @@ impl Run {
         }
         let mut effects = vec![Effect::UpdateRun(self.id)];
         effects.extend(self.dismiss_joiners());
-        // There may have been nobody else.
+        // The joiners may have been the only participants.
         effects.extend(self.end_if_nobody_is_left(time_ms));
         effects
     }
@@ -160,7 +160,7 @@ impl Run {
 
     /// The last entry of a run: its result is final. What only a run that goes on needs is dropped.
     pub(super) fn end(&mut self, time_ms: u64, missing: &[WorkerId]) -> Vec<Effect> {
-        // Nobody is waited for any more.
+        // The run no longer waits for any worker.
         self.judge(self.stats.complete_s([]));
         self.watch.close();
         self.extension.search.iter_mut().for_each(Search::stop);

@@ -50,7 +50,7 @@ pub struct RunSpec {
     pub bundle: Option<Arc<Bundle>>,
     /// How it uses the workers.
     pub distribution: WorkerPolicy,
-    /// How late the generator may be until the figures are doubted.
+    /// How late the generator may be before the results are flagged as unreliable.
     #[serde(default)]
     pub validity: ValidityLimits,
     /// The capacity search that edits the plan. From version 4 on.
@@ -80,7 +80,7 @@ pub struct RunSpec {
     /// Its comparison with a baseline. From version 6 on.
     #[serde(default)]
     pub baseline: Option<BaselineSpec>,
-    /// Says which secrets of the run are stored in plain text.
+    /// Lists the secrets of the run that are stored in plain text.
     #[serde(default)]
     pub storage_warning: Option<Arc<str>>,
 }

@@ -43,7 +43,7 @@ impl Run {
             return Vec::new();
         };
         if is_out_of_rows {
-            // Arrivals that find no row are dropped, which says nothing about the target.
+            // Arrivals that find no row are dropped, which is not the target's fault.
             return self.stop(self.stats.until_us, StopReason::DataExhausted, 0);
         }
         let rules = if version >= RELEASE_0_3 { Rules::Current } else { Rules::Legacy };

@@ -1,8 +1,8 @@
 //! The slots of a run: who owns each, and who is to own it next.
 //!
-//! A slot moves in three steps, each an entry of the log: it gets a next owner; its owner says that no user of it is
-//! left; the next owner becomes its owner. Only an owner whose slot has no next owner may run its users, so no user
-//! exists twice. When an owner is dead, its slots pass at once.
+//! A slot moves in three steps, each an entry of the log: it gets a next owner; its owner reports that none of its
+//! users is left; the next owner becomes its owner. Only an owner whose slot has no next owner may run its users, so no
+//! user exists twice. When an owner is dead, its slots are reassigned at once.
 
 mod moves;
 
@@ -37,7 +37,8 @@ pub struct Slots {
 struct BySlot(Vec<u16>);
 
 impl Slots {
-    /// Deals all slots to participants that run nothing yet, for a plan with `users` users. Says whose slots changed.
+    /// Assigns all slots to participants that run nothing yet, for a plan with `users` users. Returns the participants
+    /// whose slots changed.
     pub(super) fn deal(&mut self, shares: &[Share], users: u64) -> Vec<usize> {
         let before: BTreeSet<u16> = self.owners.0.iter().copied().collect();
         (self.owners, self.next_owners) = (BySlot(vec![NOBODY; SLOTS]), BySlot::default());
@@ -102,15 +103,16 @@ impl Slots {
         owners.map(|(slot, owner)| (slot as u16, usize::from(*owner)))
     }
 
-    /// Users of a plan with `users` users that nobody runs or is about to run.
+    /// How many of a plan's `users` users no participant runs or is about to run.
     #[must_use]
     pub fn users_of_nobody(&self, users: u64) -> u64 {
         let nobodys = with_users(users).take(self.owners.0.len()).filter(|slot| self.holder(*slot) == NOBODY);
         nobodys.map(|slot| users_in(slot, users)).sum()
     }
 
-    /// A participant is dead, and so are its users: what was to be its own stays where it is, what it owned passes to its
-    /// next owners, and the rest to those who are left by their shares, or to nobody. Says whose slots changed.
+    /// Reassigns the slots of a dead participant, whose users are dead too. Moves to it are cancelled. Its slots go to
+    /// their next owners, and the rest to the remaining participants by share, or stay unassigned. Returns the
+    /// participants whose slots changed.
     pub(super) fn pass_on(&mut self, from: usize, shares: &[Share], users: u64) -> Vec<usize> {
         let from = from as u16;
         let mut concerned = BTreeSet::new();
@@ -139,7 +141,7 @@ impl Slots {
         self.note_changes(concerned)
     }
 
-    /// Begins moves. Says whose slots changed.
+    /// Begins moves. Returns the participants whose slots changed.
     pub(super) fn begin(&mut self, moves: &Moves) -> Vec<usize> {
         let mut concerned = BTreeSet::new();
         for &(slot, next_owner) in &moves.inherited {
@@ -153,8 +155,8 @@ impl Slots {
         self.note_changes(concerned)
     }
 
-    /// A participant that knows the distribution of this epoch has no users left in what it had to give up: that goes to
-    /// its next owners. Says whose slots changed; nobody's if the participant knows an older distribution.
+    /// Passes the slots that a participant had to give up as of `epoch`, and in which it has no users left, to their
+    /// next owners. Returns the participants whose slots changed; none if `epoch` is outdated.
     pub(super) fn release(&mut self, position: usize, epoch: u64) -> Vec<usize> {
         if epoch < self.changed(position) || !self.is_moving() {
             return Vec::new();

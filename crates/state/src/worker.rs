@@ -13,7 +13,7 @@ use crate::requirements::Support;
 pub struct Worker {
     /// Its current incarnation.
     pub incarnation: Incarnation,
-    /// What it says of itself.
+    /// The worker's self-description.
     pub profile: WorkerProfile,
     /// The last delta of its run that was applied.
     pub last_seq: Seq,
@@ -48,7 +48,7 @@ pub struct AvailabilityChange {
     pub unavailability: Option<Unavailability>,
 }
 
-/// What a worker says of itself.
+/// The description of itself that a worker sends when it registers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct WorkerProfile {
     pub tags: Vec<Arc<str>>,
@@ -94,11 +94,11 @@ impl WorkerProfile {
 /// Why a worker is no longer there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LossReason {
-    /// It said goodbye.
+    /// It deregistered.
     Goodbye,
-    /// It was not heard of for so long that its lease has surely ended.
+    /// It was silent for so long that its lease has certainly expired.
     Silence,
-    /// Nobody listens at its process any more, or a new incarnation of it has registered.
+    /// Its process no longer listens, or a new incarnation of it has registered.
     Died,
 }
 

@@ -11,13 +11,13 @@ pub struct WorkerView {
     /// Its name.
     pub worker: WorkerId,
     pub incarnation: Incarnation,
-    /// What it says of itself.
+    /// The worker's self-description.
     pub profile: WorkerProfile,
     /// Where it stands.
     pub state: WorkerState,
-    /// Milliseconds since this leader heard of it; `None` if it never has.
+    /// Milliseconds since this leader last received a message from it; `None` if it never has.
     pub heard_ms_ago: Option<u64>,
-    /// How it is, as it said last.
+    /// Its last reported health.
     pub vitals: Option<WorkerHealth>,
     /// How often it was lost in mid-run.
     pub losses: u32,

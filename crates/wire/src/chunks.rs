@@ -4,7 +4,7 @@ use akrida_model::chunks::ChunkHash;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
-/// A question or an answer, which are told apart by what they are.
+/// A request or a response; the content determines which.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunkMessage {
     /// The number of the question, as its asker gave it. The answer has the same.
@@ -24,6 +24,6 @@ pub enum ChunkContent {
     /// The answer: these are not here. After [`Self::Keep`] nothing is lacking once it is on disk; the chunk is if it
     /// is not taken.
     Lacking(Vec<ChunkHash>),
-    /// The answer: this is it. The peer that asked has to look whether it is.
+    /// Response: the chunk's content. The requester must verify it.
     Found(ByteBuf),
 }

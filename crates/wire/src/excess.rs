@@ -1,5 +1,6 @@
-//! Finds what is longer than anything that a worker says. Masters keep what workers say of themselves and measured in the
-//! replicated state, and show it on every page: a single one that says too much would fill the memory of all of them.
+//! Detects messages larger than any that a well-behaved worker sends. Masters keep workers' profiles and measurements
+//! in the replicated state and show them throughout the web UI, so a single oversized worker could exhaust the memory
+//! of all masters.
 
 use std::sync::Arc;
 
@@ -25,7 +26,7 @@ use crate::limits::{INTERVAL_WIDTH_MAX_S, USER_CLASSES_TOLD_MAX, WORKER_PROFILE_
 pub struct Excess(&'static str);
 
 impl FromWorker {
-    /// Whether a worker keeps to the bounds that it has itself. What is not looked at here is cut where it is kept.
+    /// Checks that a worker keeps to its own limits. Fields not checked here are truncated where they are stored.
     ///
     /// # Errors
     /// When it does not: it is none of ours.
@@ -77,7 +78,7 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
     )?;
     let has_short_reasons = omissions.0.values().all(|row| fits(&row.unsent_reason, limits::ERROR_TEXT_CHARS_MAX));
     holds(has_short_reasons && errors.keys().all(is_short_error), "the text of a failure")?;
-    // The leader says on which worker an exception happened.
+    // It is the leader that records on which worker an exception occurred.
     let is_short = exceptions.iter().all(|(key, count)| is_short_exception(key) && count.nodes.is_empty());
     holds(is_short, "an exception")?;
     let is_kind = |kind: &Arc<str>| fits(kind, limits::ERROR_TEXT_CHARS_MAX);
@@ -97,7 +98,8 @@ fn is_short_exception(key: &ExceptionKey) -> bool {
     fits(&key.message, limits::ERROR_TEXT_CHARS_MAX) && fits(&key.traceback, limits::TRACEBACK_CHARS_MAX)
 }
 
-/// Whether a text may have so many characters and an ellipsis. Told by its length alone: there are thousands a second.
+/// Whether `text` could be `chars_max` characters and an ellipsis. Checks only the byte length: this runs thousands of
+/// times a second.
 fn fits(text: &str, chars_max: usize) -> bool {
     text.len() <= bytes_max(chars_max)
 }

@@ -4,8 +4,8 @@
 //! length of the body, u32 big endian | kind u8 | version u8 | CRC-32 of kind, version and body, u32 big endian | body
 //! ```
 //!
-//! The body is msgpack ([`super::body`]), except that of [`FrameKind::Raft`] and [`FrameKind::Bootstrap`], which is
-//! whatever the sender says, and that of a ping and a pong, which is empty.
+//! The body is msgpack ([`super::body`]), except for [`FrameKind::Raft`] and [`FrameKind::Bootstrap`], where it is
+//! opaque, and for a ping and a pong, where it is empty.
 
 use akrida_state::limits;
 use bytes::{Buf, Bytes, BytesMut};

@@ -4,12 +4,12 @@
 //!
 //! - [`frame`]: how they are cut out of a stream of bytes
 //! - [`body`]: how a message becomes the bytes of a frame
-//! - [`handshake`]: who may speak at all
+//! - [`handshake`]: who may connect
 //! - [`packed_delta`]: a delta whose endpoints stay serialized
 //! - [`chunks`]: what is asked about chunks of files
 //! - [`master_side`]: between the host of master-side code, the leader and workers
 //! - [`hooks`]: about setup and teardown
-//! - [`excess`]: what is more than a worker says
+//! - [`excess`]: detects oversized worker messages
 //! - [`refused`]: who was rejected
 
 pub mod body;
@@ -54,7 +54,8 @@ pub enum Leadership {
     },
 }
 
-/// Where a master is, as every master announces it to every worker: those that were added may be in nobody's file.
+/// A master's address, as every master announces it to every worker: masters added later may not be in any
+/// configuration file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MasterEndpoint {
     pub name: Arc<str>,
@@ -64,7 +65,7 @@ pub struct MasterEndpoint {
     pub port: u16,
 }
 
-/// What a master tells a worker.
+/// A message from a master to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ToWorker {
     /// The worker is registered; deltas up to this one are safe, the ones after it are to be sent again.
@@ -75,11 +76,11 @@ pub enum ToWorker {
         lease_ms: Option<u64>,
         /// How often to send a heartbeat.
         heartbeat_ms: u64,
-        /// The greeting's own `greeted_us`: it tells the answer from one that has waited on its way since before.
+        /// Echoes the greeting's `greeted_us`, to distinguish this response from a delayed one to an earlier greeting.
         #[serde(default)]
         greeted_us: u64,
     },
-    /// Get ready for a run, or go on with it. Said again until the worker says [`FromWorker::Ready`].
+    /// Prepare for a run, or continue it. Resent until the worker sends [`FromWorker::Ready`].
     Begin(Box<Assignment>),
     /// The run starts, or has started.
     Launch {
@@ -87,8 +88,8 @@ pub enum ToWorker {
         /// Plan time when this was sent; negative before its start.
         plan_us: i64,
     },
-    /// The slots that the worker owns from now on. It stops the users of those that it no longer owns, says
-    /// [`FromWorker::Released`] when none of them is left, and starts those of new ones. Said again until then.
+    /// The slots that the worker owns from now on. It stops the users of slots that it no longer owns, sends
+    /// [`FromWorker::Released`] when none of them is left, and starts the users of new slots. Resent until then.
     Slots {
         run: RunId,
         /// The number of this distribution of the slots; a lower one than the last is out of date.
@@ -110,11 +111,11 @@ pub enum ToWorker {
         /// What may be dropped.
         seq: Seq,
     },
-    /// A heartbeat was heard by a leader.
+    /// A leader's response to a heartbeat.
     HeartbeatHeard {
         /// The heartbeat's own `sent_us`.
         sent_us: u64,
-        /// Plan time of the run under load, when the heartbeat was heard.
+        /// Plan time of the run under load, when the heartbeat was received.
         plan: Option<PlanTime>,
     },
     /// Rows of a `unique` feeder; none when no row is left.
@@ -131,7 +132,8 @@ pub enum ToWorker {
     RowReply { run: RunId, reply: RowReply },
     /// The run is over for this worker, or was never its: stop all users and forget it.
     Leave { run: RunId },
-    /// The masters end because their run is over: the worker ends too, gracefully. Said again until it is gone.
+    /// The masters are shutting down because their run is over, so the worker shuts down gracefully too. Resent until
+    /// it is gone.
     Quit,
     /// The worker is not wanted now, and why: it forgets the run that it is in, and greets the leader again later.
     NotNow {
@@ -143,8 +145,8 @@ pub enum ToWorker {
         /// For the worker's log.
         reason: Arc<str>,
     },
-    /// A drill: the worker's process ends at once and without a word, as if it had been killed. One that nobody would start
-    /// again stays.
+    /// A drill: the worker's process exits at once and without notice, as if it had been killed. A worker that would
+    /// not be restarted keeps running.
     Die,
     /// About the setup, a refresh or the teardown of a run.
     Hook(HookMessage),
@@ -172,7 +174,7 @@ pub struct IntervalWidth {
     pub from_s: u64,
 }
 
-/// What a worker tells a master. Who says it, and in which incarnation, is known from the link.
+/// A message from a worker to a master. The link identifies the sender and its incarnation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromWorker {
     /// The first message to a leader.
@@ -181,7 +183,7 @@ pub enum FromWorker {
     Ready { run: RunId },
     /// The worker cannot take part in a run.
     CannotRun { run: RunId, reason: Arc<str> },
-    /// The worker lives. Answered by [`ToWorker::HeartbeatHeard`].
+    /// The worker is alive. Answered by [`ToWorker::HeartbeatHeard`].
     Heartbeat {
         /// The worker's own monotonic clock.
         sent_us: u64,
@@ -197,15 +199,15 @@ pub enum FromWorker {
     },
     /// A sealed delta.
     Delta(Box<Delta>),
-    /// The run cannot go on here and should stop everywhere. Said again while the plan goes on. If it is
-    /// [`StopReason::Quit`], its users have ended by themselves: it stops when those of all workers have.
+    /// The run cannot continue here and should stop everywhere. Resent while the plan continues. With
+    /// [`StopReason::Quit`], this worker's users have ended on their own: the run stops when those of all workers have.
     StopRun {
         run: RunId,
         /// Since when, in plan time.
         at_us: u64,
         reason: StopReason,
     },
-    /// More rows of a `unique` feeder. Said again, with the same number, until it is answered.
+    /// Requests more rows of a `unique` feeder. Resent, with the same number, until it is answered.
     LeaseRows {
         run: RunId,
         /// Which feeder, in the order of the scenario.
@@ -226,7 +228,7 @@ pub enum FromWorker {
     },
     /// Leases and returns rows, in a run with [`Assignment::shares_rows`]. Repeated until it is answered.
     ExchangeRows { run: RunId, request: Box<RowExchange> },
-    /// The last lines of the worker's log, oldest first, to be shown by masters. Said again to a new leader.
+    /// The last lines of the worker's log, oldest first, for masters to show. Resent to a new leader.
     Log { lines: Vec<Arc<str>> },
     /// The worker leaves gracefully: its users are stopped and its last delta is safe.
     Goodbye,
@@ -252,7 +254,7 @@ pub enum FromWorker {
     PackedDelta(PackedDelta),
 }
 
-/// What a worker tells a leader first.
+/// A worker's first message to a leader.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Greeting {
     pub profile: WorkerProfile,

@@ -35,7 +35,7 @@ pub struct FromHost {
 /// A request of a host. One of an epoch that the sender does not own is rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HostRequest {
-    /// Asks for the status. From the owner it is also the sign of life.
+    /// Requests the status. From the owner it also signals liveness.
     Heartbeat,
     /// Asks to own the next epoch. Granted if the run has no host, and this is still the last epoch.
     Claim {

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use crate::limits;
 
-/// Callers that were refused, by who they are and why. Of further ones than [`limits::REFUSED_KINDS_MAX`] it is only told
-/// that there are some.
+/// Rejected callers, by identity and reason. Those beyond [`limits::REFUSED_KINDS_MAX`] are counted together.
 #[derive(Debug, Default)]
 pub struct RefusedCallers {
     known: BTreeMap<(Arc<str>, Arc<str>), Tally>,
@@ -15,7 +14,7 @@ pub struct RefusedCallers {
 
 #[derive(Clone, Copy, Debug)]
 struct Tally {
-    /// Since it was said last.
+    /// Rejections since the last report.
     unsaid: u64,
     said_at: Duration,
     /// Since it was first shown.
@@ -36,8 +35,8 @@ pub struct RefusedCaller {
 const OTHERS: &str = "other addresses";
 
 impl RefusedCallers {
-    /// Notes a caller that is refused `now`, the time since any instant. Gives how often that has happened since it was
-    /// said last, if it is to be said now.
+    /// Records a rejection at `now`, measured from any fixed instant. If a report is due, returns the number of
+    /// rejections since the last one.
     pub fn note(&mut self, caller: &str, reason: &str, now: Duration) -> Option<u64> {
         let mut key = (Arc::from(caller), Arc::from(reason));
         if !self.known.contains_key(&key) && self.known.len() >= limits::REFUSED_KINDS_MAX {

@@ -76,7 +76,7 @@ fn decide(intended: Option<&IntendedRun>, took_part: bool, present: Present, is_
     if is_due { IntentStep::Record(present) } else { IntentStep::Idle }
 }
 
-/// Masters that were told to start another run, or none, take no part even if they are connected.
+/// Masters configured to autostart a different run, or none, do not take part even if they are connected.
 fn find_autostarting(command: u64, connected: &[PeerHello]) -> Present {
     let told = connected.iter().filter(|master| master.command == Some(command));
     told.map(|master| (Arc::clone(&master.name), master.incarnation)).collect()

@@ -1,4 +1,4 @@
-//! Starts the run that masters were told to start by themselves: once, however many were told so and whichever leads.
+//! Starts the autostart run exactly once, however many masters are configured with it and whichever is leader.
 //!
 //! Each such master polls two state machines with an [`Observation`]:
 //!
@@ -20,7 +20,7 @@ pub use starter::{StartOutcome, StartStep, Starter, may_retry};
 pub struct Observation {
     leads: bool,
     intended: Option<IntendedRun>,
-    /// Workers that this leader has heard. Those that a crash left behind in the state do not count.
+    /// Workers that have contacted this leader. Stale entries that a crash left in the state do not count.
     workers: usize,
 }
 

@@ -13,7 +13,7 @@ use crate::limits::CHUNKS_AT_ONCE;
 #[derive(Debug)]
 pub struct Gathering {
     waiting: VecDeque<ChunkHash>,
-    /// Chunks that are looked for, with the masters that have not been asked yet.
+    /// Chunks being searched for, each with the masters that have not been asked yet.
     due: VecDeque<(ChunkHash, VecDeque<Arc<str>>)>,
     in_flight: usize,
 }
@@ -32,7 +32,7 @@ pub struct Fetch {
 pub struct Unobtainable;
 
 impl Gathering {
-    /// Begins to look for these chunks.
+    /// Starts searching for the `missing` chunks.
     #[must_use]
     pub fn new(missing: Vec<ChunkHash>) -> Self {
         Self { waiting: missing.into(), due: VecDeque::new(), in_flight: 0 }

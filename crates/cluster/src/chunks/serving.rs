@@ -20,7 +20,7 @@ pub trait ChunkDisk {
     fn store(&mut self, chunk: ChunkHash, content: &[u8]) -> bool;
 }
 
-/// The answer to a request; `None` if the disk cannot tell, or if it is no request.
+/// The response to a request; `None` on a disk error, or if the message is not a request.
 pub fn answer(request: ChunkContent, disk: &mut impl ChunkDisk) -> Option<ChunkContent> {
     match request {
         ChunkContent::Give(chunk) => Some(match disk.read(chunk).ok()? {

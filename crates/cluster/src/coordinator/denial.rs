@@ -1,15 +1,16 @@
-//! A worker that says it is not in a run of which it has reported figures.
+//! Handles a worker that claims not to be in a run for which it has reported statistics.
 //!
-//! That proves nothing: the message may have been sent before the run, to this master in an earlier term, and have been
-//! held up by the network while the worker began under another leader. So it counts as not heard. A worker that is in the
-//! run says so next; one that is not cannot go on where it was, and is given up for its silence, after its lease.
+//! The claim proves nothing: the message may have been sent to this master in an earlier term, before the run, and
+//! delayed by the network while the worker started under another leader. So it is ignored. A worker that is in the run
+//! reports that in its next message. One that is not cannot resume, and is declared lost for silence after its lease
+//! expires.
 
 use akrida_model::ids::{Incarnation, Seq, WorkerId};
 use akrida_wire::{FromWorker, Greeting};
 
 use super::At;
 
-/// Whether a message says that.
+/// Whether `message` makes that claim.
 pub(super) fn denies_its_run(worker: &WorkerId, incarnation: Incarnation, message: &FromWorker, at: At<'_>) -> bool {
     let (FromWorker::Hello(Greeting { running, .. }) | FromWorker::Heartbeat { running, .. }) = message else {
         return false;

@@ -70,8 +70,8 @@ impl Coordinator {
         is_due
     }
 
-    /// A leader that stalled has heard nobody meanwhile, and that is no silence of the workers. Like a new leader it
-    /// gives them the time to find it.
+    /// A stalled leader receives nothing, which must not count as silence of the workers. Like a new leader, it gives
+    /// them time to reach it.
     fn excuse_own_pause(&mut self, at: At<'_>) {
         let before_us = std::mem::replace(&mut self.ticked_us, at.now.mono_us);
         if !is_over(before_us, self.settings.lost_after / 2, at) {
@@ -82,7 +82,7 @@ impl Coordinator {
         for run in at.runs() {
             let control = self.control(run.id(), at);
             control.preparing_since_us = at.now.mono_us;
-            // Users may have stopped meanwhile, so the run has to say that there was something.
+            // Users may have stopped meanwhile, so the run must record the interruption.
             control.took_over |= gives_leases && run.was_launched();
         }
         self.sessions.values_mut().for_each(|session| session.await_again(at.now));
@@ -111,7 +111,7 @@ impl Coordinator {
         for (id, worker) in at.state.workers().filter(|(_, worker)| worker.is_present) {
             let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation);
             let heard_us = session.map_or(self.led_us, |session| session.heard_us);
-            // Outside of a run nobody is harmed by it, and the next one must not wait for who is long gone.
+            // Losing a worker outside a run is harmless, and the next run must not wait for one that is long gone.
             let is_soon = self.is_awaited(id, worker) && occupancy.is_free(id, worker);
             let lost_after = self.settings.lost_after;
             let wait = if is_soon { lost_after.min(limits::AWAITED_WORKERS_WAIT) } else { lost_after };
@@ -210,7 +210,7 @@ impl Coordinator {
         Some(PlanTime { run: id, plan_us })
     }
 
-    /// Takes slots from workers that have said that they gave them up.
+    /// Takes slots from workers that have reported releasing them.
     pub(super) fn release_slots(&mut self, run: &Run) -> Vec<Output> {
         if !run.slots().is_moving() {
             return Vec::new();
@@ -241,7 +241,7 @@ impl Coordinator {
         self.propose(Command::Rebalance { run: run.id() })
     }
 
-    /// Says again what workers have not confirmed.
+    /// Resends what workers have not confirmed.
     fn remind(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let there = run.participants().iter().enumerate().filter(|(_, participant)| participant.is_in());
         there.flat_map(|(position, _)| self.remind_of_run(run, position, at)).collect()

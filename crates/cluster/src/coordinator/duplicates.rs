@@ -13,10 +13,9 @@ pub(super) struct DuplicateWorker {
 }
 
 impl Coordinator {
-    /// The answer to an incarnation of a worker while another one is there: its link is up, and it was heard within two
-    /// heartbeats. A new leader gives the incarnation that is registered as much time to be heard of. A process that
-    /// starts again after its process was killed finds the link of its previous incarnation ended, and is admitted at
-    /// once.
+    /// Rejects an incarnation of a worker while another one is live: its link is up and it sent a message within two
+    /// heartbeats. A new leader gives the registered incarnation the same time to make contact. A process restarted
+    /// after a kill finds its predecessor's link closed, and is admitted at once.
     pub(super) fn turn_away_rival(
         &mut self,
         worker: &WorkerId,

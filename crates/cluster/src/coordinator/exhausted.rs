@@ -1,4 +1,4 @@
-//! Ends a run that has nothing left to do. Workers say again and again that they have not, so a new leader learns it as well.
+//! Ends a run that has nothing left to do. Workers report that repeatedly, so a new leader learns it too.
 
 use akrida_model::ids::WorkerId;
 use akrida_model::stop_reason::StopReason;

@@ -1,4 +1,4 @@
-//! Tells a worker where it stands. All of it is derived from the state, so that it can be repeated at any time.
+//! Synchronizes a worker with the cluster. Every message is derived from the state, so it can be resent at any time.
 
 use akrida_model::assignment::{Assignment, ProcessNumbers};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
@@ -62,7 +62,7 @@ impl Coordinator {
         self.propose(Command::RegisterWorker { worker: worker.clone(), incarnation, profile })
     }
 
-    /// Tells a registered worker what is safe and what it is to do.
+    /// Sends a registered worker which of its deltas are safe and what it must do.
     pub(super) fn greet(&mut self, worker: &WorkerId, at: At<'_>) -> Vec<Output> {
         let mut outputs = vec![self.welcome(worker, at)];
         outputs.extend(self.sync(worker, at));
@@ -100,8 +100,8 @@ impl Coordinator {
         outputs
     }
 
-    /// Has a worker that is ready generate load. It hears of its slots before, so that it begins with none that were dealt
-    /// to others meanwhile.
+    /// Makes a ready worker generate load. Its slots are sent first, so that it does not start with any that were
+    /// reassigned meanwhile.
     pub(super) fn set_off(&mut self, worker: &WorkerId, run: &Run, position: usize, at: At<'_>) -> Vec<Output> {
         let mut outputs = vec![self.slots(worker, run, position, at), self.update(worker, run, at)];
         outputs.extend(self.launch(worker, run, at));
@@ -112,7 +112,7 @@ impl Coordinator {
     pub(super) fn begin(&mut self, worker: &WorkerId, run: &Run, position: usize, at: At<'_>) -> Vec<Output> {
         let (settings, mut has_bundle) = (&run.spec().settings, false);
         if let Some(session) = self.sessions.get_mut(worker) {
-            // A restarted process that has said hello would keep its predecessor's position when it gets its own.
+            // A restarted process that has sent `Hello` would keep its predecessor's position when it gets its own.
             if session.incarnation != run.participants()[position].incarnation {
                 return Vec::new();
             }
@@ -131,7 +131,7 @@ impl Coordinator {
         }
     }
 
-    /// Has a worker generate load, unless it says that it does. Nothing as long as plan time is not known.
+    /// Makes a worker generate load, unless it reports that it already does. Sends nothing while plan time is unknown.
     pub(super) fn launch(&mut self, worker: &WorkerId, run: &Run, at: At<'_>) -> Vec<Output> {
         let Some(launch) = self.launch_message(worker, run, at) else { return Vec::new() };
         self.send_values(worker, run, at).into_iter().chain([launch]).collect()
@@ -201,8 +201,8 @@ impl Coordinator {
     }
 }
 
-/// Whether a worker's incarnation is rightly in a run: it takes part, or is done and only waits to hear that all of it
-/// is safe.
+/// Whether a worker's incarnation belongs in a run: it takes part, or has finished and only awaits its last
+/// acknowledgement.
 pub(super) fn belongs(worker: &WorkerId, incarnation: Incarnation, id: RunId, at: At<'_>) -> bool {
     let participant = at.run(id).and_then(|run| run.participant(worker, incarnation));
     participant.is_some_and(|(_, known)| known.is_held())
@@ -233,7 +233,7 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
     }
 }
 
-/// A worker of 0.2.0 does not tell its processes, and assumes that all workers have equally many.
+/// A 0.2.0 worker does not report its process count, and assumes that all workers have the same count.
 fn number_processes(run: &Run, position: usize) -> Option<ProcessNumbers> {
     let (participants, is_segmented) = (run.participants(), run.spec().is_segmented());
     let size = |one: &Participant| if is_segmented { Some(1) } else { one.processes };

@@ -82,7 +82,7 @@ impl Coordinator {
                     at_us,
                 })
             }
-            // A silent candidate is either heard or lost in the end.
+            // A silent candidate eventually either responds or is declared lost.
             None if hook == Hook::Teardown && candidates.is_empty() && has_waited => HookChange::SkipTeardown,
             None => return Vec::new(),
         };

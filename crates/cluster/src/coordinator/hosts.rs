@@ -80,7 +80,7 @@ impl Coordinator {
             return Vec::new();
         }
         let Some((run, side)) = hosted(id, at) else {
-            // The next run may have started before the host has heard that its last action is applied.
+            // The next run may have started before the host has learned that its last action was applied.
             let archived = at.state.find_run(id).and_then(|run| Some((run, run.master_side()?)));
             return vec![match archived.filter(|(_, side)| side.finished.is_some()) {
                 Some((run, side)) => self.status_for(host, run, side, at),
@@ -104,7 +104,7 @@ impl Coordinator {
                 let message = ToWorker::MasterSide { run: id, epoch, segment };
                 participant.map(|to| Output::SendTo(to.worker.clone(), to.incarnation, message)).into_iter().collect()
             }
-            // The answer to its next heartbeat tells it who the owner is.
+            // The response to the host's next heartbeat names the owner.
             HostRequest::Act { .. } | HostRequest::Relay { .. } => Vec::new(),
         }
     }
@@ -138,7 +138,7 @@ impl Coordinator {
         self.propose(Command::HostAct { run: id, epoch, seq, at_us, action })
     }
 
-    /// Declares the host lost, or stops a run that nobody hosts, when that is due.
+    /// Declares the host lost, or stops a run that has no host, once the timeout has passed.
     pub(super) fn watch_host(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let Some(side) = run.master_side().filter(|side| side.finished.is_none()) else { return Vec::new() };
         let (id, epoch) = (run.id(), side.epoch);
@@ -209,7 +209,7 @@ impl Coordinator {
         Output::SendToHost(host, ToHost::Status(Box::new(status)))
     }
 
-    /// Under load the state answers this, so that a change of leader does not make workers look unready.
+    /// Under load this is read from the state, so that a leader change does not make workers appear unready.
     fn has_prepared(&self, run: &Run, participant: &Participant) -> bool {
         (run.was_launched() && participant.is_live())
             || self.sessions.get(&participant.worker).is_some_and(|session| session.is_ready(run.id()))

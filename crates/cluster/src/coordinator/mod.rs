@@ -1,7 +1,7 @@
-//! The leader's decisions: what to propose, what to tell the workers.
+//! The leader's decisions: what to propose and what to send to workers.
 //!
-//! All that must survive is in the replicated state; what a leader keeps beside it can be had again. Messages and
-//! proposals may be lost: whatever is due is derived from the state and said again until it is confirmed.
+//! Everything that must survive is in the replicated state; the leader's local state can be rebuilt. Messages and
+//! proposals may be lost: whatever is due is derived from the state and resent until it is confirmed.
 
 mod availability;
 mod batch;
@@ -61,7 +61,7 @@ pub struct Coordinator {
     settings: Settings,
     /// When it became leader, or went on after it had stalled, by its monotonic clock.
     led_us: u64,
-    /// When it looked at the clock last.
+    /// Time of the last tick.
     ticked_us: u64,
     /// When it last checked the timers of all workers.
     swept_us: u64,
@@ -130,7 +130,7 @@ pub struct Now {
 /// What happens to a leader.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// A worker said something.
+    /// A message from a worker.
     Message { worker: WorkerId, incarnation: Incarnation, message: FromWorker },
     /// A host of master-side code has sent a request.
     Host(FromHost),
@@ -155,7 +155,7 @@ pub enum Input {
         /// What came of it.
         applied: Applied,
     },
-    /// A proposal of this leader was lost, or nobody heard of it for so long that it counts as lost.
+    /// A proposal of this leader was lost, or has timed out and counts as lost.
     Dropped {
         /// What was proposed.
         command: Command,
@@ -188,7 +188,7 @@ pub enum OperatorCommand {
     Cancel(RunId),
     /// Keep this scenario for runs that bring none.
     SetScenario(Arc<Bundle>),
-    /// Change what people say of a run, also of one of the past.
+    /// Change the description of a run, including a past run.
     Describe(RunId, RunDescription),
     /// Let a worker come back that was lost too often.
     Readmit(WorkerId),
@@ -200,9 +200,9 @@ pub enum OperatorCommand {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     Propose(Command),
-    /// Tell a worker something, in the incarnation that this leader speaks with: see [`Coordinator::incarnation_of`].
+    /// Send a message to a worker's current incarnation: see [`Coordinator::incarnation_of`].
     Send(WorkerId, ToWorker),
-    /// Tell a certain incarnation of a worker something, and no other.
+    /// Send a message to one specific incarnation of a worker.
     SendTo(WorkerId, Incarnation, ToWorker),
     /// Send to a host of master-side code, the way its last request came.
     SendToHost(HostId, ToHost),
@@ -236,8 +236,8 @@ impl<'a> At<'a> {
 }
 
 impl Coordinator {
-    /// A master that has just become leader: its own first entry is applied to `state`. Whatever leaders before it were
-    /// about to do is derived again. The clocks that count silence start again: a change of leader looks like no loss.
+    /// The coordinator of a master that has just become leader: its own first entry is applied to `state`. Pending work
+    /// of earlier leaders is derived again. Silence timers restart, so that a leader change is not mistaken for a loss.
     #[must_use]
     pub fn lead(settings: Settings, now: Now, state: &ClusterState) -> Self {
         let present = state.workers().filter(|(_, worker)| worker.is_present);
@@ -264,7 +264,7 @@ impl Coordinator {
             {
                 Vec::new()
             }
-            // Its slots are about to pass on: it must get no more time. It says again what matters.
+            // Its slots are about to be reassigned, so it must not get more time. It resends what matters.
             Input::Message { worker, incarnation, message } if self.is_being_lost(&worker, incarnation) => {
                 self.hears_of(&worker, incarnation, &message, now, state);
                 Vec::new()
@@ -297,8 +297,8 @@ impl Coordinator {
         self.sessions.get(worker).map(|session| session.incarnation)
     }
 
-    /// A worker's incarnation has said something that is taken later: it is not silent, unless that will count as not
-    /// heard.
+    /// Records contact from a worker's incarnation whose message is handled later, so that it does not count as silent.
+    /// A message that denies its run is ignored.
     pub fn hears_of(
         &mut self,
         worker: &WorkerId,

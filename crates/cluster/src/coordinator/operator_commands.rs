@@ -104,7 +104,7 @@ fn may_start(spec: &RunSpec, at: At<'_>) -> Result<(), Refusal> {
     }
 }
 
-/// The run of an order that names none. Of several, nobody knows which one is meant.
+/// The target of a command that names no run. With several active runs the command is ambiguous.
 fn only_active_run(state: &ClusterState) -> Result<&Run, Refusal> {
     let active: Vec<_> = state.active_runs().collect();
     match active[..] {

@@ -130,7 +130,7 @@ impl Overload {
 }
 
 impl Coordinator {
-    /// Samples the lag once a second, and tells the workers the width that follows.
+    /// Samples the lag once a second, and sends workers the resulting interval width.
     pub(super) fn control_overload(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let (now_us, plan_us) = (at.now.mono_us, self.plan_now_us(run.id(), at));
         let Some(RunControl { deltas: Deltas { overload, .. }, .. }) = self.runs.get_mut(&run.id()) else {
@@ -146,7 +146,7 @@ impl Coordinator {
         let Some(plan_us) = plan_us.filter(|_| may_widen) else {
             return Vec::new();
         };
-        // The median of those that send: a worker that is cut off, or catches up, says nothing about the leader.
+        // The median of workers that are sending: one that is cut off or catching up does not indicate leader overload.
         let silent_us = (limits::DELTAS_OVERDUE + overload.extra_width()).as_micros() as u64;
         let reported = run.live().filter_map(|(_, participant)| {
             let delta_us = self.sessions.get(&participant.worker)?.delta_us?;

@@ -47,7 +47,7 @@ impl Reading {
     }
 }
 
-/// What workers say about plan time, put together.
+/// What the replicated state records about a run's progress, for settling plan time.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ReportedTimes {
     /// How many take part.
@@ -80,7 +80,7 @@ impl PlanClock {
         if anchor.is_guess { Reading::Estimated(plan_us) } else { Reading::Confirmed(plan_us) }
     }
 
-    /// A worker says where it is. Returns whether that may have completed a majority.
+    /// Records a worker's plan time. Returns whether that may have completed a majority.
     pub(super) fn report(&mut self, worker: &WorkerId, run: RunId, plan_us: Option<u64>, now: Now) -> bool {
         let zero_us = plan_us.map(|plan_us| (now.mono_us as i64).saturating_sub_unsigned(plan_us));
         let is_ahead = |anchor: Anchor| {
@@ -101,8 +101,9 @@ impl PlanClock {
         self.run.is_none() || (self.confirmed().is_some() && self.reports.is_empty())
     }
 
-    /// Adopts the median of what workers report: once a majority has, or some have in `limits::PLAN_TIME_WAIT`. If all of
-    /// them wait for the launch, it is now. When nobody says anything, plan time goes on from the statistics.
+    /// Adopts the median of the workers' reports, once a majority has reported, or at least one has and
+    /// `limits::PLAN_TIME_WAIT` has passed. If all of them await the launch, the run launches now. Without reports,
+    /// plan time resumes from the statistics.
     ///
     /// A report that the network has held back makes the clock late, never early. So a majority can move it forward later.
     pub(super) fn settle(&mut self, known: ReportedTimes, now: Now) {

@@ -1,4 +1,4 @@
-//! Starts queued runs when their turn comes, and expires those that nobody waits for.
+//! Starts queued runs when their turn comes, and expires those that no client waits for.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -34,7 +34,7 @@ struct EntryTimers {
 impl QueueWatch {
     fn timers(&mut self, entry: &QueuedRun, at: At<'_>) -> &mut EntryTimers {
         self.entries.entry(entry.id).or_insert_with(|| {
-            // Only the wall clock tells how long it waited under earlier leaders.
+            // Only the wall clock covers the time it waited under earlier leaders.
             let waited_ms = at.now.unix_ms.saturating_sub(entry.queued_unix_ms);
             let wait_left = Duration::from_millis(entry.policy().max_wait_ms.saturating_sub(waited_ms));
             EntryTimers { seen_us: at.now.mono_us, wait_left, renewed_us: None, feasible_us: at.now.mono_us }
@@ -50,7 +50,7 @@ impl QueueWatch {
 }
 
 impl EntryTimers {
-    /// Silence before `led_us` does not count: nobody listened.
+    /// Silence before `led_us` does not count: this leader could not receive renewals yet.
     fn expiry(&self, entry: &QueuedRun, led_us: u64, at: At<'_>) -> Option<DequeueReason> {
         let heard_us = self.renewed_us.unwrap_or(self.seen_us).max(led_us);
         if Duration::from_micros(at.now.mono_us.saturating_sub(self.seen_us)) >= self.wait_left {
@@ -62,7 +62,7 @@ impl EntryTimers {
         }
     }
 
-    /// A run whose client is silent keeps its place but does not start: nobody might stop it.
+    /// A run whose client is silent keeps its place but does not start: there might be no client to stop it.
     fn is_wanted(&self, entry: &QueuedRun, at: At<'_>) -> bool {
         let is_recent = |renewed_us| !is_over(renewed_us, limits::QUEUE_RENEWAL_RECENT, at);
         entry.policy().is_detached || self.renewed_us.is_some_and(is_recent)

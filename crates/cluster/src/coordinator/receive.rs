@@ -134,7 +134,7 @@ impl Coordinator {
         at.run(run).map(|run| self.release_slots(run)).unwrap_or_default()
     }
 
-    /// Passes on what workers say that concerns the run that they are in.
+    /// Dispatches a worker's messages about the run that it is in.
     fn hear_of_run(
         &mut self,
         worker: &WorkerId,

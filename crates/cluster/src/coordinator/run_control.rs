@@ -21,7 +21,7 @@ pub(super) struct RunControl {
     pub(super) took_over: bool,
     /// Since when the participants get ready.
     pub(super) preparing_since_us: u64,
-    /// When loads were looked at last.
+    /// When worker loads were last checked for balance.
     pub(super) balanced_us: u64,
     /// When a worker last got rows of unique data, or found none left.
     pub(super) rows_moved_us: u64,

@@ -7,23 +7,23 @@ use akrida_wire::Running;
 
 use super::Now;
 
-/// A worker's incarnation, as this leader has heard of it. Instants are of the leader's monotonic clock.
+/// This leader's view of a worker's incarnation. Instants are on the leader's monotonic clock.
 #[derive(Clone, Debug)]
 pub(super) struct Session {
     pub(super) incarnation: Incarnation,
-    /// What it said of itself; `None` while it has not said hello to this leader.
+    /// `None` until the worker has sent `Hello` to this leader.
     pub(super) profile: Option<WorkerProfile>,
     pub(super) capabilities: Capabilities,
     /// When it turned to this leader, by its own clock.
     pub(super) greeted_us: u64,
     pub(super) heard_us: u64,
-    /// Whether anything was heard, or only waited for since `heard_us`.
+    /// Whether a message was received. If not, `heard_us` is when the wait began.
     pub(super) was_heard: bool,
     pub(super) is_linked: bool,
-    /// Whether its link has ended since it was last heard.
+    /// Whether its link has closed since its last message.
     pub(super) link_has_ended: bool,
     pub(super) vitals: Option<WorkerHealth>,
-    /// Where it is, as it said last.
+    /// The run that it last reported being in.
     pub(super) running: Option<Running>,
     /// The run that it is ready for.
     pub(super) ready: Option<RunId>,
@@ -46,7 +46,7 @@ pub(super) struct Session {
     pub(super) idle: Option<(RunId, u64)>,
 }
 
-/// A run that a worker was told to get ready for.
+/// A run that a worker was instructed to prepare for.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Preparation {
     pub(super) run: RunId,
@@ -55,7 +55,7 @@ pub(super) struct Preparation {
 }
 
 impl Session {
-    /// A worker that is to be there and has not said anything.
+    /// The session of a worker that is expected but has not sent anything.
     pub(super) fn awaited(incarnation: Incarnation, now: Now) -> Self {
         Self {
             incarnation,
@@ -83,7 +83,7 @@ impl Session {
         }
     }
 
-    /// A worker that has just said something.
+    /// The session of a worker that has just sent a message.
     pub(super) fn heard(incarnation: Incarnation, now: Now) -> Self {
         Self { was_heard: true, is_linked: true, ..Self::awaited(incarnation, now) }
     }
@@ -93,7 +93,7 @@ impl Session {
         self.link_has_ended = false;
     }
 
-    /// Whatever it was to say may have had nobody to hear it: its time begins again.
+    /// Restarts the worker's timeouts, because its messages may not have been received.
     pub(super) fn await_again(&mut self, now: Now) {
         (self.heard_us, self.was_heard) = (now.mono_us, false);
         if let Some(begun) = &mut self.begun {
@@ -101,7 +101,7 @@ impl Session {
         }
     }
 
-    /// It was told to get ready.
+    /// Records that the worker was instructed to prepare for `run`.
     pub(super) fn begin(&mut self, run: RunId, now: Now) {
         let first_us = self.begun.filter(|begun| begun.run == run).map_or(now.mono_us, |begun| begun.first_us);
         if self.begun.is_none_or(|begun| begun.run != run) {
@@ -133,7 +133,7 @@ impl Session {
         self.idle.filter(|(of, _)| *of == run).map(|(_, at_us)| at_us)
     }
 
-    /// It was told to forget what run it was in.
+    /// Records that the worker was instructed to leave its run.
     pub(super) fn leave(&mut self) {
         (self.ready, self.begun, self.confirmed, self.idle) = (None, None, None, None);
     }

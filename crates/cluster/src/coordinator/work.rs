@@ -29,7 +29,7 @@ impl Coordinator {
     fn merge_lag_us(&self, run: &Run, at: At<'_>) -> u64 {
         let Some(now_us) = self.plan_now_us(run.id(), at) else { return 0 };
         let stats = run.stats();
-        // Who has only just joined has nothing to tell yet.
+        // A worker that has just joined has no statistics yet.
         let told = run.live().filter_map(|(_, participant)| stats.workers.get(&participant.worker));
         let slowest_us = told.map(|worker| worker.until_s.saturating_mul(1_000_000)).min();
         now_us.saturating_sub(slowest_us.unwrap_or(stats.until_us))

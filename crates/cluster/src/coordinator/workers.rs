@@ -12,7 +12,7 @@ use akrida_state::worker_view::{WorkerState, WorkerView};
 use super::{At, Coordinator, Now};
 
 impl Coordinator {
-    /// All workers that are known, by name, with what this leader has heard of them.
+    /// All known workers, by name, with what they have reported to this leader.
     #[must_use]
     pub fn workers_view(&self, now: Now, state: &ClusterState) -> Vec<WorkerView> {
         let at = At { now, state };
@@ -41,7 +41,7 @@ impl Coordinator {
         state.workers().map(view).collect()
     }
 
-    /// The workers that are present and that this leader has heard.
+    /// The workers that are present and have contacted this leader.
     pub(crate) fn heard_workers<'a>(&'a self, state: &'a ClusterState) -> impl Iterator<Item = &'a WorkerProfile> {
         state.workers().filter_map(|(id, worker)| {
             let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation)?;
@@ -49,16 +49,16 @@ impl Coordinator {
         })
     }
 
-    /// Whether free workers that were there before this leader led may still be heard of. Until then nobody knows who could take
-    /// part in a run. One that goes on waits for nobody.
+    /// Whether free workers that registered under an earlier leader may still make contact. Until then the candidates
+    /// for a new run are unknown. An active run does not wait for them.
     #[must_use]
     pub fn awaits_workers(&self, state: &ClusterState) -> bool {
         let occupancy = LazyCell::new(|| state.occupancy());
         state.workers().any(|(id, worker)| self.is_awaited(id, worker) && occupancy.is_free(id, worker))
     }
 
-    /// Whether a worker counts as there, and has not found this leader. One that has, and was not heard since this leader
-    /// stalled, has until its next heartbeats.
+    /// Whether a worker is registered as present but has not found this leader. One that has found it, but has been
+    /// silent since this leader stalled, has until its next heartbeats.
     pub(super) fn is_awaited(&self, id: &WorkerId, worker: &Worker) -> bool {
         let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation);
         worker.is_present && session.is_some_and(|session| !session.was_heard && !session.is_linked)

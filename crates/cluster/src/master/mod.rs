@@ -1,11 +1,11 @@
 //! A master's copy of the replicated state, and its part as the leader.
 //!
-//! What the log, workers and people say comes in, with the time; what is to be done about it comes out as [`Action`]s. While
-//! this master leads, the [`Coordinator`] decides.
+//! The inputs are log events, worker messages and operator commands, with the time; the outputs are [`Action`]s. While
+//! this master is leader, the [`Coordinator`] decides.
 //!
 //! - `orders`: commands of operators, which may wait for plan time
 //! - `proposals`, `reads`: what waits for the log
-//! - `unconfirmed`: what only a leader may say that proves that it leads
+//! - `unconfirmed`: messages held back until leadership is confirmed
 
 mod orders;
 mod proposals;
@@ -80,13 +80,13 @@ enum Role {
 pub enum Action<A> {
     /// Propose a record to the log.
     Propose(ProposalId, Bytes),
-    /// Ask the log for proof that this master leads. [`Master::readable`] is told of it by this number.
+    /// Ask the log to confirm leadership. The confirmation is passed to [`Master::readable`] with this number.
     Read(u64),
-    /// Tell one incarnation of a worker something.
+    /// Send a message to one incarnation of a worker.
     Tell(WorkerId, Incarnation, ToWorker),
     /// Send to a host of master-side code.
     SendToHost(HostId, ToHost),
-    /// Tell all workers who leads, as [`Master::leadership`] has it.
+    /// Send [`Master::leadership`] to all workers.
     Announce,
     /// Sends a client the result of its request.
     Answer(A, CommandResult),
@@ -162,7 +162,7 @@ impl<A> Master<A> {
         }
     }
 
-    /// What workers are told of who leads.
+    /// The leadership status that is announced to workers.
     #[must_use]
     pub fn leadership(&self) -> Leadership {
         match &self.role {
@@ -278,7 +278,7 @@ impl<A> Master<A> {
         self.ask_for_proof(now);
     }
 
-    /// A worker's incarnation says something.
+    /// Handles a message from a worker's incarnation.
     pub fn hear(&mut self, worker: WorkerId, incarnation: Incarnation, message: FromWorker, now: Now) {
         let waits = self.gives_leases() && matches!(message, FromWorker::Hello(_));
         match &mut self.role {
@@ -349,7 +349,7 @@ impl<A> Master<A> {
         self.actions.extend(asker.map(|asker| Action::Answer(asker, outcome)));
     }
 
-    /// Gives the coordinator something to decide, and does what it says; nothing while this master does not lead.
+    /// Passes an input to the coordinator and executes its outputs. Does nothing unless this master is leader.
     fn step(&mut self, input: Input, now: Now) {
         let Role::Leads { core, .. } = &mut self.role else { return };
         // What is applied was committed by this leader, and a greeting comes here only after the proof.
@@ -361,7 +361,7 @@ impl<A> Master<A> {
         self.carry_out(outputs, is_proved, now);
     }
 
-    /// `is_proved` tells whether this master led after what the outputs answer had come.
+    /// `is_proved`: whether leadership was confirmed after the input that produced `outputs` arrived.
     fn carry_out(&mut self, outputs: Vec<Output>, is_proved: bool, now: Now) {
         for output in outputs {
             match output {

@@ -30,8 +30,7 @@ pub(super) struct PendingProposal<A> {
 }
 
 impl<A> Proposals<A> {
-    /// None yet. The ids of different incarnations of a master differ, so that an entry from before a restart is
-    /// nobody's.
+    /// Ids differ between incarnations of a master, so that an entry from before a restart matches no pending proposal.
     pub(super) fn new(seed: u64) -> Self {
         Self { next: ProposalId(seed), waiting: BTreeMap::new() }
     }

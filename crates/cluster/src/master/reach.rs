@@ -12,7 +12,7 @@ use crate::limits;
 
 const LASTING_US: u64 = limits::NO_LEADER_FOR.as_micros() as u64;
 
-/// The workers that reach this follower and not its leader, with when they first and last said so.
+/// The workers that reach this follower but not its leader, with when they first and last reported that.
 #[derive(Debug, Default)]
 pub(super) struct CutOffWorkers(BTreeMap<WorkerId, (u64, u64)>);
 
@@ -33,7 +33,7 @@ impl CutOffWorkers {
 }
 
 impl<A> Master<A> {
-    /// What the log is to be told after each tick.
+    /// The reachability to report to the log after each tick.
     #[must_use]
     pub fn reach(&self, now: Now) -> Reach {
         match &self.role {

@@ -18,7 +18,7 @@ pub(super) struct Reads<A> {
 pub(super) enum Reader<A> {
     /// A client that asked.
     Asker(A),
-    /// What waits for the proof to be said to workers.
+    /// Messages to workers that are held back until leadership is confirmed.
     Workers,
 }
 

@@ -1,9 +1,9 @@
 //! Messages that renew leases, held back until this master has proved that it still leads.
 //!
-//! A leader that was paused finds greetings and heartbeats of workers that came meanwhile, before it finds out that another
-//! one leads. An answer would renew their leases, although the other leader may have passed their slots on by then. So both
-//! wait until a majority has confirmed, after they came, that this master leads; one question is for all that wait. What a
-//! leader says by itself of what is safe waits too: a worker that greets another leader would take it for the answer.
+//! A leader that was paused reads the workers' queued greetings and heartbeats before it learns that it was replaced. A
+//! response would renew their leases, although the new leader may have reassigned their slots. So both wait until a
+//! majority has confirmed, after their arrival, that this master is leader; one confirmation covers all that wait. An
+//! unsolicited `Welcome` waits too: a worker that is greeting another leader would mistake it for the response.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use super::{Action, Master};
 use crate::coordinator::{Input, Now};
 use crate::limits;
 
-/// What waits, by the life of a worker that it is about.
+/// Held-back messages, by worker incarnation.
 #[derive(Debug, Default)]
 pub(super) struct PendingConfirmations {
     /// What the question under way is for.
@@ -31,20 +31,19 @@ type Held = BTreeMap<(WorkerId, Incarnation), OfWorker>;
 /// Instants are of this master's monotonic clock.
 #[derive(Debug, Default)]
 struct OfWorker {
-    /// Its greeting, which is answered then, and when it was heard.
+    /// Its greeting, answered after the confirmation, and when it was received.
     hello: Option<(FromWorker, u64)>,
     /// The latest heartbeat that is to be answered.
     heartbeat: Option<Heartbeat>,
-    /// What it is to be told of what is safe, without having greeted.
+    /// An unsolicited `Welcome`, which reports which of its deltas are safe.
     welcome: Option<ToWorker>,
 }
 
-/// A heartbeat that was heard.
 #[derive(Clone, Copy, Debug)]
 struct Heartbeat {
     /// When it was sent, by the worker's clock.
     sent_us: u64,
-    /// Plan time when it was heard.
+    /// Plan time when it was received.
     plan: Option<PlanTime>,
     heard_us: u64,
 }
@@ -78,12 +77,12 @@ impl PendingConfirmations {
         self.gathered.entry((worker, life)).or_default().heartbeat = Some(heartbeat);
     }
 
-    /// Keeps what a worker is to be told of what is safe.
+    /// Holds back an unsolicited `Welcome`.
     pub(super) fn keep_welcome(&mut self, worker: WorkerId, life: Incarnation, welcome: ToWorker) {
         self.gathered.entry((worker, life)).or_default().welcome = Some(welcome);
     }
 
-    /// The link of a worker's incarnation is gone: there is nobody to be answered.
+    /// Drops what is held for an incarnation whose link has closed: no response could reach it.
     pub(super) fn forget(&mut self, worker: &WorkerId, life: Incarnation) {
         let of = (worker.clone(), life);
         self.gathered.remove(&of);
@@ -114,8 +113,8 @@ impl<A> Master<A> {
         }
     }
 
-    /// The question under way is answered, or never will be. Without the proof all that waited for it is dropped: workers say
-    /// it again, to the master that leads.
+    /// The pending confirmation has succeeded or failed. On failure everything that waited for it is dropped: workers
+    /// resend it to the current leader.
     pub(super) fn end_proof(&mut self, is_proved: bool, now: Now) {
         let held = self.unconfirmed.asked.take().filter(|_| is_proved);
         held.into_iter().flatten().for_each(|(of, held)| self.answer_worker(of, held, now));

@@ -138,7 +138,7 @@ impl HostSession {
                 (self.applied, self.is_action_sent) = (self.applied + 1, false);
                 events.push(HostEvent::Applied(action));
             }
-            // A worker starts its stream when it first hears of the epoch.
+            // A worker starts its stream when it first learns of the epoch.
             for worker in &status.workers {
                 self.streams.entry(worker.position).or_default();
             }

@@ -53,7 +53,7 @@ pub enum Downstream {
 /// An event that needs no I/O, but that a host may publish, log or count.
 #[derive(Debug)]
 pub enum Notice<'a, A> {
-    /// An entry is applied, and nobody has been answered yet.
+    /// An entry has been applied, and no response has been sent yet.
     Applied {
         /// Its command and result; `None` for an entry that the log made for itself.
         done: Option<&'a AppliedCommand<A>>,

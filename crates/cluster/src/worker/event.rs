@@ -27,7 +27,7 @@ pub enum Input {
     LeaderFound,
     /// No leader is there.
     LeaderLost,
-    /// The leader said something.
+    /// A message from the leader.
     Message(ToWorker),
     /// Time has passed.
     Tick,
@@ -38,7 +38,7 @@ pub enum Input {
         /// Why not.
         reason: Arc<str>,
     },
-    /// Whether there is memory for more users. There is until this is said; what it says holds for later runs, too.
+    /// Whether there is memory for more users. Initially true; the value also applies to later runs.
     MayStart(bool),
     /// After [`HookAction::Start`]: the result of the hook.
     HookEnded(JobId, HookOutcome),
@@ -86,7 +86,7 @@ pub struct Sealed {
 }
 
 impl Sealed {
-    /// In place of statistics that a panic took with it: the run then says that they are missing.
+    /// Replaces statistics lost in a panic, so that the run reports them as missing.
     pub fn lost() -> Self {
         let mut sealed = Self::default();
         sealed.measurements.generator_errors.insert(STATISTICS_LOST.into(), 1);
@@ -97,9 +97,9 @@ impl Sealed {
 /// An output: something that a worker has to do.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
-    /// Say something to the leader.
+    /// Send a message to the leader.
     Send(FromWorker),
-    /// Say to the leader that the worker lives, and how it is.
+    /// Send the leader a heartbeat with the worker's health.
     Heartbeat {
         /// The worker's clock.
         sent_us: u64,
@@ -120,20 +120,20 @@ pub enum Output {
     Start(Vec<UserStart>),
     /// Stop users, in this order, with the run's stop timeout.
     Stop(Vec<u64>),
-    /// Stop the users of all slots but these with the run's stop timeout, and say [`RunEvent::SlotsLeft`] when none of
-    /// them is left. Arrivals of an open model are those of these slots from shortly on.
+    /// Stop the users of all other slots with the run's stop timeout, and report [`RunEvent::SlotsLeft`] when all of
+    /// them have stopped. Arrivals of an open model switch to these slots shortly afterwards.
     MoveSlots {
         /// The number of this distribution of the slots.
         epoch: u64,
         /// All slots that the worker owns.
         slots: SlotSet,
     },
-    /// Arrivals of an open model come as an edited plan says. Said right before [`Output::Launch`] if the plan was
-    /// edited after [`Output::Prepare`].
+    /// Arrivals of an open model follow an edited plan. Emitted right before [`Output::Launch`] if the plan was edited
+    /// after [`Output::Prepare`].
     ChangeArrivals {
         /// The edited plan.
         arrivals: Arc<ArrivalPlan>,
-        /// From when on, in plan time: the instant of the last edit, or a later one if not all arbiters can hear of it
+        /// When it takes effect, in plan time: the instant of the last edit, or later if it cannot reach all arbiters
         /// by then. It is the same for all of them, since the edit decides which one serves an arrival.
         at_us: u64,
     },
@@ -143,16 +143,16 @@ pub enum Output {
         load: usize,
         order: LoadOrder,
     },
-    /// The lease has ended: stop all users so that none is left within this time, let no arrivals in, and say
-    /// [`RunEvent::Drained`]. The run goes on.
+    /// The lease has expired: stop all users within this time, admit no arrivals, and report [`RunEvent::Drained`]. The
+    /// run continues.
     Drain {
         /// The time for it.
         within_us: u64,
     },
     /// The lease was renewed after [`Output::Drain`]: arrivals of an open model that are due from now on are served.
     Resume,
-    /// The load is over: stop all users with the run's stop timeout, and say [`RunEvent::UsersStopped`] when none is
-    /// left. It may be said again with less time.
+    /// The load is over: stop all users with the run's stop timeout, and report [`RunEvent::UsersStopped`] when none is
+    /// left. May be repeated with a shorter timeout.
     EndLoad {
         /// The time in which all must be gone, however long the stop timeout is.
         within_us: Option<u64>,
@@ -179,7 +179,7 @@ pub enum Output {
         /// Sealed deltas with something that was measured that are not known to be safe.
         lost_deltas: usize,
     },
-    /// The leader does not want the worker now, and is asked again later. Told each time.
+    /// The leader rejects the worker for now, and the worker retries later. Emitted on every rejection.
     PutOff {
         reason: Arc<str>,
     },

@@ -13,8 +13,8 @@ impl<K> Default for Leader<K> {
 }
 
 impl<K: Copy + Ord> Leader<K> {
-    /// Finds the leader among the masters whose links are up, each with the term since which it leads, if it says so: the
-    /// one with the highest term. Tells the worker if that is news.
+    /// Chooses the leader among the connected masters, each given with its term if it claims leadership: the highest
+    /// term wins. Returns an input for the worker if the choice has changed.
     pub fn choose(&mut self, linked: impl Iterator<Item = (K, Option<u64>)>) -> Vec<Input> {
         let leader = linked.filter_map(|(link, leads)| Some((link, leads?))).max_by_key(|(link, term)| (*term, *link));
         if leader == self.0 {

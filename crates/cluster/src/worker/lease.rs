@@ -14,10 +14,10 @@ pub(super) struct Lease {
 }
 
 impl Lease {
-    /// One without end, until a leader says otherwise.
+    /// A lease that does not expire, until a leader sets a length.
     pub(super) const ENDLESS: Self = Self { length_us: None, until_us: FOREVER };
 
-    /// A leader says how long leases are from now on; without end if `None`.
+    /// Sets the lease length that a leader has specified; `None` means that leases do not expire.
     pub(super) fn set_length(&mut self, length_ms: Option<u64>) {
         let length_us = length_ms.map(|ms| ms.saturating_mul(1_000));
         match (self.length_us, length_us) {

@@ -14,7 +14,7 @@ use super::Output;
 use super::open_load::handover_us;
 use super::users::Users;
 
-/// What the engine is told of one load of a plan that has several.
+/// A command to the engine for one load of a plan that has several.
 #[derive(Clone, Debug, PartialEq)]
 pub enum LoadOrder {
     /// The start of its arrivals is decided.
@@ -92,7 +92,7 @@ impl LoadUsers {
 }
 
 impl Loads {
-    /// Nobody yet.
+    /// Starts with no users.
     pub(super) fn none(assignment: &Assignment) -> Self {
         let Assignment { plan, shares, slots, position, .. } = assignment;
         let of_load = |load: &ClassLoad| {
@@ -161,7 +161,7 @@ impl Loads {
         self.each.iter_mut().zip(plan.plain_plans()).for_each(|(own, plan)| own.users.restart(plan, now_us));
     }
 
-    /// Starts or stops the users that are due, and tells the engine what is new of each load.
+    /// Starts or stops the users that are due, and sends the engine the changes to each load.
     pub(super) fn follow(&mut self, plan: &Plan, now_us: u64, catches_up: bool) -> Vec<Output> {
         let mut outputs = Vec::new();
         for (at, (own, load)) in self.each.iter_mut().zip(plan.loads()).enumerate() {
@@ -188,7 +188,7 @@ impl Loads {
         of_users.chain(plan.ends_at_us().filter(|end_us| *end_us > now_us)).min()
     }
 
-    /// What the leader is told of these tallies, which the engine took a moment ago.
+    /// The progress to report to the leader, from tallies that the engine took a moment ago.
     pub(super) fn progress(
         &self,
         plan: &Plan,
@@ -215,7 +215,7 @@ impl Loads {
 pub(super) enum Stage {
     /// Its users follow the plan.
     Running,
-    /// They were told to stop, so their end does not mean that they are done.
+    /// The users were ordered to stop, so their exit does not mean that they have finished.
     Stopping,
     /// This is its last delta.
     Over,

@@ -1,9 +1,9 @@
-//! A worker's decisions: which users to start and stop, when to seal, what to say to whom, and when to say it again.
+//! A worker's decisions: which users to start and stop, when to seal, what to send to whom, and when to resend it.
 //!
-//! - [`WorkerCore`]: hears the leader, the clock and the engine, and says what to do
-//! - `session`: the conversation with the leader that is there
-//! - [`leader`]: which of the masters is listened to
-//! - `lease`: how long users may go on without word from a leader
+//! - [`WorkerCore`]: turns leader messages, ticks and engine events into outputs
+//! - `session`: the session with the current leader
+//! - [`leader`]: which master the worker follows
+//! - `lease`: how long users may run without a response from a leader
 //! - `run`: the worker's part of one run; `users` are those of its slots in one of its `loads`,
 //!   `sealing` is about their statistics,
 //!   and `meter` measures how much of the plan they were
@@ -99,8 +99,8 @@ impl WorkerCore {
 
     /// Decides what to do about an input. Time never goes back: an earlier one counts as the last.
     ///
-    /// The lease is looked at before anything else, so that after a pause of the process users are stopped before a
-    /// message that waited meanwhile can have any effect.
+    /// The lease is checked first, so that after a pause of the process users are stopped before a queued message can
+    /// have any effect.
     pub fn step(&mut self, input: Input, now_us: u64) -> Vec<Output> {
         self.now_us = self.now_us.max(now_us);
         if self.stay == Stay::Gone {
@@ -134,8 +134,8 @@ impl WorkerCore {
         [self.session.next_us(), run, hook, deadline].into_iter().flatten().min().map(|next| next.max(self.now_us))
     }
 
-    /// Until when users may send requests; `u64::MAX` without end. A user that sends one looks at it before: a process
-    /// that was paused may find its lease ended before it finds the time for a tick.
+    /// Until when users may send requests; `u64::MAX` if unlimited. A user checks it before each request: after a pause
+    /// of the process, the lease may have expired before the next tick runs.
     #[must_use]
     pub fn may_send_until_us(&self) -> u64 {
         self.run.as_ref().map_or(self.lease.until_us(), |run| run.may_send_until_us(&self.lease))
@@ -147,7 +147,7 @@ impl WorkerCore {
         self.session.is_welcomed()
     }
 
-    /// Whether all masters are to be told [`FromWorker::NoLeader`].
+    /// Whether to send [`FromWorker::NoLeader`] to all masters.
     #[must_use]
     pub fn lacks_leader(&self, now_us: u64) -> bool {
         self.session.is_unanswered(now_us)
@@ -195,7 +195,7 @@ impl WorkerCore {
         match input {
             Input::LeaderFound => {
                 self.session.greet(self.now_us);
-                // Slots may have been dealt to others since another leader said so; this one tells of them before.
+                // Slots may have been reassigned since another leader ordered the launch; this leader sends them first.
                 self.run.iter_mut().for_each(|run| run.to_launch_since_us = None);
                 vec![self.hello()]
             }
@@ -208,7 +208,7 @@ impl WorkerCore {
             Input::Retire => self.retire(),
             Input::Unreachable { reason } => {
                 self.stay = match self.stay {
-                    // Nobody will take its last deltas.
+                    // No leader will accept its last deltas.
                     Stay::Retiring { .. } => Stay::Retiring { until_us: self.now_us },
                     _ => Stay::Unreachable { reason },
                 };
@@ -239,8 +239,8 @@ impl WorkerCore {
             RunEvent::UsersStopped => active.users_stopped(now_us).into_iter().collect(),
             RunEvent::SlotsLeft { epoch } => active.slots_left(epoch).into_iter().collect(),
             RunEvent::Exhausted(reason) => active.exhausted(reason, now_us).into_iter().collect(),
-            // Nobody has drawn yet: these are the last messages of users from when the worker was in this run before,
-            // whose rows went with them.
+            // No user has drawn a row yet: these are the last messages of users from the worker's previous
+            // participation in this run, whose rows were discarded with them.
             RunEvent::Rows(RowRequest::Lease { .. } | RowRequest::Close { .. }) if !active.is_launched() => Vec::new(),
             RunEvent::Rows(RowRequest::Lease { feeder, used, want }) => {
                 self.row_requests += 1;
@@ -261,8 +261,8 @@ impl WorkerCore {
             {
                 self.hooks.report().into_iter().chain(self.welcome(last_seq, lease_ms, heartbeat_ms)).collect()
             }
-            // Before the leader has answered, what it said to an earlier greeting may still arrive. A lease would begin
-            // again, and deltas of this run would count as safe that have the numbers of others.
+            // Until the leader responds, its responses to an earlier greeting may still arrive. They would restart the
+            // lease, and mark deltas of this run as safe that share their numbers with others.
             ToWorker::Welcome { .. } => Vec::new(),
             ToWorker::Acknowledge { .. } if self.session.is_greeting() => Vec::new(),
             ToWorker::HeartbeatHeard { sent_us, plan } => {

@@ -20,7 +20,7 @@ pub fn served_from_us(now_us: u64) -> u64 {
     if now_us > HANDOVER_US { handover_us(now_us) } else { 0 }
 }
 
-/// When the arrivals of slots change hands if a worker hears of it at an instant of plan time.
+/// When the arrivals of moved slots are handed over, if the worker learns of the move at plan time `now_us`.
 #[must_use]
 pub fn handover_us(now_us: u64) -> u64 {
     now_us.saturating_add(HANDOVER_US)
@@ -71,8 +71,8 @@ enum Changed {
     Plan(Box<ArrivalPlan>),
 }
 
-/// The indices of the users of an arbiter: each its own in the whole run, however many workers join it. The worker's
-/// position, which nobody else ever has, is in the bits from 40 on; the arbiters of the worker take turns below.
+/// The user indices of an arbiter, unique in the whole run however many workers join it. The worker's position, which
+/// is never reused, occupies the bits from 40 up; the worker's arbiters interleave in the lower bits.
 #[derive(Debug)]
 struct UserNumbers {
     next: u64,
@@ -127,8 +127,8 @@ impl OpenLoad {
         self.change(Change { at_us, to: Changed::Slots(slots) });
     }
 
-    /// From an instant of plan time on arrivals come as an edited plan says. That is the instant of its last edit or a
-    /// later one, and the same for all arbiters of the worker.
+    /// Makes arrivals follow an edited plan from plan time `at_us`. That is the instant of its last edit or later, and
+    /// the same for all arbiters of the worker.
     pub fn take_plan(&mut self, arrivals: ArrivalPlan, at_us: u64) {
         // One that was to come then or later is edited away.
         self.changes.retain(|known| known.at_us < at_us || matches!(known.to, Changed::Slots(_)));
@@ -199,8 +199,8 @@ impl OpenLoad {
         self.changes.front().map(|next| next.at_us)
     }
 
-    /// Goes on with other slots or another plan. An arbiter that hears of them late may have given out arrivals that are due
-    /// after the change: then it goes on from that instant, so that none is served twice.
+    /// Switches to other slots or another plan. An arbiter that receives the change late may have dispatched arrivals
+    /// that are due after it: then it continues from that instant, so that none is served twice.
     fn carry_out(&mut self, Change { at_us, to }: Change) {
         match to {
             Changed::Slots(slots) => self.slots = slots,
@@ -213,7 +213,7 @@ impl OpenLoad {
             }
         }
         let slots = self.slots.clone();
-        // With fewer users than workers some would have none, and nobody would serve their arrivals.
+        // With fewer users than workers, some workers would have no user to serve their arrivals.
         let worker_users = slots.users_below(self.all_users_max).max(u64::from(!slots.is_empty()));
         let ArbiterPosition { arbiter, arbiters } = self.place;
         let arbiters = arbiters.min(worker_users);

@@ -72,7 +72,8 @@ impl Outbox {
         due
     }
 
-    /// A leader has said what it has: everything else is to be sent, whichever master was sent it before.
+    /// Called when a leader has reported which deltas it has: all others are sent again, even if a master was sent them
+    /// before.
     pub fn rewind(&mut self) {
         (self.sent, self.unanswered_since_us, self.answer_took_us) = (0, None, 0);
     }

@@ -64,8 +64,8 @@ impl RowRequests {
         asked.is_some_and(|requests| requests.pending.take().is_some())
     }
 
-    /// The users are done with a feeder. What is said of that first counts: they may be stopped twice, and the second
-    /// time nothing is left to give back.
+    /// The users are done with a feeder. The first report of unused rows counts: users may be stopped twice, and the
+    /// second time nothing is left to return.
     pub(super) fn close(&mut self, run: RunId, feeder: u32, unused: Vec<RowRange>) -> FromWorker {
         let requests = self.feeders.entry(feeder).or_default();
         requests.pending = None;
@@ -73,7 +73,7 @@ impl RowRequests {
         FromWorker::CloseRows { run, feeder, unused }
     }
 
-    /// Everything that no leader is known to have heard.
+    /// The requests that no leader is known to have received.
     pub(super) fn unanswered(&self, run: RunId) -> Vec<FromWorker> {
         let message = |(&feeder, requests): (&u32, &FeederRequests)| match (&requests.pending, &requests.unused) {
             (_, Some(unused)) => Some(FromWorker::CloseRows { run, feeder, unused: unused.clone() }),

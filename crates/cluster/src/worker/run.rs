@@ -49,7 +49,7 @@ pub(super) struct ActiveRun {
     exhausted: Option<(u64, StopReason)>,
     /// Whether the users were stopped because the worker leaves, not because the plan is over.
     retires: bool,
-    /// The last statistics segment that says that users were held back.
+    /// The last statistics segment in which held-back users were reported.
     held_back_in: Option<u32>,
 }
 
@@ -80,7 +80,7 @@ enum Release {
     Nothing,
     /// There may be some.
     Pending,
-    /// There are none, and this was said so often.
+    /// There are none, and this has been reported `said` times.
     Done { said: u32 },
 }
 
@@ -124,7 +124,7 @@ impl ActiveRun {
         self.sealing.ends_segment()
     }
 
-    /// A leader says something about the run.
+    /// Handles a leader's message about the run.
     pub(super) fn hear(&mut self, message: ToWorker, now_us: u64) -> Vec<Output> {
         match message {
             ToWorker::Slots { epoch, slots, .. } => self.move_slots(epoch, slots),
@@ -153,7 +153,7 @@ impl ActiveRun {
         self.readiness().into_iter().chain(edited).chain(moved).collect()
     }
 
-    /// What the engine says of the preparation.
+    /// Handles the outcome of the engine's preparation.
     pub(super) fn prepared(&mut self, outcome: Result<(), Arc<str>>, now_us: u64) -> Vec<Output> {
         if self.phase != Phase::Preparing {
             return Vec::new();
@@ -189,8 +189,8 @@ impl ActiveRun {
             self.users.miss_all(&self.plan, plan_us);
             self.sealing.open_at(plan_us);
         }
-        // The engine was prepared for the plan of that time. An edit decides which arbiter serves an arrival, so all of
-        // them hear of it before any arrival is served.
+        // The engine was prepared with an earlier plan. An edit decides which arbiter serves an arrival, so all
+        // arbiters receive it before any arrival is served.
         let edited = self.change_arrivals(0);
         edited.into_iter().chain([Output::Launch { anchor_us, slots: self.users.slots().clone() }]).collect()
     }
@@ -205,7 +205,8 @@ impl ActiveRun {
         if self.phase != Phase::Running {
             return None;
         }
-        // Arbiters serve arrivals meanwhile. By then all of them have heard of it, however late the worker did.
+        // Arbiters keep serving arrivals meanwhile. By this time all of them have the edit, however late the worker got
+        // it.
         let all_know_us = now_us.saturating_add(HANDOVER_AHEAD.as_micros() as u64);
         self.change_arrivals(self.plan_us(all_know_us).unwrap_or(0))
     }
@@ -257,7 +258,7 @@ impl ActiveRun {
         Some(Output::Drain { within_us: lease.drained_by_us().saturating_sub(now_us) })
     }
 
-    /// Until when users may send requests. Those that were told to stop may end what they are at.
+    /// Until when users may send requests. Users that were ordered to stop may finish their current work.
     pub(super) fn may_send_until_us(&self, lease: &Lease) -> u64 {
         lease.until_us().max(self.drained_by_us.unwrap_or(0))
     }
@@ -343,7 +344,7 @@ impl ActiveRun {
         self.request_stop()
     }
 
-    /// What the leader is told of that, until the plan has an end: it may have missed it.
+    /// The stop request for the leader. Repeated until the plan has an end, since the leader may have missed it.
     fn request_stop(&self) -> Option<Output> {
         let (at_us, reason) = self.exhausted.filter(|_| self.phase == Phase::Running)?;
         Some(Output::Send(FromWorker::StopRun { run: self.id, at_us, reason }))

@@ -152,8 +152,8 @@ impl Sealing {
         true
     }
 
-    /// The delta of what was drained; `last` says whether the one that closes is the worker's last of the run. `None`
-    /// if nothing was asked for.
+    /// The delta of what was drained; `last` is whether a closing delta is the worker's last of the run. `None` if no
+    /// seal was requested.
     pub(super) fn seal(
         &mut self,
         of: (&WorkerId, Incarnation, RunId),
@@ -175,7 +175,7 @@ impl Sealing {
             users: sealed.users,
             cpu_permille: sealed.cpu_permille,
             measurements: sealed.measurements,
-            // The process that has the users says it.
+            // Set by the caller, which knows whether users are held back.
             is_held_back: false,
             load: Some(LoadReport {
                 time: load,

@@ -1,4 +1,4 @@
-//! A worker's conversation with the leader: greeting, heartbeats, and what is said again.
+//! A worker's session with the leader: greeting, heartbeats and retransmission.
 
 use crate::limits;
 
@@ -32,7 +32,7 @@ pub(super) struct Session {
 const SAY_AGAIN_US: u64 = limits::SAY_AGAIN.as_micros() as u64;
 
 impl Session {
-    /// No leader was heard of.
+    /// No leader is known.
     pub(super) const NONE: Self = Self {
         stage: Stage::Absent,
         heartbeat_every_us: limits::HEARTBEAT.as_micros() as u64,
@@ -73,7 +73,8 @@ impl Session {
         self.say_again_at_us = now_us + SAY_AGAIN_US;
     }
 
-    /// A heartbeat was answered. Gives back when it was sent: never later than now, whatever the leader says.
+    /// Records the response to a heartbeat. Returns when the heartbeat was sent, capped at now whatever the leader
+    /// claims.
     pub(super) fn heartbeat_heard(&mut self, sent_us: u64, now_us: u64) -> u64 {
         let sent_us = sent_us.min(now_us);
         let trip_us = now_us - sent_us;
@@ -82,8 +83,8 @@ impl Session {
         sent_us
     }
 
-    /// Whether what a leader says now cannot be old, given that it has answered since what was sent at this time. A round
-    /// trip that always takes long is no sign of age.
+    /// Whether a leader's message received now is recent, given that the leader has answered a message sent at
+    /// `sent_us`. A consistently long round trip is not a sign of staleness.
     pub(super) fn is_recent(&self, sent_us: u64, now_us: u64) -> bool {
         let usual_us = self.round_trip_us.unwrap_or(0).saturating_mul(2);
         now_us.saturating_sub(sent_us) <= usual_us.max(limits::LAUNCH_AGE_MAX.as_micros() as u64)
@@ -128,7 +129,7 @@ impl Session {
         due
     }
 
-    /// Whether it is time to say again what has had no answer.
+    /// Whether it is time to resend unanswered messages.
     pub(super) fn takes_say_again(&mut self, now_us: u64) -> bool {
         let due = self.stage != Stage::Absent && now_us >= self.say_again_at_us;
         if due {

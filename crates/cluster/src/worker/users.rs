@@ -1,4 +1,4 @@
-//! The users of a plan that a worker runs: those of its slots, started and stopped when the plan says so.
+//! The users that a worker runs: those of its slots, started and stopped as the plan specifies.
 //!
 //! Users that the plan wanted earlier, and that this worker does not run yet, are *missing*: those of slots that it has
 //! just got, all of them when it joins a run, and all of them after its lease had ended; and those that were due while no
@@ -40,7 +40,7 @@ struct SpawnSchedule {
 }
 
 impl Users {
-    /// Nobody yet.
+    /// Starts with no users.
     pub(super) fn none(classes: ClassSequence, slots: SlotSet) -> Self {
         Self { classes, slots, reached: 0, missing: BTreeSet::new(), pace: None, may_start: true, is_restarting: false }
     }

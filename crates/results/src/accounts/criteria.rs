@@ -41,7 +41,7 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     has_reports(run).then(|| Check::new(Code::CriteriaEvaluated, Status::Passed, text).with_counts(all, kept))
 }
 
-/// Any threshold on failures excuses all of them, also those of names that it does not look at.
+/// Any threshold on failures excuses all failures, including those of names that it does not cover.
 fn check_coverage(run: &Run) -> Vec<Check> {
     let thresholds = &run.spec().thresholds;
     if !thresholds.iter().any(|threshold| threshold.metric.is_of_failures()) {

@@ -35,7 +35,7 @@ struct Overdue {
     last_sent_us: u64,
 }
 
-/// Endpoints that have stalled fail the run. Other overdue requests are a gap: no figure has their outcome.
+/// Stalled endpoints fail the run. Other overdue requests are a gap: no metric includes their outcome.
 pub(super) fn check(run: &Run) -> Vec<Check> {
     let (measured_us, overdue) = (find_measured_us(run), find_all_overdue(run));
     let last_answers_us = find_last_answers_us(run, &overdue);

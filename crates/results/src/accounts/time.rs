@@ -1,4 +1,4 @@
-//! The account of the time: a latency is the target's, or the report says whose it is.
+//! Accounts for time: a latency is the target's, or the report names its source.
 
 use akrida_criteria::check_code::Code;
 use akrida_model::stats::histogram::Histogram;

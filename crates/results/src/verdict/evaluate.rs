@@ -17,7 +17,7 @@ const CHECKS_PER_CODE_MAX: usize = 20;
 const LISTENER_RAISED: u8 = 2;
 
 impl Evidence {
-    /// What can be told from the view of a master before 0.4.0.
+    /// The evidence that can be derived from the view of a master before 0.4.0.
     fn from_older_view(view: &RunView, gate: &Gate) -> Self {
         let (stalls, gaps) = view.defects.clone().map(|defects| (defects.stalls, defects.gaps)).unwrap_or_else(|| {
             let unchecked = gate.is_strict.then(|| "--strict needs masters of version 0.3.0 or later".to_owned());

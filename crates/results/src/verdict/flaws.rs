@@ -55,7 +55,7 @@ pub(crate) fn so_far(view: &RunView) -> Vec<String> {
     describe(checks.iter().chain(unsent), Status::Failed).into_iter().chain(listeners(view)).collect()
 }
 
-/// Why a run could not start or go on, whatever its figures, and what became of its teardown then.
+/// Why a run could not start or continue, regardless of its statistics, and whether its teardown then failed.
 pub(crate) fn fatal_failure(view: &RunView) -> Option<String> {
     let of_setup = view.hooks.setup_failure().map(|failure| format!("the run was not started, since {failure}"));
     let cause = of_setup.or_else(|| script::find_fatal(view)).or_else(|| without_processes(view))?;
@@ -74,7 +74,7 @@ fn without_processes(view: &RunView) -> Option<String> {
     }
 }
 
-/// Why a run was not started from which these workers were left out. One that is lost meanwhile says no reason.
+/// Why a run was not started after these workers were left out. A worker that is lost meanwhile reports no reason.
 fn not_prepared(left_out: &[(WorkerId, Arc<str>)]) -> String {
     if left_out.is_empty() {
         return "the run was not started, since its workers were lost while they prepared it".to_owned();
@@ -116,7 +116,7 @@ fn thresholds(view: &RunView) -> impl Iterator<Item = Check> {
     })
 }
 
-/// Failed requests, unless a threshold says how many there may be: a target that is down answers quickly.
+/// Failed requests, unless a threshold specifies how many are allowed: a target that is down responds quickly.
 fn failures(view: &RunView) -> Option<Check> {
     let is_of_failures = |result: &ThresholdResult| {
         parse(&result.text, Options::default()).is_ok_and(|threshold| threshold.metric.is_of_failures())

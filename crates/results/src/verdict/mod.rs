@@ -42,7 +42,7 @@ impl Defects {
 /// How a run came out, or how an active one stands so far.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Verdict {
-    /// `None` until the run has ended and its locustfile has had its say.
+    /// `None` until the run has ended and its locustfile has had the chance to set it.
     pub exit_code: Option<u8>,
     /// Why it has failed, or is failing.
     pub reasons: Vec<String>,
@@ -80,7 +80,8 @@ impl Verdict {
     }
 }
 
-/// Whether an exception of a run comes from a listener of a locustfile, and from no user. Only processes that we start tell.
+/// Whether an exception of a run was raised by a locustfile's listener rather than by a user. Only processes that
+/// Akrida starts mark this.
 #[must_use]
 pub fn is_of_listener(traceback: &str) -> bool {
     traceback.ends_with(OF_LISTENER)

@@ -17,10 +17,10 @@ use serde::{Deserialize, Serialize};
 use super::{EndpointView, RunView, Status};
 use crate::accounts::stalls::count_overdue;
 
-/// What is derived from the final figures of a run.
+/// What is derived from the final statistics of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Analysis {
-    /// Its figures with their intervals.
+    /// Its metrics with their confidence intervals.
     pub estimates: Estimates,
     pub findings: Vec<Finding>,
     /// Its comparison, if it has a baseline.

@@ -29,7 +29,6 @@ pub struct RunLine {
 }
 
 impl RunLine {
-    /// What there is to say of a run.
     #[must_use]
     pub fn from_run(run: &Run) -> Self {
         Self::from(&RunView::outline(run))

@@ -175,12 +175,12 @@ pub struct Incidents {
     pub leader_changes_s: Vec<f64>,
     /// The most users of the plan that no worker was to run at a time.
     pub idle_users_max: u64,
-    /// Rows of `unique` feeders of which nobody knows whether they were used, because their worker was lost.
+    /// Rows of `unique` feeders that may or may not have been used, because their worker was lost.
     pub burnt_rows: u64,
     /// Drills that were done in mid-run.
     #[serde(default)]
     pub drills: Vec<DrillNote>,
-    /// Whether the workers' own counters and what was merged say the same.
+    /// Whether the workers' own counters match the merged statistics.
     #[serde(default)]
     pub audit: Audit,
     /// Hosts of the master-side code that were lost while there was load.
@@ -223,7 +223,7 @@ pub struct LostWorkerView {
     pub worker: WorkerId,
     /// Up to where the statistics of the run were when it was given up, in seconds of plan time.
     pub at_s: f64,
-    /// Up to where its own figures are in the statistics, in seconds of plan time.
+    /// The plan time, in seconds, up to which the statistics include its measurements.
     pub reported_until_s: f64,
     /// Why it was given up.
     pub reason: LossReason,
@@ -290,7 +290,7 @@ pub struct ArrivalsView {
     pub late: u64,
     /// Those that were given up.
     pub dropped: u64,
-    /// Those that nobody took up or gave up; of a Poisson process only those that chance cannot account for.
+    /// Those that were neither started nor dropped; for a Poisson process, only those that chance cannot account for.
     pub missed: u64,
 }
 

@@ -5,7 +5,7 @@ use akrida_state::run::Run;
 
 use super::ArrivalsView;
 
-/// The plan time of which a run is told. An edit is told of at once, and takes effect a moment later.
+/// The plan time as of which a run is reported. An edit is reported at once, and takes effect a moment later.
 pub(crate) fn reported_at_us(run: &Run) -> u64 {
     run.stats().until_us.max(run.edited_at_us())
 }

@@ -1,12 +1,12 @@
 //! Changes in the time series of a run since an entry of the log, for clients that follow it from master to master.
 //!
-//! The series at an entry is the same on every master, but each master looks at it at entries of its own. So a change
-//! counts as made at the look that found it: never earlier than it was, hence nobody who asks for what came later than
-//! an entry misses any of it. What is told twice is a whole point, and replaces itself.
+//! The series at an entry is the same on every master, but each master samples it at different entries. So a change is
+//! dated to the sample that found it, never earlier than it happened, and a client that requests the changes after an
+//! entry misses none. A change that is sent twice is a whole point, and replaces itself.
 //!
-//! One thing a master cannot see: what came and went again between two of its looks, which a client that was told of it
-//! by another master still has. That is always too much, never too little, so the [sums](SeriesSums) of the whole
-//! series give it away, and the series is asked for again.
+//! A master cannot see a point that appeared and disappeared between two of its samples, which a client may still have
+//! from another master. That always leaves a surplus, never a deficit, so the [sums](SeriesSums) of the whole series
+//! reveal it, and the client requests the series again.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use super::HistoryPoint;
 #[derive(Clone, Debug, Default)]
 pub struct SeriesChanges {
     run: Option<RunId>,
-    /// The latest entry looked at.
+    /// The latest entry sampled.
     index: LogIndex,
     /// What was known before this entry is no part of the series as it is now.
     begun: LogIndex,
@@ -45,7 +45,7 @@ pub enum SeriesUpdate {
 }
 
 impl SeriesChanges {
-    /// The latest entry that was looked at.
+    /// The latest entry sampled.
     #[must_use]
     pub fn index(&self) -> LogIndex {
         self.index
@@ -58,7 +58,7 @@ impl SeriesChanges {
         SeriesSums { points: self.points.len() as u64, requests: requests.fold(0, u64::saturating_add) }
     }
 
-    /// Looks at the active or last run and its series as they are at an entry; entries come in their order.
+    /// Samples the active or last run and its series at an entry. Entries must be passed in order.
     pub fn look(&mut self, index: LogIndex, run: Option<RunId>, history: &[HistoryPoint]) {
         let is_first = self.index == LogIndex::default();
         self.index = index;
@@ -74,7 +74,7 @@ impl SeriesChanges {
         (self.run, self.points) = (run, points);
     }
 
-    /// What has changed after an entry, up to the one looked at last; all of it for who knows nothing.
+    /// The changes after an entry, up to the latest sample; the whole series for a client that has none of it.
     #[must_use]
     pub fn since(&self, after: Option<LogIndex>) -> SeriesUpdate {
         match after {
@@ -199,7 +199,8 @@ mod tests {
     }
 
     proptest! {
-        /// However masters look and however a page goes from one to another: it has the series of the entry it is at.
+        /// Whenever the masters sample and however a client switches between them, it has the series of its current
+        /// entry.
         #[test]
         fn a_page_that_changes_masters_misses_nothing(
             steps in prop::collection::vec((0..4_u8, 0..50_usize, 1..9_u64), 1..60),

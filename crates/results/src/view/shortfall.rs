@@ -86,7 +86,7 @@ impl Shortfall {
     }
 }
 
-/// Whether the run has lost workers, accepts that, and can tell what their loss cost from what else is missing.
+/// Whether the run has lost workers, accepts such losses, and can separate their cost from other shortfalls.
 fn excuses_losses(run: &Run) -> bool {
     run.spec().validity.accepted.worker_losses && !run.losses().is_empty() && run.load_measured_since_us().is_some()
 }

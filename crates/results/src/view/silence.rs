@@ -1,7 +1,7 @@
 //! Finds a target that stopped answering before the end of a run.
 //!
-//! Users that wait for it send nothing more, so the few requests that they wait for are all that is missing from the
-//! figures: percentiles and failures look as good as before.
+//! Users that wait for it send nothing more, so only their few pending requests are missing from the statistics:
+//! percentiles and failure rates appear as good as before.
 
 use std::fmt;
 
@@ -54,11 +54,11 @@ impl Silence {
             .filter(|_| !is_streaming(&view.metrics, until_us))
     }
 
-    /// The one at the end of this series, if `interrupted` requests were cut off there. Users may pause for long, and
-    /// answers may take long: a silence counts if it is twice as long as any before it and many requests are missing, or if
-    /// there was no answer at all. Once a run stops, users leave as they get their answers: the few that wait longer say
-    /// nothing of the target, so a silence counts while more than half of those that there were, or of `target_users`, are
-    /// there.
+    /// The silence at the end of this series, if `interrupted` requests were cut off there. Users may pause for long
+    /// and responses may be slow, so a silence counts if it is twice as long as any before it and many requests are
+    /// missing, or if there was no response at all. Once a run stops, users exit as they get their responses, and the
+    /// few that wait longer are not representative of the target. So a silence counts only while more than half of the
+    /// peak users, or of `target_users`, remain.
     #[must_use]
     pub fn at_the_end(series: &[HistoryPoint], interrupted: u64, target_users: u64) -> Option<Self> {
         let (mut length_s, mut longest_before_s, mut before_s, mut requests) = (0.0_f64, 0.0_f64, 0.0_f64, 0_u64);

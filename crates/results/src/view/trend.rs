@@ -1,4 +1,4 @@
-//! The figures of a run in the trend of its scenario.
+//! The metrics of a run in the trend of its scenario.
 
 use akrida_state::run::Run;
 
@@ -16,7 +16,7 @@ pub struct TrendPoint {
 }
 
 impl TrendPoint {
-    /// The same figures as the aggregate of the run's view has.
+    /// The values match the aggregate in the run's view.
     #[must_use]
     pub fn from_run(run: &Run) -> Self {
         let latency = run.stats().total.total().latency();

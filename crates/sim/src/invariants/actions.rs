@@ -1,4 +1,4 @@
-//! H: an action that a client was told is done took effect exactly once, however often it was tried.
+//! H: an action acknowledged to a client took effect exactly once, however often it was retried.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +41,7 @@ impl ActionWatch {
         Ok(())
     }
 
-    /// A client is told that its action is done.
+    /// Checks an action that is acknowledged to a client.
     pub(crate) fn acknowledged(&self, action: ActionId) -> Result<(), (Invariant, String)> {
         match self.effects.get(&action) {
             Some(1) => Ok(()),

@@ -36,8 +36,8 @@ pub(crate) struct ArrivalWatch {
 
 #[derive(Debug, Default)]
 struct Outcomes {
-    /// By number and instant of plan time, since numbers come again after an edit of which an arbiter heard late.
-    /// `None` for one that was given up.
+    /// By number and instant of plan time, since numbers recur after an edit that reached an arbiter late. `None` for a
+    /// dropped arrival.
     known: BTreeMap<(u64, u64), Option<Service>>,
     /// When each worker served one last, in true time.
     last_served_us: BTreeMap<usize, u64>,
@@ -82,8 +82,8 @@ impl ArrivalWatch {
         self.runs.get(&run)?.last_served_us.get(&worker).copied()
     }
 
-    /// Started, dropped and missed arrivals are those that were due, and the run knows how many they are. Only for runs
-    /// that no worker has left, that nobody edited and whose statistics began with them.
+    /// Started, dropped and missed arrivals add up to those that were due, and the run has their counts right. Only for
+    /// runs that no worker has left, that were not edited and whose statistics cover them from the start.
     pub(crate) fn account(&self, run: &Run) -> CheckResult {
         let Some(open) = run.plan().plain_plans().find(|plan| plan.arrivals().is_some()) else { return Ok(()) };
         let end_us = open.ends_at_us().into_iter().chain(run.plan().ends_at_us()).min();
@@ -95,7 +95,7 @@ impl ArrivalWatch {
             due.iter().copied().filter(|arrival| !fates.known.contains_key(&key(*arrival))).collect();
         let started = fates.known.values().flatten().count();
         let dropped = fates.known.len() - started;
-        // Workers hear of the end of a run a moment after it.
+        // Workers learn of the end of a run slightly late.
         let late = fates.known.keys().filter(|(_, due_us)| *due_us >= end_us).count();
         let broken = |what: &str| {
             let (id, due, missed, settled_s) = (run.id(), due.len(), missed.len(), seconds(fates.settled_us));

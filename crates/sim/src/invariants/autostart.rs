@@ -1,4 +1,4 @@
-//! L: masters that were told to start a run start it once. Another starts only when no master that followed the first
+//! L: masters configured to autostart a run start it once. Another starts only when no master that followed the first
 //! is left.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ pub(crate) const SCENARIO: &str = "autostart";
 #[derive(Debug, Default)]
 pub(crate) struct AutostartWatch {
     started: BTreeSet<RunId>,
-    /// By the place of the master, for as long as its process lives.
+    /// By the master's index, for as long as its process runs.
     followers: BTreeMap<usize, RunId>,
     may_start_another: bool,
 }

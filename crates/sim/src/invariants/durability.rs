@@ -1,6 +1,6 @@
 //! F: whatever a master takes for committed is on the disks of a majority.
 //!
-//! An acknowledgement leaves after an entry was applied, so this is looked at when the raft thread hands entries out.
+//! An acknowledgement is sent after an entry was applied, so this is checked when the raft thread hands entries out.
 
 use akrida_replica::event::Committed;
 

@@ -1,5 +1,5 @@
 //! O: a hosted run has one owner at a time, whose actions apply once and in order; its setup begins once, and it is not
-//! launched before its host says so.
+//! launched before its host allows it.
 
 use std::collections::BTreeMap;
 
@@ -76,7 +76,7 @@ impl HostWatch {
         if run.was_launched() && !hosted.may_launch { fail("the run is launched before its setup") } else { Ok(()) }
     }
 
-    /// A host is told how many actions are applied.
+    /// Checks the number of applied actions that is reported to a host.
     pub(crate) fn acknowledged(&self, status: &HostStatus) -> Checked {
         let of_epoch = |hosted: &Hosted| hosted.applied.get((status.epoch as usize).checked_sub(1)?).copied();
         if status.applied <= self.runs.get(&status.run).and_then(of_epoch).unwrap_or(0) {

@@ -203,7 +203,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// A leader says what is safe: it must have been accepted.
+    /// A delta that a leader acknowledges as safe must have been accepted.
     pub(crate) fn acknowledges(&self, worker: &WorkerId, message: &ToWorker) -> CheckResult {
         let (run, seq) = match message {
             ToWorker::Acknowledge { run, seq } => (Some(*run), *seq),
@@ -218,7 +218,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// A worker hears what is safe: whatever it drops for that must have been accepted.
+    /// A worker receives an acknowledgement: every delta that it drops as a result must have been accepted.
     pub(crate) fn confirmed(&self, by: &SealedBy, seq: Seq) -> CheckResult {
         let of_it = self.sealed.iter().rev().filter(|sealed| sealed.by == *by);
         let dropped = of_it.filter(|sealed| sealed.number.is_some_and(|(number, _)| number <= seq));

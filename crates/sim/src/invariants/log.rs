@@ -24,7 +24,7 @@ pub(crate) struct LogWatch {
 }
 
 impl LogWatch {
-    /// Whether nobody has known an entry to be committed so far.
+    /// Whether no master has seen this entry committed yet.
     pub(crate) fn is_new(&self, index: u64) -> bool {
         self.records.get(index as usize - 1).is_none_or(|known| *known == 0)
     }
@@ -34,7 +34,7 @@ impl LogWatch {
         let (at, hash) = (index as usize - 1, hash_of(record));
         match self.records.get(at) {
             None => {
-                // A master that was restored may be the first to hear of an entry.
+                // A restored master may be the first to learn of an entry.
                 self.records.resize(at, 0);
                 self.records.push(hash);
                 Ok(())
@@ -48,7 +48,7 @@ impl LogWatch {
         }
     }
 
-    /// A master has applied an entry. Tells whether it is the first.
+    /// Records that a master has applied an entry. Returns whether it is the first to do so.
     pub(crate) fn applied(&mut self, state: &ClusterState) -> Result<bool, String> {
         let index = state.applied().0;
         if index.is_multiple_of(COMPARED_EVERY) {

@@ -82,7 +82,7 @@ pub(crate) struct Oracle {
 }
 
 impl Oracle {
-    /// What is told from now on happens at this time.
+    /// Sets the time of the events that are recorded from now on.
     pub(crate) fn at_us(&mut self, now_us: u64) {
         self.now_us = now_us;
     }
@@ -178,14 +178,14 @@ impl Oracle {
         self.check(outcome);
     }
 
-    /// A worker says a delta.
+    /// Records that a worker sends a delta.
     pub(crate) fn sent(&mut self, delta: &Delta) {
         self.series.sent(delta);
         let outcome = self.ledger.sent(delta);
         self.check(outcome);
     }
 
-    /// A leader tells a worker what is safe.
+    /// Checks a leader's acknowledgement to a worker.
     pub(crate) fn acknowledges(&mut self, worker: &WorkerId, message: &ToWorker) {
         let outcome = self.ledger.acknowledges(worker, message);
         self.check(outcome);

@@ -11,7 +11,7 @@ pub enum Invariant {
     A,
     /// No delta is skipped or repeated.
     B,
-    /// At most one master acts as leader in a term, and none that was told that it is none.
+    /// At most one master acts as leader in a term, and none does after being notified that it has lost leadership.
     C,
     /// The users of a slot run on at most one worker at any instant of true time.
     D,
@@ -25,11 +25,11 @@ pub enum Invariant {
     H,
     /// No row of a `unique` feeder is given to two users, and no user goes without one while one is unused.
     I,
-    /// No arrival is served twice; of those that were due, as many were started, dropped and missed as the run says.
+    /// No arrival is served twice; the run's counts of started, dropped and missed arrivals are correct.
     J,
     /// An acknowledged membership change took effect, and every master in use has exactly one vote.
     K,
-    /// Masters that were told to start a run start it once.
+    /// Masters configured to autostart a run start it once.
     L,
     /// Every master reaches the same verdict for a run.
     M,
@@ -95,7 +95,7 @@ pub struct Counts {
     pub leads: u64,
     /// States that masters were given whole.
     pub snapshots: u64,
-    /// Times that a worker was told of other slots.
+    /// Times that a worker was assigned different slots.
     pub moves: u64,
     /// Leases that ended.
     pub drains: u64,
@@ -103,7 +103,7 @@ pub struct Counts {
     pub losses: u64,
     /// Runs that were started.
     pub runs: u64,
-    /// Actions that clients were told are done.
+    /// Actions acknowledged to clients.
     pub actions: u64,
     /// Attempts of actions that had been executed before.
     pub repeats: u64,

@@ -32,7 +32,7 @@ pub(crate) struct RowWatch {
 }
 
 impl RowWatch {
-    /// A user draws a row, which nobody else may ever have had: no feeder here begins again.
+    /// A user draws a row, which must never have been drawn before: no feeder here wraps around.
     pub(crate) fn drawn(&mut self, run: RunId, row: u64, by: Draw) -> Result<(), (Invariant, String)> {
         let Some(before) = self.draws.insert((run, row), by) else { return Ok(()) };
         let who = |Draw { worker, user, at_us, .. }: Draw| {

@@ -1,7 +1,7 @@
 //! D: the users of a slot run on at most one worker.
 //!
-//! A user runs on a worker from its start to its end, while the worker's process lives, is not paused and may send
-//! requests. It is looked at whenever a user starts, or sends a request.
+//! A user runs on a worker from its start to its end, while the worker's process is alive, is not paused and may send
+//! requests. The invariant is checked whenever a user starts or sends a request.
 
 use std::collections::BTreeMap;
 

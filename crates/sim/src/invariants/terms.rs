@@ -1,4 +1,4 @@
-//! C: one master acts as leader in a term, and only as long as it was not told that it is none.
+//! C: one master acts as leader in a term, and only until it is notified that it has lost leadership.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use super::report::Invariant;
 pub(crate) struct TermWatch {
     /// By term.
     leaders: BTreeMap<u64, usize>,
-    /// Masters that were told that they do not lead.
+    /// Masters that were notified that they are not leader.
     deposed: BTreeSet<usize>,
 }
 
@@ -33,7 +33,7 @@ impl TermWatch {
         Ok(())
     }
 
-    /// A coordinator is told whether it leads.
+    /// Records that a coordinator is notified whether it is leader.
     pub(crate) fn told(&mut self, at: usize, leads: bool) {
         if leads {
             self.deposed.remove(&at)

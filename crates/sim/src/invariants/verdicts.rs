@@ -16,7 +16,7 @@ use crate::bugs::Bug;
 pub(crate) struct VerdictWatch(BTreeMap<RunId, Verdict>);
 
 impl VerdictWatch {
-    /// The readers of a master look at a run.
+    /// Evaluates a run as a master's readers do.
     pub(crate) fn evaluate(
         &mut self,
         run: &Run,

@@ -24,7 +24,7 @@ use crate::message::Asker;
 use crate::workload::spec;
 use crate::world::World;
 
-/// The hash of what all masters are told to run.
+/// The hash of the run that all masters are configured to autostart.
 const COMMAND: u64 = 1;
 pub(super) const POLL_EVERY_US: u64 = 200 * MS;
 

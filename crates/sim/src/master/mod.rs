@@ -1,4 +1,4 @@
-//! A master: its disk, and while its process lives a replica and a coordinator, as in the program.
+//! A master: its disk and, while its process runs, a replica and a coordinator, as in the real program.
 //!
 //! - [`raft`]: what the raft thread does
 //! - `coordinator`, [`host`]: the I/O around the program's own wiring
@@ -35,7 +35,7 @@ use crate::event::{Event, MasterEvent, Node};
 use crate::message::{Asker, ConnectionId, Inbox};
 use crate::world::World;
 
-/// How finely the raft thread counts time, and how often the coordinator looks at the clock.
+/// The tick intervals of the raft thread and of the coordinator.
 const RAFT_TICK_US: u64 = 50 * MS;
 const COORDINATOR_TICK_US: u64 = 100 * MS;
 /// Election timeouts are one to two times as long: 0.5 to 1 s.
@@ -57,7 +57,7 @@ pub(crate) struct Master {
     pub(crate) is_in_use: bool,
     pub(crate) process: Option<Process>,
     pub(crate) dies_after_vote: bool,
-    /// The longest that the coordinator usually takes to hear of something.
+    /// The usual maximum delay before the coordinator receives an event.
     pub(crate) lag_us: u64,
     /// When it last died, or resumed after a pause.
     pub(crate) changed_us: u64,
@@ -80,7 +80,7 @@ pub(crate) struct Process {
     evaluated: BTreeSet<RunId>,
     mono: Monotonic,
     ticks: TickClock,
-    /// What the raft thread said to the coordinator, and what the coordinator said to it, in order.
+    /// Events that the raft thread has sent to the coordinator, in order.
     log: VecDeque<LogEvent>,
     log_due_us: u64,
     raft_due_us: u64,
@@ -133,7 +133,7 @@ impl Master {
         Member { id: NOT_JOINED, name, host, port: 1, web_port: 2, priority: self.priority }
     }
 
-    /// Whether its process lives and is not paused.
+    /// Whether its process is running and not paused.
     pub(crate) fn is_awake(&self) -> bool {
         self.process.as_ref().is_some_and(|process| process.frozen.is_none())
     }
@@ -229,7 +229,7 @@ impl World {
         }
     }
 
-    /// Most others learn that nobody listens any more where a master was.
+    /// Most of the other masters detect that a master's port no longer accepts connections.
     fn notify_of_end(&mut self, of: usize) {
         let id = self.masters[of].id;
         for at in (0..self.masters.len()).filter(|at| *at != of) {
@@ -277,7 +277,7 @@ impl World {
         }
     }
 
-    /// The raft thread says something to the coordinator, which takes its time.
+    /// Sends an event from the raft thread to the coordinator, which receives it after a delay.
     pub(crate) fn send_to_coordinator(&mut self, at: usize, event: LogEvent) {
         let (now_us, lag_us) = (self.schedule.now_us(), self.masters[at].lag_us);
         let due_us = now_us + self.random.u64(20..=lag_us.max(20));

@@ -1,4 +1,4 @@
-//! A worker's engine: users that send requests, stop when they are told to, after a while, and are counted.
+//! A worker's engine: users that send requests, stop some time after they are ordered to, and are counted.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -23,7 +23,7 @@ pub(crate) struct Load {
     pub(crate) preparation: u64,
     /// The worker's place in the run.
     pub(crate) position: usize,
-    /// How long a user that is told to stop may go on.
+    /// How long a user may continue after it is ordered to stop.
     pub(crate) stop_us: u64,
     /// Every user that exists, also those that stop.
     users: BTreeMap<u64, User>,
@@ -31,7 +31,7 @@ pub(crate) struct Load {
     waits: Vec<Wait>,
     /// What was measured since the last drain.
     open: Open,
-    /// Whether it was given up: it only lives until its users are gone.
+    /// Whether it was abandoned: it exists only until its users are gone.
     pub(crate) is_abandoned: bool,
     /// In an open model: the arrivals, for which its users exist.
     pub(crate) arrivals: Option<OpenModel>,
@@ -53,7 +53,7 @@ pub(crate) struct Load {
 #[derive(Clone, Copy, Debug)]
 struct User {
     index: u64,
-    /// When it ends; `None` unless it was told to.
+    /// When it ends; `None` unless it was ordered to stop.
     ends_us: Option<u64>,
 }
 
@@ -95,7 +95,7 @@ impl Load {
         self.users.get(&token).map(|user| user.index)
     }
 
-    /// Whether a user was told to stop.
+    /// Whether a user was ordered to stop.
     pub(crate) fn is_stopping(&self, token: u64) -> bool {
         self.users.get(&token).is_some_and(|user| user.ends_us.is_some())
     }
@@ -124,7 +124,8 @@ impl Load {
         Bounds { least: running as f64, most: self.users.len() as f64 }
     }
 
-    /// Tells users to stop. Gives the tokens of those that end earlier than they would have; `ends_us` decides when.
+    /// Orders users to stop. Returns the tokens of those that now end earlier than they would have; `ends_us` decides
+    /// when.
     pub(crate) fn stop(&mut self, is_told: impl Fn(u64) -> bool, mut ends_us: impl FnMut() -> u64) -> Vec<(u64, u64)> {
         let mut told = Vec::new();
         for (token, user) in self.users.iter_mut().filter(|(_, user)| is_told(user.index)) {

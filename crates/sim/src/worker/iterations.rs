@@ -86,7 +86,7 @@ impl World {
         self.deliver_due_events(at);
     }
 
-    /// A user that may send completes its iteration and begins the next, unless it was told to stop.
+    /// A user that may send completes its iteration and begins the next, unless it was ordered to stop.
     pub(super) fn iterate(&mut self, at: usize, token: u64) {
         let now_us = self.schedule.now_us();
         let Some(process) = &mut self.workers[at].process else { return };

@@ -23,7 +23,7 @@ struct Link {
 }
 
 impl Masters {
-    /// A connection was made; it is not up before that is heard on it.
+    /// A connection was opened; the link is not up until `Down::Attached` arrives on it.
     pub(crate) fn connected(&mut self, master: usize, connection: ConnectionId) {
         self.links.insert(master, Link { connection: Some(connection), ..Link::default() });
     }
@@ -37,7 +37,7 @@ impl Masters {
         self.links.values().any(|link| link.connection == Some(connection))
     }
 
-    /// What is said on a connection to a master means this.
+    /// Translates a message on a connection to a master into worker inputs.
     pub(crate) fn hear(&mut self, master: usize, connection: ConnectionId, what: Down) -> Vec<Input> {
         let link = self.links.get_mut(&master).filter(|link| link.connection == Some(connection));
         let Some(link) = link else { return Vec::new() };

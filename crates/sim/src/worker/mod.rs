@@ -58,7 +58,7 @@ pub(crate) struct Process {
     timer: u64,
     timer_due_us: u64,
     pub(crate) frozen: Option<Vec<WorkerEvent>>,
-    /// Whether it was told to end gracefully.
+    /// Whether it was asked to shut down gracefully.
     pub(crate) retires: bool,
 }
 
@@ -198,7 +198,7 @@ impl World {
         inputs.into_iter().for_each(|input| self.step_worker(at, input));
     }
 
-    /// Gives the core an input and does what it says.
+    /// Passes an input to the core and executes its outputs.
     pub(crate) fn step_worker(&mut self, at: usize, input: Input) {
         let now_us = self.schedule.now_us();
         self.check_confirmed(at, &input);
@@ -282,7 +282,7 @@ impl World {
 }
 
 impl World {
-    /// What a worker is about to drop because it hears that it is safe must have been accepted.
+    /// Deltas that a worker is about to drop because they are acknowledged must have been accepted.
     fn check_confirmed(&mut self, at: usize, input: &Input) {
         let Input::Message(message) = input else { return };
         let (of, seq) = match message {

@@ -105,7 +105,7 @@ impl OpenModel {
         })
     }
 
-    /// The run starts; tells from when on arrivals are served, in plan time.
+    /// Starts the run; returns the plan time from which arrivals are served.
     pub(crate) fn launch(&mut self, anchor_us: i64, slots: &SlotSet, mono_us: u64) -> u64 {
         self.anchor_us = Some(anchor_us);
         let from_us = served_from_us(self.plan_us(mono_us));
@@ -113,14 +113,14 @@ impl OpenModel {
         from_us
     }
 
-    /// The worker has other slots; tells from when on arrivals are those of these, in plan time.
+    /// Switches to other slots; returns the plan time from which their arrivals are served.
     pub(crate) fn move_to(&mut self, slots: &SlotSet, mono_us: u64) -> u64 {
         let at_us = handover_us(self.plan_us(mono_us));
         self.change_slots(slots, at_us);
         at_us
     }
 
-    /// Arrivals come as an edited plan says from an instant of plan time on.
+    /// Makes arrivals follow an edited plan from plan time `at_us`.
     pub(crate) fn take_plan(&mut self, arrivals: &ArrivalPlan, at_us: u64) {
         self.change(|load| load.take_plan(arrivals.clone(), at_us));
     }
@@ -161,7 +161,7 @@ impl OpenModel {
         self.give_up_waiting()
     }
 
-    /// Serves what is due from now on; tells from when that is, in plan time.
+    /// Resumes serving arrivals that are due from now on; returns that plan time.
     pub(crate) fn resume(&mut self, mono_us: u64) -> u64 {
         let from_us = self.plan_us(mono_us);
         self.is_suspended = false;
@@ -194,7 +194,7 @@ impl OpenModel {
         Some(arrival)
     }
 
-    /// A user has ended. If it has not served its arrival, nobody will; the next that waits gets a new user.
+    /// A user has ended. If it has not served its arrival, that is dropped; the next waiting arrival gets a new user.
     pub(crate) fn user_ended(&mut self, token: u64) -> Vec<Handed> {
         let Some(server) = self.users.remove(&token) else { return Vec::new() };
         self.counts.dropped += u64::from(server.arrival.is_some());

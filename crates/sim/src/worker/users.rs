@@ -169,7 +169,8 @@ impl World {
         Some(token)
     }
 
-    /// Tells users to stop. Those that must be gone within a time are; others have the run's time for it, or the grace.
+    /// Orders users to stop, within `within_us` if given, otherwise within the run's stop timeout plus the grace
+    /// period.
     fn stop_users(&mut self, at: usize, within_us: Option<u64>, is_told: impl Fn(u64) -> bool) {
         let now_us = self.schedule.now_us();
         let mut random = self.random.fork();
@@ -290,7 +291,7 @@ impl World {
     }
 }
 
-/// What a delta holds: its requests, and its own name, which tells afterwards what was merged.
+/// The content of a delta: its requests, and its own name, which later shows which deltas were merged.
 fn measurements(id: DeltaId, open: Open) -> Measurements {
     let mut measured = Measurements::default().with(&HTTP_EXCHANGES, open.requests).with_arrivals(open.arrivals);
     measured.generator_errors.insert(id.name(), 1);

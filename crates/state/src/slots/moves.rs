@@ -1,4 +1,4 @@
-//! Decides which slots have to move so that everybody has its share: as few as possible.
+//! Decides which slots must move, as few as possible, so that every worker has its share.
 
 use std::collections::BTreeSet;
 
@@ -21,23 +21,23 @@ pub struct Share {
     pub is_full: bool,
 }
 
-/// Who takes slots that nobody runs.
+/// Which workers take unassigned slots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AdoptionPolicy {
     /// A worker that has less than its share, and then one that has room for their users.
     Everybody,
     /// Only this participant, up to its share.
     Only(u16),
-    /// Nobody: they stay unused.
+    /// No worker: the slots stay unused.
     Nobody,
 }
 
 /// Slots that are to change hands.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Moves {
-    /// From a live owner to a next owner, or to nobody.
+    /// From a live owner to a next owner, or to none.
     pub(super) inherited: Vec<(u16, Option<u16>)>,
-    /// From nobody to an owner.
+    /// From unassigned to an owner.
     pub(super) adopted: Vec<(u16, u16)>,
     /// Whether some slots have to move: they are too much for their owner.
     must: bool,
@@ -64,8 +64,8 @@ impl Moves {
 }
 
 impl Slots {
-    /// What has to move, and no more, so that everybody has its share of the slots and nobody too many users of a plan
-    /// with `users` users. Slots that move already are left to move.
+    /// The fewest moves that give every worker its share of the slots and none too many users, for a plan with `users`
+    /// users. Moves in progress are left alone.
     #[must_use]
     pub fn moves(&self, shares: &[Share], adopts: AdoptionPolicy, users: u64) -> Moves {
         let held = self.held(shares);
@@ -99,7 +99,7 @@ impl Slots {
         moves
     }
 
-    /// Deals what nobody runs. Gives also what is left of it.
+    /// Assigns slots that have no owner. Also returns those that remain unassigned.
     fn adopt(
         &self,
         placing: &mut Placing,
@@ -118,7 +118,8 @@ impl Slots {
         }
     }
 
-    /// What must go although its owner lives: slots with more users than the owner may run, the highest first.
+    /// Slots that must move although their owner is alive, because it has more users than it may run; the highest
+    /// first.
     fn too_much(&self, shares: &[Share], held: &[Vec<u16>], users: u64) -> BTreeSet<u16> {
         let mut gone = BTreeSet::new();
         for (share, slots) in shares.iter().zip(held) {
@@ -193,8 +194,8 @@ impl Placing {
         self.loads[holder] += users_in(slot, self.users);
     }
 
-    /// Who takes which of the slots by its share, as many as there are, and which nobody takes. A worker that is full
-    /// gets only what the others have no room for.
+    /// Distributes all of `slots` by share. Returns the assignments and the slots left over. A worker that is full gets
+    /// only what the others have no room for.
     pub(super) fn place_by_share(&mut self, slots: &[u16], shares: &[Share]) -> (Vec<(u16, u16)>, Vec<u16>) {
         let (full, others): (Vec<Share>, Vec<Share>) = shares.iter().partition(|share| share.is_full);
         let (mut placed, left) = self.place(slots, &mut takers(&others));
@@ -203,7 +204,7 @@ impl Placing {
         (placed, left)
     }
 
-    /// Who takes which of the slots, given in ascending order, and which nobody takes.
+    /// Distributes `slots`, given in ascending order. Returns the assignments and the slots left over.
     fn place(&mut self, slots: &[u16], takers: &mut [SlotRecipient]) -> (Vec<(u16, u16)>, Vec<u16>) {
         let mut with_room = takers.to_vec();
         for taker in &mut with_room {

@@ -58,8 +58,8 @@ struct Caller {
 pub enum Progress {
     /// Send this and wait for an answer.
     Send(Frame),
-    /// The caller is who it says it is, and is welcome: see [`Acceptor::accept`]. A caller that knows more, such as
-    /// whether there is a place left, may refuse it still.
+    /// The caller is authenticated and may be admitted: see [`Acceptor::accept`]. The calling code may still reject it,
+    /// for example at the connection limit.
     Verified(Role),
 }
 
@@ -84,7 +84,7 @@ impl Acceptor {
         }
     }
 
-    /// Who the caller says that it is, in so many characters that it may be shown. Nothing proves it.
+    /// The identity that the caller claims, truncated for display. It is not verified.
     #[must_use]
     pub fn claimed(&self) -> Option<String> {
         let role = self.claimed.as_ref()?;

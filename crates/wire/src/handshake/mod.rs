@@ -9,12 +9,12 @@
 //!   Ping: the link is up                       ─►
 //! ```
 //!
-//! Either side may say Refused, with the reason, instead. With a secret nothing of a caller is looked at, beyond what it takes to
-//! understand it, before its proof is right; and a caller trusts a master only after the master's own proof. What the
-//! proofs are made with differs between workers and masters ([`secret`]).
+//! Either side may send Refused, with the reason, instead. With a secret, a caller's Hello is only parsed, not
+//! evaluated, until its proof is verified; and a caller trusts a master only after the master's own proof. Workers and
+//! masters use different keys for their proofs ([`secret`]).
 //!
-//! The messages are packed by field name and never lose a field, so that any two builds can tell each other that they do
-//! not fit.
+//! The messages are packed by field name and fields are never removed, so that any two builds can report to each other
+//! that they are incompatible.
 
 pub mod acceptor;
 pub mod initiator;
@@ -113,7 +113,7 @@ impl Role {
     }
 }
 
-/// What a worker says of itself when it calls.
+/// How a worker identifies itself when it connects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkerHello {
     /// Its name.
@@ -123,7 +123,7 @@ pub struct WorkerHello {
     pub cluster: Option<u64>,
 }
 
-/// What a master says of itself.
+/// How a master identifies itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PeerHello {
     /// Its configured name.
@@ -140,7 +140,7 @@ pub struct PeerHello {
     /// The highest [version](akrida_state::cluster_version) of the replicated state that it knows.
     #[serde(default)]
     pub newest_version: u32,
-    /// A hash of the run that it was told to start by itself; `None` if it was told to start none.
+    /// A hash of the run that it is configured to autostart; `None` if there is none.
     #[serde(default)]
     pub command: Option<u64>,
 }
@@ -178,7 +178,7 @@ pub struct Grant {
 /// Why a handshake ended without a link.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HandshakeError {
-    /// This side refuses; [`Refusal::frame`] tells the other one.
+    /// This side rejects the connection; [`Refusal::frame`] notifies the peer.
     #[error("refused the other side: {0}")]
     Refuse(Refusal),
     /// The other side has refused.

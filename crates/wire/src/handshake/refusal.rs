@@ -24,7 +24,7 @@ pub enum Refusal {
     /// The caller's proof is wrong.
     #[error("the caller's secret is not the one that this master expects of a {role}")]
     WrongSecret {
-        /// What it says it is.
+        /// The role that it claims.
         role: Arc<str>,
     },
     /// The master's proof is wrong.
@@ -39,13 +39,13 @@ pub enum Refusal {
     /// They belong to different clusters.
     #[error("different clusters: the caller belongs to {caller:016x}, the master to {master:016x}")]
     OtherCluster { caller: u64, master: u64 },
-    /// The caller says that it is a master, but none that is configured.
+    /// The caller claims to be a master that is not configured.
     #[error("the master knows no other master of the name {name:?}")]
     UnknownPeer { name: Arc<str> },
     /// A master answered that is not the one that was called.
     #[error("the master {called:?} was called, {answered:?} answered")]
     OtherMaster { called: Arc<str>, answered: Arc<str> },
-    /// The caller's certificate is not that of the master that it says it is.
+    /// The caller's certificate is not that of the master that it claims to be.
     #[error("the caller's certificate is not for the host {host:?} of the master that it claims to be")]
     OtherCertificate {
         /// The configured host of that master.
@@ -85,13 +85,13 @@ impl Refusal {
         matches!(self, Self::BadName(_))
     }
 
-    /// What a frame of the kind [`FrameKind::Refused`] says.
+    /// Decodes a [`FrameKind::Refused`] frame.
     #[must_use]
     pub fn from_frame(frame: &Frame) -> Self {
         body::unpack(&frame.body).unwrap_or_else(|error| Self::Garbled(error.0))
     }
 
-    /// The frame that tells the other side.
+    /// The frame that notifies the peer.
     #[must_use]
     pub fn frame(&self) -> Frame {
         frame(FrameKind::Refused, body::pack_named(self))

@@ -74,7 +74,7 @@ pub struct Secrets {
     worker: Option<Secret>,
 }
 
-/// A secret for workers, and none for masters: then anybody could call himself a master.
+/// A secret for workers without one for masters, which would let any caller pose as a master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a secret for workers needs a cluster secret beside it")]
 pub struct WorkerSecretAlone;

@@ -1,4 +1,4 @@
-//! Tells when a run next has something to do.
+//! Computes when a run next has something to do.
 
 use super::{ActiveRun, Phase};
 use crate::worker::lease::Lease;

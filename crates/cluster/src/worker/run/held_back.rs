@@ -10,8 +10,8 @@ impl ActiveRun {
         self.users.let_start(may_start);
     }
 
-    /// Whether users are held back. Makes an error of the generator of it: one in each statistics segment, since it says of
-    /// the figures that they are those of fewer users, however many are missing and for however long.
+    /// Returns whether users are held back, and records that as a generator error. One per statistics segment is
+    /// enough: it marks the statistics as those of fewer users, however many are missing and for however long.
     pub(super) fn report_held_back(&mut self, measured: &mut Measurements) -> bool {
         // In an open model users start when arrivals need them; there it shows in those that found none.
         let has_late_arrivals = !self.users.may_start() && measured.arrivals().late > 0;

@@ -36,7 +36,7 @@ fn check_arrivals(arrivals: ArrivalsView, invalid_ppm: u64, excused: u64) -> Opt
     (dropped + missed > 0).then_some(check)
 }
 
-/// Users that their test has ended count as delivered, so only this note tells of them.
+/// Users that their test has ended count as delivered, so only this note reports them.
 fn check_ended_users(run: &Run, view: &RunView) -> Option<Check> {
     let plan = run.plan();
     let end_us =

@@ -60,7 +60,7 @@ fn find_end_us(run: &Run) -> u64 {
     run.plan().ends_at_us().unwrap_or(run.stats().until_us)
 }
 
-/// What a run will fall short of, as far as its specification tells.
+/// The shortfalls that can be predicted from a run's specification.
 pub(crate) fn predict(spec: &RunSpec, end_us: u64) -> Vec<Check> {
     let too_late = spec.plan.loads().iter().filter(|load| load.starts_at_us().is_some_and(|at_us| at_us >= end_us));
     let mut checks = check_unstarted(spec, too_late, ["the run ends before the load of ", " begins"]);
