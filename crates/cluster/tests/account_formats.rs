@@ -2,19 +2,23 @@
 
 use std::sync::Arc;
 
-use akrida_model::ids::{RunId, WorkerId};
+use akrida_model::assignment::Assignment;
+use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::layout::Versioned;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::observed::Freshness;
 use akrida_model::stats::run::MergedIntervals;
-use akrida_state::command::{Command, DeltaBatch, RunSpec};
+use akrida_state::ClusterState;
+use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::earlier_names::{EarlierNames, NameCounts};
 use akrida_state::gate::Gate;
+use akrida_state::worker::WorkerProfile;
 
-use crate::fixtures::first_second;
+use crate::fixtures::{first_second, state_after};
 use crate::golden::compare;
 use crate::golden::variants::sample_of;
 
@@ -33,9 +37,13 @@ fn measurements() -> Measurements {
 }
 
 fn merge(measured: Measurements) -> Command {
+    merge_parts(measured, Vec::new())
+}
+
+fn merge_parts(measured: Measurements, parts: Vec<DeltaPart>) -> Command {
     let mut intervals = MergedIntervals::default();
     intervals.add(&WorkerId("w".into()), &first_second(measured));
-    Command::MergeDeltas(Box::new(DeltaBatch { run: RunId(7), parts: Vec::new(), intervals }))
+    Command::MergeDeltas(Box::new(DeltaBatch { run: RunId(7), parts, intervals }))
 }
 
 fn start() -> Command {
@@ -47,14 +55,53 @@ fn start() -> Command {
     }
 }
 
+/// A run with accounts, to which a worker of 0.3.0 has reported.
+fn state() -> ClusterState {
+    let (worker, incarnation) = (WorkerId("w".into()), Incarnation(1));
+    let profile = WorkerProfile { version: "0.3.0".into(), ..WorkerProfile::default() };
+    let register = Command::RegisterWorker { worker: worker.clone(), incarnation, profile };
+    let part = DeltaPart { worker, incarnation, first: Seq(1), last: Seq(1), finished: false, exchanges_so_far: 0 };
+    let merge = merge_parts(measurements(), vec![part]);
+    state_after([Command::RaiseVersion(7), register, start(), Command::LaunchRun { run: RunId(7) }, merge])
+}
+
+fn assignment() -> Assignment {
+    Assignment {
+        run: RunId(7),
+        bundle: None,
+        plan: Plan::new(1, SpawnRate::ONE_PER_SECOND, None),
+        shares: Vec::new(),
+        slots: SlotSet::from_flags([]),
+        epoch: 1,
+        position: 0,
+        workers: 1,
+        segment: 0,
+        stop_timeout_ms: 0,
+        shares_rows: true,
+        keeps_unsent_apart: true,
+        processes: None,
+        has_hooks: false,
+        max_names: None,
+        settings: Default::default(),
+        capture: Default::default(),
+        is_hosted: false,
+    }
+}
+
 #[test]
 fn they_keep_their_bytes() {
     let names =
         EarlierNames([(EndpointKey::request("POST", "/login"), NameCounts { requests: 3, failures: 2 })].into());
-    compare(
-        "accounts",
-        &[sample_of("merge", &merge(measurements())), sample_of("start", &start()), sample_of("earlier-names", &names)],
-    );
+    let samples = [
+        sample_of("merge", &merge(measurements())),
+        sample_of("start", &start()),
+        sample_of("earlier-names", &names),
+        sample_of("assignment", &assignment()),
+        ("snapshot".to_owned(), state().to_bytes()),
+    ];
+    let stored = ClusterState::from_bytes(&compare("accounts", &samples)[4].1).unwrap();
+    assert_eq!(stored, state());
+    assert!(stored.run().is_some_and(|run| run.keeps_accounts() && run.has_older_worker()));
 }
 
 #[test]
