@@ -174,3 +174,28 @@ def test_a_baseline_is_found_under_another_spelling_and_missed_aloud(cluster, tm
         assert "baseline_missing" in codes(first, "gap")
         assert cluster.ask(tmp_path, "pin", first["run"]["id"])[0] == 0
         assert run("./spelt.yml")["comparison"]["base"] == first["run"]["id"]
+
+
+SHAPE = """
+from locust import HttpUser, LoadTestShape, constant, task
+
+class U(HttpUser):
+    wait_time = constant(0.2)
+
+    @task
+    def get(self):
+        self.client.get("/")
+
+class Stages(LoadTestShape):
+    def tick(self):
+        if self.get_run_time() < 4:
+            return (12, 1) if self.get_run_time() < 2 else (2, 100)
+"""
+
+
+@pytest.mark.parametrize("place", ["process", "cluster"], indirect=True)
+def test_a_ramp_does_not_delay_the_next_stage_of_a_shape(place, tmp_path):
+    with serve({}) as target:
+        summary = place.run(tmp_path, target, SHAPE, "--strict")
+    (ramp,) = [check for check in summary["verdict"]["checks"] if check["code"] == "users_not_reached"]
+    assert (ramp["status"], ramp["expected"]) == ("gap", 12) and "before stage" in ramp["message"]

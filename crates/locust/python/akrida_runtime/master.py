@@ -12,6 +12,7 @@ from typing import Any, Callable
 
 import gevent
 from gevent.event import Event
+from gevent.pool import Group
 from locust import dispatch, log, runners
 from locust.rpc import zmqrpc
 
@@ -29,6 +30,8 @@ WORKER_WAIT_S = 10.0
 # As in Locust, in addition to the stop timeout.
 STOP_WAIT_S = 60.0
 POLL_S = 0.02
+# Locust's interval between two calls of a load shape.
+TICK_S = 1.0
 
 
 def replace_transport() -> None:
@@ -53,6 +56,7 @@ class PlanDispatcher:
     def __init__(self, controller: MasterController) -> None:
         self.controller = controller
         self.classes: list[Any] | None = None
+        self.dispatches = 0
 
     def add_worker(self, worker_node: object) -> None:
         pass
@@ -63,14 +67,19 @@ class PlanDispatcher:
     def new_dispatch(self, target_user_count: int, spawn_rate: float, user_classes: list[Any] | None = None) -> None:
         self.users, self.rate_per_s = target_user_count, spawn_rate
         self.classes = user_classes or self.classes
+        self.dispatches += 1
 
     def __iter__(self) -> Iterator[dict[str, dict[str, int]]]:
-        runner, users = self.controller.runner, self.users
+        runner, users, number = self.controller.runner, self.users, self.dispatches
         classes = self.classes or runner.user_classes
+
+        def is_cancelled() -> bool:
+            return self.controller.stopper is not None or self.dispatches != number
+
         self.controller.change_load(users, self.rate_per_s, classes)
         ramp_s = abs(users - runner.user_count) / self.rate_per_s
-        wait_until(lambda: runner.user_count == users or self.controller.stopper is not None, ramp_s + RAMP_SLACK_S)
-        if self.controller.stopper is not None:
+        wait_until(lambda: runner.user_count == users or is_cancelled(), ramp_s + RAMP_SLACK_S)
+        if is_cancelled():
             raise gevent.GreenletExit
         counts = {**{one.__name__: 0 for one in runner.user_classes}, **runner.reported_user_classes_count}
         # Users may have ended by themselves. The runner sums these counts to announce the target.
@@ -87,6 +96,7 @@ class MasterController(Controller):
         # Between test_start and test_stop.
         self.is_in_test = False
         self.workers: list[dict[str, Any]] = []
+        self.shape_ramps = Group()
         # Files for Akrida 0.1.0 read it in init without asking for the role. -1 is Locust's value for "none yet".
         self.runner.worker_index = -1
         wrap(self.runner, "log_exception", self.log_exception)
@@ -164,6 +174,9 @@ class MasterController(Controller):
             # It would block the very messages that end the ramp.
             gevent.spawn(self.start_users, start, users, rate, **keywords)
             return
+        if gevent.getcurrent() is self.runner.shape_greenlet:
+            self.start_stage(start, users, rate, **keywords)
+            return
         if not isinstance(self.runner._users_dispatcher, PlanDispatcher):
             self.runner._users_dispatcher = PlanDispatcher(self)
         self.is_in_test = True
@@ -174,6 +187,20 @@ class MasterController(Controller):
             if not self.is_launched.is_set():
                 self.begin_stop("quit")
             raise
+
+    def start_stage(self, start: Callable[..., Any], users: int, rate: float, **keywords: Any) -> None:
+        """Ramps beside the shape, as a `LocalRunner` does. A shape that waited for the ramp would skip stages."""
+        ramp = self.shape_ramps.spawn(self.start_users, start, users, rate, **keywords)
+        shape = gevent.getcurrent()
+        ramp.link_exception(lambda failed: shape.kill(failed.exception, block=False))
+        if not self.is_launched.is_set():
+            self.is_launched.wait()
+            # The shape's clock starts at the launch, and so must its ticks.
+            gevent.sleep(TICK_S)
+
+    def kill_starter(self) -> None:
+        super().kill_starter()
+        self.shape_ramps.kill(block=False)
 
     def change_load(self, users: int, rate_per_s: float, classes: list[Any]) -> None:
         if self.stopper is not None:
