@@ -162,11 +162,11 @@ impl LocalCluster {
             }
             sleep(POLL_INTERVAL).await;
         }
-        bail!("the cluster did not come up within {} s\n{}", START_WAIT.as_secs(), self.last_words())
+        bail!("the cluster did not come up within {} s\n{}", START_WAIT.as_secs(), self.read_log_tails())
     }
 
     /// The last lines that each process has logged.
-    pub(crate) fn last_words(&self) -> String {
+    pub(crate) fn read_log_tails(&self) -> String {
         let mut words = String::new();
         for master in self.masters.iter().chain(&self.workers) {
             let log = fs::read_to_string(log_file(self.directory.path(), &master.name)).unwrap_or_default();

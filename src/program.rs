@@ -66,7 +66,7 @@ fn purpose_of(invocation: &Invocation) -> Purpose {
 pub(crate) fn concluded_by(invocation: Invocation, test: &Arc<dyn Test>) -> ExitCode {
     akrida_telemetry::monitoring::set_commit(env!("AKRIDA_BUILT_FROM"));
     clear_reports(&invocation);
-    let exit = commands::carry_out(invocation, test);
+    let exit = commands::execute(invocation, test);
     akrida_telemetry::logging::finish();
     concluded(exit)
 }

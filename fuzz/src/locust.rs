@@ -38,7 +38,7 @@ pub fn locust_talk(bytes: &[u8]) {
         if message.is_empty() {
             now += Duration::from_millis(250 * u64::from(header[0]));
         } else if let Ok(said) = read(message) {
-            let answer = session.hear(ConnectionId::new(u64::from(header[0] % 3)), said, now, 1);
+            let answer = session.receive(ConnectionId::new(u64::from(header[0] % 3)), said, now, 1);
             orders.check(answer);
         }
         orders.check(session.tick(now));

@@ -44,16 +44,16 @@ fn decoded(bytes: &[u8], cut: usize) -> (Vec<Frame>, Option<FrameError>) {
 pub fn messages(bytes: &[u8]) {
     let Some((kind, body)) = bytes.split_first() else { return };
     match kind % 6 {
-        0 => said_again::<FromWorker>(body),
-        1 => said_again::<ToWorker>(body),
-        2 => said_again::<Hello>(body),
-        3 => said_again::<Grant>(body),
-        4 => said_again::<Leadership>(body),
-        _ => said_again::<Vec<MasterEndpoint>>(body),
+        0 => assert_round_trip::<FromWorker>(body),
+        1 => assert_round_trip::<ToWorker>(body),
+        2 => assert_round_trip::<Hello>(body),
+        3 => assert_round_trip::<Grant>(body),
+        4 => assert_round_trip::<Leadership>(body),
+        _ => assert_round_trip::<Vec<MasterEndpoint>>(body),
     }
 }
 
-fn said_again<T: Serialize + DeserializeOwned + PartialEq + Debug>(body: &[u8]) {
+fn assert_round_trip<T: Serialize + DeserializeOwned + PartialEq + Debug>(body: &[u8]) {
     if let Ok(message) = unpack::<T>(body) {
         let again = unpack::<T>(&pack(&message)).expect("what was just said");
         assert_eq!(again, message);

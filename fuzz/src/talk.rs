@@ -30,7 +30,7 @@ pub fn worker_talk(mut bytes: &[u8]) {
         let (message, rest) = rest.split_at(length);
         bytes = rest;
         match unpack::<FromWorker>(message) {
-            Ok(message) => leader.hear(message),
+            Ok(message) => leader.receive(message),
             Err(_) if message.is_empty() => leader.pass_second(),
             Err(_) => {}
         }
@@ -57,7 +57,7 @@ impl Leader {
         let (state, now) = (ClusterState::default(), Now { mono_us: 7_000_000, unix_ms: 1_000_000 });
         let core = Coordinator::lead(Settings::default(), now, &state);
         let mut leader = Self { state, core, now, next: 1, proposals: VecDeque::new() };
-        leader.hear(FromWorker::Hello(Greeting {
+        leader.receive(FromWorker::Hello(Greeting {
             profile: WorkerProfile::default(),
             running: None,
             greeted_us: 0,
@@ -71,14 +71,14 @@ impl Leader {
         };
         leader.proposals.push_back(start);
         leader.commit_all();
-        leader.hear(FromWorker::Ready { run: RUN });
+        leader.receive(FromWorker::Ready { run: RUN });
         leader.commit_all();
         leader.pass_second();
         leader.commit_all();
         leader
     }
 
-    fn hear(&mut self, message: FromWorker) {
+    fn receive(&mut self, message: FromWorker) {
         self.step(Input::Message { worker: WorkerId("w".into()), incarnation: LIFE, message });
     }
 

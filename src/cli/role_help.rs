@@ -120,7 +120,7 @@ impl Role {
         let line = if self.name == RUN.name { ClusterRunArgs::augment_args(line) } else { line };
         // The options bring a description of their own.
         let line = Flags::augment_args(line).about(about).disable_help_flag(true).arg(help_option());
-        line.mut_args(|option| if self.has(&option) { self.told(option) } else { option.hide(true) })
+        line.mut_args(|option| if self.has(&option) { self.describe(option) } else { option.hide(true) })
             .max_term_width(120)
             .after_help("Other options of a run are accepted and have no effect; 'akrida --help' lists them.")
             .render_help()
@@ -128,7 +128,7 @@ impl Role {
     }
 
     /// The option with the words that are true of it here.
-    fn told(&self, option: Arg) -> Arg {
+    fn describe(&self, option: Arg) -> Arg {
         let own = OF_RUN.iter().find(|(id, _)| self.name == RUN.name && option.get_id() == id);
         match own {
             Some((_, help)) => option.help(*help),

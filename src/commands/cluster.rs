@@ -10,7 +10,7 @@ use super::{ask, backup, restore, status_text};
 use crate::cli::ClusterCommand;
 
 /// Does what was asked of a cluster.
-pub(super) fn carry_out(masters: Vec<MasterUrl>, command: ClusterCommand) -> anyhow::Result<Exit> {
+pub(super) fn execute(masters: Vec<MasterUrl>, command: ClusterCommand) -> anyhow::Result<Exit> {
     let patience = match command {
         ClusterCommand::Status { .. } => {
             RetryPolicy { total: limits::CLIENT_STATUS_PATIENCE, ..RetryPolicy::default() }
@@ -33,23 +33,23 @@ async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result
         }
         ClusterCommand::Transfer { to } => {
             client.transfer(&to).await?;
-            say(&format!("{to} leads"))
+            print_done(&format!("{to} leads"))
         }
         ClusterCommand::Add { name, host, port, web_port, priority } => {
             client.add(&AddMember { name: name.clone(), host, port, web_port, priority }).await?;
-            say(&format!("{name} is a master"))
+            print_done(&format!("{name} is a master"))
         }
         ClusterCommand::Remove { name } => {
             client.remove(&name).await?;
-            say(&format!("{name} is no longer a master"))
+            print_done(&format!("{name} is no longer a master"))
         }
         ClusterCommand::Replace { name } => {
             client.replace(&name).await?;
-            say(&format!("{name} has rejoined with its new data directory"))
+            print_done(&format!("{name} has rejoined with its new data directory"))
         }
         ClusterCommand::Readmit { name } => {
             client.readmit(&name).await?;
-            say(&format!("{name} is released from quarantine; start it if it is not running"))
+            print_done(&format!("{name} is released from quarantine; start it if it is not running"))
         }
         ClusterCommand::Snapshot { file } => backup::write(client, &file).await?,
         ClusterCommand::Restore(arguments) => restore::restore(&arguments)?,
@@ -57,6 +57,6 @@ async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result
     Ok(Exit::Passed)
 }
 
-fn say(done: &str) {
+fn print_done(done: &str) {
     print_to_stderr(&format!("{done}\n"));
 }

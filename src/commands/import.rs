@@ -46,7 +46,7 @@ pub(super) fn translate(arguments: &ImportArgs) -> anyhow::Result<Exit> {
         Some(output) => init::write_new(output, &imported.scenario)?,
         None => print_all(&imported.scenario)?,
     }
-    say(&name, &imported);
+    print_notes(&name, &imported);
     Ok(check(arguments.output.as_deref(), &imported))
 }
 
@@ -114,7 +114,7 @@ fn parsed_by_python(asked: Option<PathBuf>, source: &[u8]) -> anyhow::Result<Str
     String::from_utf8(output.stdout).with_context(|| format!("{program} returned invalid UTF-8"))
 }
 
-fn say(name: &str, imported: &Imported) {
+fn print_notes(name: &str, imported: &Imported) {
     let notes = imported.notes.iter().map(|note| {
         format!("{}:{}:{}: {}\n", note.file.as_deref().unwrap_or(name), note.at.line, note.at.column, note.message)
     });

@@ -46,7 +46,7 @@ use crate::debug_user::DebugPrinter;
 use crate::init;
 
 /// Does what the arguments of the program ask for.
-pub(crate) fn carry_out(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::Result<Exit> {
+pub(crate) fn execute(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::Result<Exit> {
     match invocation {
         Invocation::Run(options) => return local_run::run(test, &options),
         Invocation::Master(role) => return key_rotation::watch(&role, || master::run(test, &role)),
@@ -59,10 +59,10 @@ pub(crate) fn carry_out(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow:
             print_all(listings::task_ratio(&test.select(&options)?.scenario, options.params.users, json))?;
         }
         Invocation::RunOnCluster { cluster, options } => return run::run(test, &cluster, &options),
-        Invocation::Runs { masters, command } => return runs::carry_out(masters, &command),
-        Invocation::Scenarios { masters, command } => return scenarios::carry_out(masters, &command),
-        Invocation::Schedules { masters, command } => return schedules::carry_out(masters, &command),
-        Invocation::Cluster { masters, command } => return cluster::carry_out(masters, command),
+        Invocation::Runs { masters, command } => return runs::execute(masters, &command),
+        Invocation::Scenarios { masters, command } => return scenarios::execute(masters, &command),
+        Invocation::Schedules { masters, command } => return schedules::execute(masters, &command),
+        Invocation::Cluster { masters, command } => return cluster::execute(masters, command),
         Invocation::Demo => return demo::run(),
         Invocation::Doctor(arguments) => return doctor::examine(&arguments),
         Invocation::Drill(command) => return drill::run(command),

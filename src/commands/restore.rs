@@ -26,8 +26,8 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
     let mut state = ClusterState::from_bytes(&snapshot.data)
         .with_context(|| format!("backup {} cannot be used", arguments.file.display()))?;
     let anew = Anew::draw(&config.node.name);
-    state.begin_anew(member_of(&config.node, anew.founder.id), now_unix_ms());
-    let stored = Stored::begun_anew(&anew.founder, snapshot.index, snapshot.term, &state.to_bytes());
+    state.restart_with_founder(member_of(&config.node, anew.founder.id), now_unix_ms());
+    let stored = Stored::from_restored_state(&anew.founder, snapshot.index, snapshot.term, &state.to_bytes());
     let mut store = RedbStore::open(&config.data_dir)?;
     // The files go first: the directory counts as empty until its log is written.
     let is_empty = store.identity().is_none_or(|identity| identity.cluster_id.is_none());

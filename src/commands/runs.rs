@@ -22,7 +22,7 @@ use super::{ask, compare, runs_text, trend_text};
 use crate::cli::{ExportTo, RunsCommand};
 
 /// Does what was asked of the runs of a cluster.
-pub(super) fn carry_out(masters: Vec<MasterUrl>, command: &RunsCommand) -> anyhow::Result<Exit> {
+pub(super) fn execute(masters: Vec<MasterUrl>, command: &RunsCommand) -> anyhow::Result<Exit> {
     ask(masters, RetryPolicy::default(), async |client| done(client, command).await)
 }
 

@@ -21,11 +21,11 @@ use super::{ask, local_user};
 use crate::cli::{ScenariosCommand, StartChanges, TurnArgs};
 
 /// Does what was asked of the named scenarios.
-pub(super) fn carry_out(masters: Vec<MasterUrl>, command: &ScenariosCommand) -> anyhow::Result<Exit> {
-    ask(masters, RetryPolicy::default(), async |client| execute(client, command).await)
+pub(super) fn execute(masters: Vec<MasterUrl>, command: &ScenariosCommand) -> anyhow::Result<Exit> {
+    ask(masters, RetryPolicy::default(), async |client| send(client, command).await)
 }
 
-async fn execute(client: &Rc<ClusterClient>, command: &ScenariosCommand) -> anyhow::Result<Exit> {
+async fn send(client: &Rc<ClusterClient>, command: &ScenariosCommand) -> anyhow::Result<Exit> {
     match command {
         ScenariosCommand::Save { .. } => bail!("the name comes first: akrida scenarios save NAME -f FILE"),
         ScenariosCommand::List { json: true } => print_all(format!("{:#}\n", json!(client.scenarios().await?)))?,

@@ -13,11 +13,11 @@ use super::scenarios::load_keys;
 use super::{ask, local_user};
 use crate::cli::{AddScheduleArgs, SchedulesCommand, TurnArgs};
 
-pub(super) fn carry_out(masters: Vec<MasterUrl>, command: &SchedulesCommand) -> anyhow::Result<Exit> {
-    ask(masters, RetryPolicy::default(), async |client| execute(client, command).await.map(|()| Exit::Passed))
+pub(super) fn execute(masters: Vec<MasterUrl>, command: &SchedulesCommand) -> anyhow::Result<Exit> {
+    ask(masters, RetryPolicy::default(), async |client| send(client, command).await.map(|()| Exit::Passed))
 }
 
-async fn execute(client: &ClusterClient, command: &SchedulesCommand) -> anyhow::Result<()> {
+async fn send(client: &ClusterClient, command: &SchedulesCommand) -> anyhow::Result<()> {
     let name = match command {
         SchedulesCommand::List { json: true } => return print_all(format!("{:#}\n", json!(client.schedules().await?))),
         SchedulesCommand::List { json: false } => return print_all(table(&client.schedules().await?)),

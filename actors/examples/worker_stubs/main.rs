@@ -115,7 +115,7 @@ impl Stub {
     fn step(&mut self, input: Input, context: &mut Context<Self>) {
         let now_us = self.origin.elapsed().as_micros() as u64;
         for output in self.core.step(input, now_us) {
-            self.carry_out(output, context);
+            self.execute(output, context);
         }
         // A timer that fires too early does no harm, and is cheaper than a new one for each message.
         let is_earlier = |due_us: &u64| self.timer.is_none_or(|(_, armed_us)| *due_us < armed_us);
@@ -139,7 +139,7 @@ impl Stub {
         RunEvent::Sealed(Box::new(Sealed { users: vec![1], cpu_permille: 10, measurements, ..Sealed::default() }))
     }
 
-    fn carry_out(&mut self, output: Output, context: &mut Context<Self>) {
+    fn execute(&mut self, output: Output, context: &mut Context<Self>) {
         let run = self.run;
         let mut happens = |event| {
             if let Some(run) = run {
@@ -147,9 +147,9 @@ impl Stub {
             }
         };
         match output {
-            Output::Send(message) => self.say(message),
+            Output::Send(message) => self.send(message),
             Output::Heartbeat { sent_us, running } => {
-                self.say(FromWorker::Heartbeat { sent_us, running, vitals: WorkerHealth::default() });
+                self.send(FromWorker::Heartbeat { sent_us, running, vitals: WorkerHealth::default() });
             }
             Output::Prepare(assignment) => {
                 (self.run, self.sealed) = (Some(assignment.run), None);
@@ -164,7 +164,7 @@ impl Stub {
         }
     }
 
-    fn say(&mut self, message: FromWorker) {
+    fn send(&mut self, message: FromWorker) {
         let message = match message {
             FromWorker::Delta(delta) => {
                 let shared = self.shared.borrow();

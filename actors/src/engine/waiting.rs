@@ -34,7 +34,7 @@ impl StopWaiters {
         let (sender, receiver) = oneshot::channel();
         let left = users.filter(|user| !slots.owns_user(user.0)).count();
         if left == 0 {
-            tell(sender);
+            notify(sender);
         } else {
             self.for_others.push(ForOthers { slots, left, sender });
         }
@@ -52,7 +52,7 @@ impl StopWaiters {
         for waiting in &mut self.for_others {
             waiting.left -= usize::from(!waiting.slots.owns_user(user.0)).min(waiting.left);
         }
-        self.for_others.extract_if(.., |waiting| waiting.left == 0).for_each(|waiting| tell(waiting.sender));
+        self.for_others.extract_if(.., |waiting| waiting.left == 0).for_each(|waiting| notify(waiting.sender));
     }
 
     /// Whether a caller waits until there are no users.
@@ -62,17 +62,17 @@ impl StopWaiters {
 
     /// There are no users.
     pub(super) fn none_is_left(&mut self) {
-        self.for_none.drain(..).for_each(tell);
-        self.for_others.drain(..).for_each(|waiting| tell(waiting.sender));
+        self.for_none.drain(..).for_each(notify);
+        self.for_others.drain(..).for_each(|waiting| notify(waiting.sender));
     }
 
     /// There are no more users than may be.
     pub(super) fn has_room(&mut self) {
-        self.for_room.drain(..).for_each(tell);
+        self.for_room.drain(..).for_each(notify);
     }
 }
 
-fn tell(sender: oneshot::Sender<()>) {
+fn notify(sender: oneshot::Sender<()>) {
     // A caller that stopped waiting has no use for the answer.
     let _ = sender.send(());
 }

@@ -163,7 +163,7 @@ impl WorkerActor {
         // Update the permit before users get any command: stopping users may need to send requests.
         self.permit.set_until_us(self.core.may_send_until_us());
         for output in outputs {
-            self.carry_out(output, context);
+            self.execute(output, context);
         }
         self.arm_timer(context);
     }
@@ -172,13 +172,13 @@ impl WorkerActor {
         if self.core.run() == Some(warning.run)
             && let Some(message) = self.warnings.add(warning).filter(|_| self.core.is_welcomed())
         {
-            self.masters.say(&self.id, self.incarnation, message);
+            self.masters.send(&self.id, self.incarnation, message);
         }
     }
 
     fn repeat_warnings(&self) {
         let Some(run) = self.core.run().filter(|_| self.core.is_welcomed()) else { return };
-        self.warnings.all(run).for_each(|message| self.masters.say(&self.id, self.incarnation, message));
+        self.warnings.all(run).for_each(|message| self.masters.send(&self.id, self.incarnation, message));
     }
 
     fn open_master_side(&mut self, run: RunId) -> MasterSideLink {
@@ -194,7 +194,7 @@ impl WorkerActor {
     fn send_log(&mut self) {
         let Some(term) = self.masters.leader_term().filter(|_| self.core.is_welcomed()) else { return };
         if let Some(news) = self.log.news_for(term) {
-            self.masters.say(&self.id, self.incarnation, news);
+            self.masters.send(&self.id, self.incarnation, news);
         }
     }
 
@@ -202,15 +202,15 @@ impl WorkerActor {
         self.step(Input::OfRun { run, event }, context);
     }
 
-    fn carry_out(&mut self, output: Output, context: &mut Context<Self>) {
+    fn execute(&mut self, output: Output, context: &mut Context<Self>) {
         match output {
-            Output::Send(message) => self.masters.say(&self.id, self.incarnation, message),
+            Output::Send(message) => self.masters.send(&self.id, self.incarnation, message),
             Output::Heartbeat { sent_us, running } => {
                 let heartbeat = FromWorker::Heartbeat { sent_us, running, vitals: self.vitals() };
-                self.masters.say(&self.id, self.incarnation, heartbeat);
+                self.masters.send(&self.id, self.incarnation, heartbeat);
             }
             Output::Prepare(assignment) => self.prepare(*assignment, context),
-            Output::Hook(action) => self.carry_out_hook(action, context),
+            Output::Hook(action) => self.execute_hook(action, context),
             Output::Finished(run) => {
                 tracing::debug!(%run, "all statistics of the run are acknowledged");
                 self.forget_load();
@@ -223,11 +223,11 @@ impl WorkerActor {
                 tracing::error!(%reason, "this worker cannot continue");
                 self.end_with(WorkerEnd::Rejected { reason }, context);
             }
-            of_users => self.carry_out_on_users(of_users, context),
+            of_users => self.execute_on_users(of_users, context),
         }
     }
 
-    fn carry_out_hook(&mut self, action: HookAction, context: &mut Context<Self>) {
+    fn execute_hook(&mut self, action: HookAction, context: &mut Context<Self>) {
         match action {
             HookAction::Start(order) => {
                 tracing::info!("running the {}", order.hook.as_str());
@@ -256,7 +256,7 @@ impl WorkerActor {
         }
     }
 
-    fn carry_out_on_users(&mut self, output: Output, context: &mut Context<Self>) {
+    fn execute_on_users(&mut self, output: Output, context: &mut Context<Self>) {
         let Some(load) = &mut self.load else { return };
         match output {
             Output::Launch { anchor_us, slots } => {

@@ -56,7 +56,7 @@ impl Masters {
     }
 
     /// What an event on a link means.
-    pub(super) fn hear(&mut self, LinkMessage { link, event }: LinkMessage) -> Vec<Input> {
+    pub(super) fn receive(&mut self, LinkMessage { link, event }: LinkMessage) -> Vec<Input> {
         match event {
             LinkEvent::Up { master, uplink } => {
                 tracing::info!(%master, "connected");
@@ -112,7 +112,7 @@ impl Masters {
     }
 
     /// Sends a message to the leader, if there is one and its link has capacity. Important messages are resent later.
-    pub(super) fn say(&self, worker: &WorkerId, incarnation: Incarnation, message: FromWorker) {
+    pub(super) fn send(&self, worker: &WorkerId, incarnation: Incarnation, message: FromWorker) {
         let link = self.leader.link().and_then(|leader| self.links.get(&leader));
         let sent = match link.and_then(|link| link.way.as_ref()) {
             None => return,
@@ -180,11 +180,11 @@ mod tests {
 
     fn up(masters: &mut Masters, link: u16) -> Vec<Input> {
         let uplink = Sink.start().recipient();
-        masters.hear(LinkMessage { link: LinkId(link), event: LinkEvent::Up { master: "m".into(), uplink } })
+        masters.receive(LinkMessage { link: LinkId(link), event: LinkEvent::Up { master: "m".into(), uplink } })
     }
 
-    fn hear(masters: &mut Masters, link: u16, event: LinkEvent) -> Vec<Input> {
-        masters.hear(LinkMessage { link: LinkId(link), event })
+    fn receive(masters: &mut Masters, link: u16, event: LinkEvent) -> Vec<Input> {
+        masters.receive(LinkMessage { link: LinkId(link), event })
     }
 
     fn leads(term: u64) -> LinkEvent {
@@ -195,16 +195,16 @@ mod tests {
     async fn the_master_that_leads_with_the_highest_term_is_the_leader() {
         let mut masters = Masters::new(3);
         assert_eq!((up(&mut masters, 0), up(&mut masters, 1)), (vec![], vec![]));
-        assert_eq!(hear(&mut masters, 0, leads(4)), [Input::LeaderFound]);
-        assert_eq!(hear(&mut masters, 1, leads(5)), [Input::LeaderFound], "a later one");
-        assert_eq!(hear(&mut masters, 0, leads(4)), [], "an old one that does not know yet");
-        assert_eq!(hear(&mut masters, 1, leads(6)), [Input::LeaderFound], "the same in a later term");
-        assert_eq!(hear(&mut masters, 1, LinkEvent::Down), [Input::LeaderFound], "the old one is still there");
-        assert_eq!(hear(&mut masters, 0, LinkEvent::Says(Downlink::Follows { term: 7 })), [Input::LeaderLost]);
+        assert_eq!(receive(&mut masters, 0, leads(4)), [Input::LeaderFound]);
+        assert_eq!(receive(&mut masters, 1, leads(5)), [Input::LeaderFound], "a later one");
+        assert_eq!(receive(&mut masters, 0, leads(4)), [], "an old one that does not know yet");
+        assert_eq!(receive(&mut masters, 1, leads(6)), [Input::LeaderFound], "the same in a later term");
+        assert_eq!(receive(&mut masters, 1, LinkEvent::Down), [Input::LeaderFound], "the old one is still there");
+        assert_eq!(receive(&mut masters, 0, LinkEvent::Says(Downlink::Follows { term: 7 })), [Input::LeaderLost]);
         assert_eq!(masters.reconnects(), 0);
         assert_eq!(up(&mut masters, 1), []);
         assert_eq!(masters.reconnects(), 1);
-        assert_eq!(hear(&mut masters, 1, leads(7)), [Input::LeaderFound]);
+        assert_eq!(receive(&mut masters, 1, leads(7)), [Input::LeaderFound]);
     }
 
     #[actix_rt::test]
@@ -212,22 +212,22 @@ mod tests {
         let mut masters = Masters::new(2);
         up(&mut masters, 0);
         up(&mut masters, 1);
-        hear(&mut masters, 1, leads(1));
+        receive(&mut masters, 1, leads(1));
         let message = ToWorker::Leave { run: RunId(1) };
         let says = || LinkEvent::Says(Downlink::Message(message.clone()));
-        assert_eq!(hear(&mut masters, 0, says()), []);
-        assert_eq!(hear(&mut masters, 1, says()), [Input::Message(message.clone())]);
+        assert_eq!(receive(&mut masters, 0, says()), []);
+        assert_eq!(receive(&mut masters, 1, says()), [Input::Message(message.clone())]);
     }
 
     #[actix_rt::test]
     async fn only_when_every_link_is_given_up_no_master_can_be_reached() {
         let mut masters = Masters::new(2);
         let given_up = || LinkEvent::GivenUp { reason: "refused".into() };
-        assert_eq!(hear(&mut masters, 0, given_up()), []);
+        assert_eq!(receive(&mut masters, 0, given_up()), []);
         up(&mut masters, 1);
-        hear(&mut masters, 1, leads(1));
+        receive(&mut masters, 1, leads(1));
         assert_eq!(
-            hear(&mut masters, 1, given_up()),
+            receive(&mut masters, 1, given_up()),
             [Input::LeaderLost, Input::Unreachable { reason: "refused".into() }]
         );
     }

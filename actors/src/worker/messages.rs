@@ -67,7 +67,7 @@ impl Handler<Downlink> for WorkerActor {
     type Result = ();
 
     fn handle(&mut self, downlink: Downlink, context: &mut Context<Self>) {
-        let inputs = self.masters().hear(LinkMessage { link: LOCAL, event: LinkEvent::Says(downlink) });
+        let inputs = self.masters().receive(LinkMessage { link: LOCAL, event: LinkEvent::Says(downlink) });
         self.step_all(inputs, context);
     }
 }
@@ -76,7 +76,7 @@ impl Handler<LinkMessage> for WorkerActor {
     type Result = ();
 
     fn handle(&mut self, heard: LinkMessage, context: &mut Context<Self>) {
-        let inputs = self.masters().hear(heard);
+        let inputs = self.masters().receive(heard);
         self.step_all(inputs, context);
     }
 }

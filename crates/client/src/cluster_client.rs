@@ -216,7 +216,7 @@ impl ClusterClient {
         };
         let mut best = statuses.swap_remove(best);
         let each = each.into_iter().filter_map(|answer| parsed::<ClusterStatus>(&answer.ok()?).ok());
-        let told: Vec<_> = each.flat_map(|other| said_of(other, &best)).collect();
+        let told: Vec<_> = each.flat_map(|other| list_warnings(other, &best)).collect();
         best.warnings.extend(told.into_iter().chain(silent));
         Ok(best)
     }
@@ -339,7 +339,7 @@ fn best_of(statuses: &[ClusterStatus]) -> Option<usize> {
 }
 
 /// What the status of another master adds to the one that is shown.
-fn said_of(other: ClusterStatus, best: &ClusterStatus) -> Vec<String> {
+fn list_warnings(other: ClusterStatus, best: &ClusterStatus) -> Vec<String> {
     let ClusterStatus { name, cluster_id, warnings, .. } = other;
     if !cluster_id.is_empty() && !best.cluster_id.is_empty() && cluster_id != best.cluster_id {
         return vec![format!(
@@ -390,7 +390,7 @@ mod tests {
         let stray = status("c", "2", true, 9);
         let statuses = [stray.clone(), status("a", "1", true, 3), status("a", "1", true, 3)];
         assert_eq!(shown(&statuses), "a");
-        let said = said_of(stray, &statuses[1]).remove(0);
+        let said = list_warnings(stray, &statuses[1]).remove(0);
         assert!(said.starts_with("c belongs to another cluster: 2; "), "{said}");
         assert!(said.contains("akrida cluster replace c"), "{said}");
     }
@@ -400,18 +400,18 @@ mod tests {
         let waiting = status("c", "", false, 0);
         let statuses = [waiting.clone(), status("b", "1", true, 3), waiting.clone(), status("a", "1", true, 4)];
         assert_eq!(shown(&statuses), "a");
-        assert_eq!(said_of(waiting, &statuses[3]), ["c: said by c"]);
-        assert_eq!(said_of(statuses[1].clone(), &statuses[3]), ["b: said by b"]);
-        assert_eq!(said_of(statuses[3].clone(), &statuses[3]), Vec::<String>::new(), "it is shown already");
+        assert_eq!(list_warnings(waiting, &statuses[3]), ["c: said by c"]);
+        assert_eq!(list_warnings(statuses[1].clone(), &statuses[3]), ["b: said by b"]);
+        assert_eq!(list_warnings(statuses[3].clone(), &statuses[3]), Vec::<String>::new(), "it is shown already");
         let again = ClusterStatus { warnings: statuses[3].warnings.clone(), ..statuses[1].clone() };
-        assert_eq!(said_of(again, &statuses[3]), Vec::<String>::new(), "so is that");
+        assert_eq!(list_warnings(again, &statuses[3]), Vec::<String>::new(), "so is that");
     }
 
     #[test]
     fn a_master_that_hears_no_leader_does_not_say_so_while_another_one_leads() {
         let mut lonely = status("b", "1", false, 3);
         lonely.warnings.push(format!("{HEARS_NO_LEADER}; and so on"));
-        assert_eq!(said_of(lonely.clone(), &status("a", "1", true, 3)), ["b: said by b"]);
-        assert_eq!(said_of(lonely, &status("a", "1", false, 3)).len(), 2);
+        assert_eq!(list_warnings(lonely.clone(), &status("a", "1", true, 3)), ["b: said by b"]);
+        assert_eq!(list_warnings(lonely, &status("a", "1", false, 3)).len(), 2);
     }
 }

@@ -157,7 +157,7 @@ fn chunks() -> Vec<Sample> {
 #[test]
 fn messages_of_masters_keep_their_bytes() {
     let member = NamedMember { id: RaftId(7), name: "a".into() };
-    let snapshot = Stored::begun_anew(&member, 5, 2, b"state").snapshot.unwrap();
+    let snapshot = Stored::from_restored_state(&member, 5, 2, b"state").snapshot.unwrap();
     let masters = vec![MasterEndpoint { name: "a".into(), host: "10.0.1.10".into(), port: 5557 }];
     let samples = [
         samples_of("leadership", &[Leadership::Leads { term: 2 }, Leadership::Follows { term: 3 }]),

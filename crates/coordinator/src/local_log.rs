@@ -19,17 +19,17 @@ impl LocalLog {
     pub fn new(events: Recipient<LogMessage>) -> Self {
         let mut log = Self { last: LogIndex::default(), events };
         log.commit(Bytes::new());
-        log.tell(LogEvent::Leads { term: 1 });
+        log.emit(LogEvent::Leads { term: 1 });
         log
     }
 
     fn commit(&mut self, record: Bytes) {
         self.last = LogIndex(self.last.0 + 1);
-        self.tell(LogEvent::Committed(vec![Committed { index: self.last, record }]));
+        self.emit(LogEvent::Committed(vec![Committed { index: self.last, record }]));
     }
 
     /// The coordinator has at most so many events before it as it proposed: its mailbox needs no other bound.
-    fn tell(&self, event: LogEvent) {
+    fn emit(&self, event: LogEvent) {
         self.events.do_send(LogMessage(event));
     }
 }
@@ -40,7 +40,7 @@ impl ReplicatedLog for LocalLog {
     }
 
     fn read(&mut self, read: u64) {
-        self.tell(LogEvent::Readable { read, index: self.last });
+        self.emit(LogEvent::Readable { read, index: self.last });
     }
 
     fn applied(&mut self, _: LogIndex) {}

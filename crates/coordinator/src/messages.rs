@@ -137,7 +137,7 @@ impl Handler<Uplink> for CoordinatorActor {
         }
         match message {
             FromWorker::Log { lines } => self.keep_worker_log(&worker, &lines),
-            message => self.act(|master, now| master.hear(worker, incarnation, message, now)),
+            message => self.act(|master, now| master.receive(worker, incarnation, message, now)),
         }
     }
 }

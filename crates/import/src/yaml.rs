@@ -69,13 +69,13 @@ fn block(value: &Yaml, indent: usize, text: &mut String) {
     match value {
         Yaml::List(items) => {
             for (comments, item) in items {
-                said(comments, indent, text);
+                write_comments(comments, indent, text);
                 listed(item, indent, text);
             }
         }
         Yaml::Map(entries) => {
             for entry in entries {
-                said(&entry.comments, indent, text);
+                write_comments(&entry.comments, indent, text);
                 keyed(&entry.key, &entry.value, indent, text);
             }
         }
@@ -124,7 +124,7 @@ fn keyed(key: &str, value: &Yaml, indent: usize, text: &mut String) {
     }
 }
 
-fn said(comments: &[String], indent: usize, text: &mut String) {
+fn write_comments(comments: &[String], indent: usize, text: &mut String) {
     for comment in comments {
         let _ = writeln!(text, "{:indent$}# {comment}", "");
     }

@@ -75,7 +75,7 @@ impl Segment {
                 Ok(()) => supervise(&mut process, duration_max, &mut orders).await,
                 Err(error) => Err(error),
             };
-            ended.tell(conclude(end, number, &process.collector));
+            ended.report(conclude(end, number, &process.collector));
         });
         segment
     }

@@ -204,12 +204,12 @@ impl LocustUsers {
     }
 
     fn stop(&self, users: Leaving, mode: StopMode, is_awaited: bool) -> Acknowledgement {
-        tell(&self.bridge, StopUsers { users, stop_timeout: stop_timeout(mode), is_awaited })
+        send_to_bridge(&self.bridge, StopUsers { users, stop_timeout: stop_timeout(mode), is_awaited })
     }
 }
 
 /// Sends a message to the bridge; resolves when it has replied.
-fn tell<M>(bridge: &Addr<Bridge>, message: M) -> Acknowledgement
+fn send_to_bridge<M>(bridge: &Addr<Bridge>, message: M) -> Acknowledgement
 where
     M: Message<Result = ()> + Send + 'static,
     Bridge: Handler<M>,
@@ -234,7 +234,7 @@ fn stop_timeout(mode: StopMode) -> Duration {
 impl UserPool for LocustUsers {
     fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Acknowledgement {
         self.clock = clock;
-        tell(&self.bridge, SetClock(clock))
+        send_to_bridge(&self.bridge, SetClock(clock))
     }
 
     fn start(&self, mut specs: Vec<UserSpec>) -> Acknowledgement {
@@ -242,7 +242,7 @@ impl UserPool for LocustUsers {
             let now_us = self.clock.now_us();
             specs.iter_mut().for_each(|spec| spec.class = chosen.class_of(spec.index.0, now_us).unwrap_or(spec.class));
         }
-        tell(&self.bridge, StartUsers(specs))
+        send_to_bridge(&self.bridge, StartUsers(specs))
     }
 
     fn stop(&self, users: Vec<UserIndex>, mode: StopMode) -> Acknowledgement {
@@ -263,13 +263,13 @@ impl UserPool for LocustUsers {
 
     fn stop_all(&self, mode: StopMode) -> Acknowledgement {
         if !matches!(mode, StopMode::AfterTask(timeout) if timeout < self.stop_timeout) {
-            return tell(&self.bridge, EndRun);
+            return send_to_bridge(&self.bridge, EndRun);
         }
         // The command that ends a run carries no stop timeout. A spawn command for zero users does, so it goes first.
         let (stopped, bridge) = (Self::stop(self, Leaving::All, mode, true), self.bridge.clone());
         Box::pin(async move {
             stopped.await;
-            tell(&bridge, EndRun).await;
+            send_to_bridge(&bridge, EndRun).await;
         })
     }
 

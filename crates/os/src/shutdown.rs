@@ -63,7 +63,7 @@ impl Signals {
 ///
 /// # Errors
 /// Those of the work, and that it was cut off.
-pub async fn unless_told_to_end<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+pub async fn unless_interrupted<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
     let mut signals = Signals::listen()?;
     tokio::select! {
         done = work => done,

@@ -174,7 +174,7 @@ impl Replica {
             self.proceed();
             return Ok(from);
         }
-        self.hear(&message);
+        self.record_contact(&message);
         self.compare_reach(&message);
         let election = (message.get_msg_type() == MessageType::MsgRequestVote).then_some(message.term);
         // A member that is given leadership gets every vote, also from better masters.

@@ -132,7 +132,7 @@ impl Replica {
     }
 
     /// Records what a message reveals about its sender.
-    pub(super) fn hear(&mut self, message: &Message) {
+    pub(super) fn record_contact(&mut self, message: &Message) {
         let kind = message.get_msg_type();
         if kind == MessageType::MsgTimeoutNow && message.context == OPERATOR {
             self.leadership.held = Some(message.term + 1);

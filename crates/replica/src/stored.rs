@@ -70,7 +70,7 @@ impl Stored {
     /// The log of the first master of a new cluster that goes on with a state from elsewhere: a snapshot with this
     /// master as the only member. `index` and `term` are those of the last entry that is part of the state.
     #[must_use]
-    pub fn begun_anew(founder: &NamedMember, index: u64, term: u64, state: &[u8]) -> Self {
+    pub fn from_restored_state(founder: &NamedMember, index: u64, term: u64, state: &[u8]) -> Self {
         let (index, term) = (index.max(1), term.max(FOUNDING_TERM));
         let names = MemberNames::new(vec![founder.clone()]);
         let conf_state = ConfState { voters: vec![founder.id.0], ..ConfState::default() };

@@ -40,19 +40,19 @@ impl World {
             let all: Vec<Arc<str>> = self.nodes.keys().cloned().collect();
             for name in all {
                 let due = self.nodes.get_mut(&name).unwrap().step();
-                self.carry_out(&name, due, &mut flying);
+                self.execute(&name, due, &mut flying);
             }
             while let Some((from, to, message)) = flying.pop_front() {
                 if loses(&from, &to) || !self.nodes.contains_key(&to) {
                     continue;
                 }
                 let due = self.nodes.get_mut(&to).unwrap().receive(&from, message);
-                self.carry_out(&to, due, &mut flying);
+                self.execute(&to, due, &mut flying);
             }
         }
     }
 
-    fn carry_out(
+    fn execute(
         &mut self,
         name: &Arc<str>,
         due: Vec<BootstrapOutput>,

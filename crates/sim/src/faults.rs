@@ -238,7 +238,7 @@ impl World {
         }
         self.note(format_args!("over: {}", fault.name()));
         match fault {
-            Fault::Cut(cut) => self.network.mend(&cut),
+            Fault::Cut(cut) => self.network.reconnect(&cut),
             Fault::Removal(at) => self.remove(at),
             Fault::SlowDisk(at) => self.masters[at].disk.write_us = GOOD_WRITE_US,
             Fault::Lag(at) => self.masters[at].lag_us = MS,

@@ -154,7 +154,7 @@ impl World {
     }
 
     /// A request has reached a master.
-    pub(crate) fn master_hears_host(&mut self, at: usize, mut message: FromHost) {
+    pub(crate) fn deliver_from_host(&mut self, at: usize, mut message: FromHost) {
         let bug = self.bug;
         self.raise_version(at);
         self.with_master(at, |master, now| {

@@ -36,7 +36,7 @@ impl Network {
     }
 
     /// Undoes what [`cut`](Self::cut) did.
-    pub(crate) fn mend(&mut self, directions: &[(Node, Node)]) {
+    pub(crate) fn reconnect(&mut self, directions: &[(Node, Node)]) {
         for direction in directions {
             let Some(count) = self.cuts.get_mut(direction) else { continue };
             *count -= 1;

@@ -196,7 +196,7 @@ impl World {
     }
 
     /// Handles a response to a client.
-    pub(crate) fn hear_answer(&mut self, id: ActionId, outcome: CommandResult) {
+    pub(crate) fn receive_answer(&mut self, id: ActionId, outcome: CommandResult) {
         if outcome.is_ok() {
             self.oracle.at_us(self.schedule.now_us());
             let checked = self.oracle.actions.acknowledged(id);

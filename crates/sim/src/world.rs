@@ -187,7 +187,7 @@ impl World {
             Event::FaultOver(fault) => self.end_fault(fault),
             Event::NextAction => self.next_action(),
             Event::Attempt(action, attempts) => self.attempt(action, attempts),
-            Event::Answered { action, outcome } => self.hear_answer(action, outcome),
+            Event::Answered { action, outcome } => self.receive_answer(action, outcome),
             Event::HostTick(at) => self.tick_host(at),
             Event::HostStatus(to, status) => self.receive_host_status(&to, *status),
             Event::RenewQueue => self.renew_queue(),

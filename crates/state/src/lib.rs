@@ -196,12 +196,12 @@ impl ClusterState {
         self.applied = entry.index;
         self.time_ms = self.time_ms.max(entry.time_ms);
         self.clock_ms = entry.time_ms;
-        let Some(request) = &entry.request else { return self.carry_out_and_note(entry) };
+        let Some(request) = &entry.request else { return self.execute_and_record(entry) };
         self.requests.forget(self.time_ms);
         if let Some(reply) = self.requests.outcome(request) {
             return Applied { reply, effects: Vec::new() };
         }
-        let applied = self.carry_out_and_note(entry);
+        let applied = self.execute_and_record(entry);
         self.requests.remember(request, self.time_ms, applied.reply.clone());
         applied
     }
@@ -211,18 +211,18 @@ impl ClusterState {
         self.applied = self.applied.max(index);
     }
 
-    fn carry_out_and_note(&mut self, entry: &Entry) -> Applied {
+    fn execute_and_record(&mut self, entry: &Entry) -> Applied {
         let author = audit::author_of(entry);
         let foreign = author.and_then(|author| self.foreign_subject(&entry.command, author));
         let applied = match foreign.as_ref().filter(|_| author.is_some_and(|author| author.is_restricted)) {
             Some(foreign) => Applied { reply: Err(foreign.refusal()), effects: Vec::new() },
-            None => self.carry_out(&entry.command),
+            None => self.execute(&entry.command),
         };
         self.audit.note(entry, foreign.and_then(|foreign| foreign.owner), applied.reply.as_ref().err());
         applied
     }
 
-    fn carry_out(&mut self, command: &Command) -> Applied {
+    fn execute(&mut self, command: &Command) -> Applied {
         match self.change(command) {
             Ok(mut effects) => {
                 effects.extend(self.advance_hooks());

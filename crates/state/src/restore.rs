@@ -12,7 +12,7 @@ impl ClusterState {
     /// Turns the state into that of a new single-master cluster: all runs are kept, and active ones are ended. Their
     /// workers count as lost: what they have measured since is unknown, and the statistics that they hold do not
     /// continue from this state.
-    pub fn begin_anew(&mut self, founder: Member, now_unix_ms: u64) {
+    pub fn restart_with_founder(&mut self, founder: Member, now_unix_ms: u64) {
         self.schedules.values_mut().for_each(|schedule| schedule.restored_unix_ms = Some(now_unix_ms));
         self.members = vec![founder];
         // Terms begin again, too.

@@ -123,7 +123,7 @@ impl Run {
             self.stats.since_us = 0;
         }
         self.add_to_breakdown(intervals);
-        self.watch.hear(&self.spec.thresholds, &self.stats, intervals);
+        self.watch.observe(&self.spec.thresholds, &self.stats, intervals);
         let complete_s = self.stats.complete_s(self.live().map(|(_, participant)| &participant.worker));
         self.compare_load(complete_s);
         self.judge(complete_s);

@@ -63,11 +63,11 @@ pub(super) fn snapshot_received() {
 }
 
 /// A message came from another master.
-pub(super) fn heard(peer: &str) {
+pub(super) fn count_received(peer: &str) {
     MESSAGES.with_label_values(&[peer, "received"]).inc();
 }
 
 /// A message went to another master, or could not.
-pub(super) fn said(peer: &str, is_sent: bool) {
+pub(super) fn count_sent(peer: &str, is_sent: bool) {
     MESSAGES.with_label_values(&[peer, if is_sent { "sent" } else { "dropped" }]).inc();
 }

@@ -49,7 +49,7 @@ pub(super) struct Driver {
     forgetful: Option<String>,
     refused: RefusedCallers,
     started: Instant,
-    next_look: Instant,
+    next_status_at: Instant,
     is_disk_stuck: bool,
     is_stopping: bool,
 }
@@ -71,7 +71,7 @@ impl Driver {
             forgetful: None,
             refused: RefusedCallers::default(),
             started: now,
-            next_look: now,
+            next_status_at: now,
             is_disk_stuck: false,
             is_stopping: false,
         }
@@ -79,7 +79,7 @@ impl Driver {
 
     /// Runs until it is stopped.
     pub(super) fn run(mut self) -> ThreadContext {
-        self.carry_out();
+        self.execute();
         while !self.is_stopping {
             self.life.shared.note_turn();
             self.take_turn();
@@ -92,8 +92,8 @@ impl Driver {
                 (0..ticks).for_each(|_| self.replica.tick());
             }
             self.note_disk();
-            self.carry_out();
-            self.look(Instant::now());
+            self.execute();
+            self.update_status(Instant::now());
         }
         self.life
     }
@@ -160,7 +160,7 @@ impl Driver {
     fn take(&mut self, what: Inbox) {
         match what {
             Inbox::Wake => {}
-            Inbox::Peer { from, kind: PeerFrame::Raft, body } => self.hear(from, &body),
+            Inbox::Peer { from, kind: PeerFrame::Raft, body } => self.receive(from, &body),
             Inbox::Peer { from, kind: PeerFrame::Bootstrap, body } => self.answer(from, &body),
             Inbox::Ended(name) => self.ended(&name),
             Inbox::Propose(proposal, record) => {
@@ -190,7 +190,7 @@ impl Driver {
         }
     }
 
-    fn hear(&mut self, from: Arc<str>, body: &[u8]) {
+    fn receive(&mut self, from: Arc<str>, body: &[u8]) {
         if self.forgetful.is_some() {
             return;
         }
@@ -199,8 +199,8 @@ impl Driver {
             Err(Refused::LostEntries { commit, last }) => return self.give_up(&from, commit, last),
             Err(refused) => return self.log_refusal(&from, &refused.to_string()),
         };
-        counters::heard(&from);
-        self.life.shared.note_heard(&from);
+        counters::count_received(&from);
+        self.life.shared.record_contact(&from);
         if self.replica.leads() && !self.replica.has_member(id) {
             // A member that was removed while it was away does not know it.
             let message = answer(self.cluster, self.replica.id(), id, false);
@@ -219,7 +219,7 @@ impl Driver {
         let text = forgetful_text(&self.life.options.name, leader, commit, last);
         tracing::error!("{text}");
         self.forgetful = Some(text);
-        self.next_look = Instant::now();
+        self.next_status_at = Instant::now();
     }
 
     /// Handles a bootstrap message. A master without data gets a response. A leader that sends such a response to a
@@ -265,17 +265,17 @@ impl Driver {
         Ok(self.replica.change(change)?)
     }
 
-    fn carry_out(&mut self) {
+    fn execute(&mut self) {
         loop {
             let due = self.replica.take();
             if due.is_empty() {
                 return;
             }
-            due.into_iter().for_each(|output| self.carry_out_one(output));
+            due.into_iter().for_each(|output| self.execute_one(output));
         }
     }
 
-    fn carry_out_one(&mut self, output: Output) {
+    fn execute_one(&mut self, output: Output) {
         match output {
             Output::Send(send) => self.send(send),
             Output::Write(write) => self.write(write),
@@ -286,7 +286,7 @@ impl Driver {
             }
             Output::Removed => {
                 tracing::warn!("this master was removed from the cluster");
-                self.next_look = Instant::now();
+                self.next_status_at = Instant::now();
             }
         }
     }
@@ -302,7 +302,7 @@ impl Driver {
             LogEvent::Dropped(_) => return counters::dropped(),
             _ => return,
         }
-        self.next_look = Instant::now();
+        self.next_status_at = Instant::now();
     }
 
     fn write(&mut self, write: Write) {
@@ -330,7 +330,7 @@ impl Driver {
 
     fn send_to(&self, name: &str, message: Bytes) -> bool {
         let is_sent = self.life.peers.send(name, PeerFrame::Raft, message);
-        counters::said(name, is_sent);
+        counters::count_sent(name, is_sent);
         is_sent
     }
 
@@ -339,11 +339,11 @@ impl Driver {
     }
 
     /// Shows the group to others, now and then.
-    fn look(&mut self, now: Instant) {
-        if now < self.next_look {
+    fn update_status(&mut self, now: Instant) {
+        if now < self.next_status_at {
             return;
         }
-        self.next_look = now + limits::RAFT_STATUS_EVERY;
+        self.next_status_at = now + limits::RAFT_STATUS_EVERY;
         let group = self.replica.status();
         if group.leader.is_some() {
             self.excluded_by = None;

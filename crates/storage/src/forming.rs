@@ -70,7 +70,7 @@ impl Forming<'_> {
                 next_word = now + limits::FORMATION_SAYS_EVERY;
                 tracing::warn!("{}", bootstrap.waiting());
             }
-            if let Some(cluster) = self.carry_out(due)? {
+            if let Some(cluster) = self.execute(due)? {
                 return Ok(Some(cluster));
             }
             match self.inbox.recv_timeout(next_step.saturating_duration_since(Instant::now())) {
@@ -78,7 +78,7 @@ impl Forming<'_> {
                 Err(RecvTimeoutError::Timeout) => {}
                 Ok(what) => {
                     let due = self.take(what, &mut bootstrap);
-                    if let Some(cluster) = self.carry_out(due)? {
+                    if let Some(cluster) = self.execute(due)? {
                         return Ok(Some(cluster));
                     }
                 }
@@ -102,7 +102,7 @@ impl Forming<'_> {
 
     /// Executes the bootstrap outputs, and returns the cluster that this master now belongs to, if any. That is
     /// persisted before any peer is notified.
-    fn carry_out(&mut self, due: Vec<BootstrapOutput>) -> Result<Option<ClusterId>, StoreError> {
+    fn execute(&mut self, due: Vec<BootstrapOutput>) -> Result<Option<ClusterId>, StoreError> {
         let mut belongs = None;
         for output in due {
             match output {

@@ -125,8 +125,8 @@ impl RaftHandle {
     /// Time since the last message from the master with this configured name; `None` if there was none since this
     /// master started.
     #[must_use]
-    pub fn heard_ago(&self, master: &str) -> Option<Duration> {
-        self.shared.heard_ago(master)
+    pub fn time_since_contact(&self, master: &str) -> Option<Duration> {
+        self.shared.time_since_contact(master)
     }
 
     /// Ends the raft threads; what was handed to the disk is written first. `RaftThread::join` waits for it.

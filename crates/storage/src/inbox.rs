@@ -98,7 +98,7 @@ impl Shared {
     }
 
     /// Records that a message from another master has just arrived.
-    pub(super) fn note_heard(&self, master: &Arc<str>) {
+    pub(super) fn record_contact(&self, master: &Arc<str>) {
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         // Only after many changes of members are there names of more masters than a cluster can have.
         if heard.len() >= limits::MASTERS_MAX && !heard.contains_key(master) {
@@ -108,7 +108,7 @@ impl Shared {
     }
 
     /// Time since the last message from another master; `None` if there was none.
-    pub(super) fn heard_ago(&self, master: &str) -> Option<Duration> {
+    pub(super) fn time_since_contact(&self, master: &str) -> Option<Duration> {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.get(master).map(Instant::elapsed)
     }

@@ -27,7 +27,7 @@ impl ChunkSender {
     }
 
     /// The worker asks for a chunk. One that asks for too many at once gets no answer. Does not wait for the disk.
-    pub(super) fn hear(&self, body: &[u8]) -> Result<(), LinkError> {
+    pub(super) fn receive(&self, body: &[u8]) -> Result<(), LinkError> {
         let ChunkMessage { question, content: ChunkContent::Give(chunk) } = unpack(body)? else {
             return Err(LinkError::NotAllowed(FrameKind::Chunks));
         };

@@ -52,7 +52,7 @@ pub(super) async fn call(
 
 /// Runs the master's side of the handshake until the caller is verified. A rejected caller is sent the reason.
 /// `claimed` is set to the identity that the caller claims.
-pub(super) async fn hear(
+pub(super) async fn receive(
     mut connection: Connection,
     mut master: Acceptor,
     claimed: &mut Option<String>,

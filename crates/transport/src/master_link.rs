@@ -130,7 +130,7 @@ impl Keeper {
             {
                 return self.give_up(&error).await;
             }
-            self.tell(&mut told, &error);
+            self.log_once(&mut told, &error);
             let pause = self.pause(attempt, &error);
             attempt += 1;
             // Where one master can be reached, others can be, too. A link that was up waits in any case: two whose masters
@@ -145,7 +145,7 @@ impl Keeper {
     }
 
     /// Logs a connection error. A repeated reason goes to the debug level.
-    fn tell(&self, told: &mut Option<String>, error: &LinkError) {
+    fn log_once(&self, told: &mut Option<String>, error: &LinkError) {
         let is_other_cluster = matches!(
             error,
             LinkError::Handshake(
@@ -168,10 +168,10 @@ impl Keeper {
         tracing::error!(master = %self.master, %error, "gave up connecting to a master");
         self.group.attempts.given_up(self.link);
         let reason = error.to_string().into();
-        self.hear(LinkEvent::GivenUp { reason }).await;
+        self.emit(LinkEvent::GivenUp { reason }).await;
     }
 
-    async fn hear(&self, event: LinkEvent) -> bool {
+    async fn emit(&self, event: LinkEvent) -> bool {
         self.listener.send(LinkMessage { link: self.link, event }).await.is_ok()
     }
 
@@ -247,14 +247,14 @@ impl Keeper {
         let master = Arc::clone(&line.grant.master.name);
         tracing::info!(address = %self.master, %master, "connected to a master");
         self.group.attempts.up(self.link);
-        if !self.hear(LinkEvent::Up { master, uplink: uplinker.clone().recipient() }).await {
+        if !self.emit(LinkEvent::Up { master, uplink: uplinker.clone().recipient() }).await {
             return LinkError::ListenerGone;
         }
         let chunks = self.group.options.chunks.up(self.link, sender);
         let error = self.exchange(line, waiting, &uplinker, &chunks).await;
         drop(chunks);
         self.group.attempts.down(self.link);
-        if !self.hear(LinkEvent::Down).await {
+        if !self.emit(LinkEvent::Down).await {
             return LinkError::ListenerGone;
         }
         error
@@ -299,7 +299,7 @@ impl Keeper {
         loop {
             let heard = match reader.next().await {
                 Ok(frame) if frame.kind == FrameKind::Chunks => chunks.answer(&frame.body).map(|()| None),
-                Ok(frame) => said(&frame).map(Some),
+                Ok(frame) => decode_downlink(&frame).map(Some),
                 Err(error) => Err(error),
             };
             let said = match heard {
@@ -316,14 +316,14 @@ impl Keeper {
                 actix_rt::spawn(async move { group.learn(masters, listener).await });
                 continue;
             }
-            if !self.hear(LinkEvent::Says(said)).await {
+            if !self.emit(LinkEvent::Says(said)).await {
                 return LinkError::ListenerGone;
             }
         }
     }
 }
 
-fn said(frame: &Frame) -> Result<Downlink, LinkError> {
+fn decode_downlink(frame: &Frame) -> Result<Downlink, LinkError> {
     match frame.kind {
         FrameKind::ToWorker => Ok(Downlink::Message(unpack(&frame.body)?)),
         FrameKind::Leadership => Ok(match unpack(&frame.body)? {

@@ -254,7 +254,7 @@ impl Admission {
         }
         let stream = stream::accept(tcp, self.tls.as_ref(), &self.options.partition_switch).await?;
         let master = Acceptor::new(self.policy(), handshake::nonce()?);
-        let (connection, master, role) = handshake::hear(Connection::new(stream.io), master, claimed).await?;
+        let (connection, master, role) = handshake::receive(Connection::new(stream.io), master, claimed).await?;
         let admitted = match self.admit(role, stream.certificate.as_ref()) {
             Ok(admitted) => admitted,
             Err(refusal) => return Err(handshake::refuse(connection, refusal).await),

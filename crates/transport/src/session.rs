@@ -194,7 +194,7 @@ async fn next(reader: &mut FrameReader, giver: &ChunkSender) -> Result<FromWorke
                 message.check_bounds()?;
                 return Ok(message);
             }
-            FrameKind::Chunks => giver.hear(&frame.body)?,
+            FrameKind::Chunks => giver.receive(&frame.body)?,
             other => return Err(LinkError::NotAllowed(other)),
         }
     }

@@ -16,7 +16,7 @@ use crate::failure::Failure;
 use crate::security::{origin, rules};
 
 /// Default response headers: no caching, no MIME type sniffing, and no embedding in another site's page.
-const UNLESS_SAID: [(HeaderName, &str); 5] = [
+const DEFAULT_HEADERS: [(HeaderName, &str); 5] = [
     (CACHE_CONTROL, "no-store"),
     (CONTENT_SECURITY_POLICY, "frame-ancestors 'none'"),
     (X_CONTENT_TYPE_OPTIONS, "nosniff"),
@@ -47,17 +47,17 @@ pub(super) async fn pass(
     if response.request().app_data::<Data<AppState>>().is_some_and(|app| app.is_https()) {
         response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=31536000"));
     }
-    say_the_rest(response.headers_mut());
+    add_default_headers(response.headers_mut());
     Ok(response)
 }
 
 /// Adds the default headers that a response does not set itself.
-fn say_the_rest(headers: &mut HeaderMap) {
+fn add_default_headers(headers: &mut HeaderMap) {
     // The file of another front end: a browser that has it need not load it again, but has to ask.
     if headers.contains_key(ETAG) && !headers.contains_key(CACHE_CONTROL) {
         headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     }
-    for (name, value) in UNLESS_SAID {
+    for (name, value) in DEFAULT_HEADERS {
         if !headers.contains_key(&name) {
             headers.insert(name, HeaderValue::from_static(value));
         }
@@ -80,7 +80,7 @@ mod tests {
             for (name, value) in said {
                 headers.insert(name, HeaderValue::from_static(value));
             }
-            say_the_rest(&mut headers);
+            add_default_headers(&mut headers);
             headers.get(CACHE_CONTROL).and_then(|value| value.to_str().ok()).map(str::to_owned)
         };
         assert_eq!(kept(vec![]).as_deref(), Some("no-store"));

@@ -37,7 +37,7 @@ struct CachedResponse {
 impl Statistics {
     /// The same again, if nothing has happened to the run since but more requests, and not for long.
     fn again(&self, view: &Arc<RunView>) -> Option<CachedResponse> {
-        let mut told = self.told();
+        let mut told = self.lock();
         let known = told.as_mut()?;
         let age = known.at.elapsed();
         if !has_only_grown(&known.view, view) || age >= limits::WEB_STATISTICS_AGE_MAX {
@@ -51,10 +51,10 @@ impl Statistics {
     }
 
     fn keep(&self, told: Option<RunStatistics>) {
-        *self.told() = told;
+        *self.lock() = told;
     }
 
-    fn told(&self) -> MutexGuard<'_, Option<RunStatistics>> {
+    fn lock(&self) -> MutexGuard<'_, Option<RunStatistics>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -17,7 +17,7 @@ use akrida_cluster::exit::Exit;
 use akrida_kind::bundle_file::no_large_files;
 use akrida_kind::logging;
 use akrida_kind::options::RunOptions;
-use akrida_os::shutdown::unless_told_to_end;
+use akrida_os::shutdown::unless_interrupted;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::LogLines;
 use akrida_results::view::RunView;
@@ -51,7 +51,7 @@ pub(super) fn run() -> anyhow::Result<Exit> {
     actix_rt::System::new().block_on(async {
         let target = start(TargetOptions { latency: LATENCY.parse()?, workers: 1, ..TargetOptions::default() })?;
         let layout = Layout { workers: 2, master: "", worker: "" };
-        let cluster = Rc::new(unless_told_to_end(LocalCluster::start(layout)).await?);
+        let cluster = Rc::new(unless_interrupted(LocalCluster::start(layout)).await?);
         print_to_stderr(&format!(
             "{USERS} users on two workers against the built-in target at {} for {RUN_TIME}; three masters, of which the \
              leader is killed half-way\n",
@@ -79,7 +79,7 @@ pub(super) fn run() -> anyhow::Result<Exit> {
         }
         let agree = compare(&view, counted);
         if let Some(pages) = pages.filter(|_| !ended.is_stopped_from_here) {
-            print_to_stderr(&pages.farewell());
+            print_to_stderr(&pages.describe_exit());
             pages.stay().await;
         }
         Ok(if agree { ended.exit } else { Exit::Failed { code: 1 } })

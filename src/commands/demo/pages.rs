@@ -38,7 +38,7 @@ impl Pages {
     }
 
     /// The message with the web UI's address after the run.
-    pub(super) fn farewell(&self) -> String {
+    pub(super) fn describe_exit(&self) -> String {
         format!("\nthe web UI stays at {} until Ctrl-C\n", self.address)
     }
 

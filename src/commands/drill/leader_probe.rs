@@ -78,7 +78,7 @@ impl LeaderProbe {
     pub(super) fn start(masters: &[MasterUrl]) -> Self {
         let seen = Rc::new(RefCell::new(Vec::new()));
         let look =
-            |(place, master): (usize, &MasterUrl)| actix_rt::spawn(look_at(place, master.clone(), Rc::clone(&seen)));
+            |(place, master): (usize, &MasterUrl)| actix_rt::spawn(probe(place, master.clone(), Rc::clone(&seen)));
         Self { looking: masters.iter().enumerate().map(look).collect(), seen: Rc::clone(&seen) }
     }
 
@@ -153,7 +153,7 @@ impl Drop for LeaderProbe {
     }
 }
 
-async fn look_at(place: usize, master: MasterUrl, seen: Rc<RefCell<Vec<Probe>>>) {
+async fn probe(place: usize, master: MasterUrl, seen: Rc<RefCell<Vec<Probe>>>) {
     let client = http_client(master.trust(), master.authorization(), Some(SILENT_AFTER));
     let mut asked: Option<(Instant, usize)> = None;
     let mut most = 0;

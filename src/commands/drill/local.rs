@@ -56,7 +56,7 @@ pub(super) async fn drill(
     print_all(table::head())?;
     for (round, drill) in turns(command) {
         let done = site.drill(drill, round, goals).await;
-        let outcome = done.with_context(|| format!("{drill}, round {round}\n{}", cluster.last_words()))?;
+        let outcome = done.with_context(|| format!("{drill}, round {round}\n{}", cluster.read_log_tails()))?;
         record(outcome, goals, outcomes)?;
     }
     Ok(())

@@ -22,7 +22,7 @@ use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
 use akrida_kind::logging;
 use akrida_kind::options::Log;
-use akrida_os::shutdown::unless_told_to_end;
+use akrida_os::shutdown::unless_interrupted;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::file::{check_writable, replace};
 use anyhow::Context;
@@ -39,7 +39,7 @@ pub(super) fn run(command: DrillCommand) -> anyhow::Result<Exit> {
         check_writable(file).context("--json")?;
     }
     let mut outcomes = Vec::new();
-    let done = actix_rt::System::new().block_on(unless_told_to_end(async {
+    let done = actix_rt::System::new().block_on(unless_interrupted(async {
         match &command.masters {
             Some(masters) => on_cluster(masters.clone(), &command, &goals, &mut outcomes).await,
             None => local::drill(&command, &goals, &mut outcomes).await,

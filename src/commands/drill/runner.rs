@@ -103,7 +103,7 @@ impl DrillRunner {
         let control = Instant::now();
         sleep(CONTROL).await;
         let begin = self.view(run).await?;
-        let began = self.carry_out(&plan, &leader_probe).await?;
+        let began = self.execute(&plan, &leader_probe).await?;
         let since = began.first;
         sleep((since + WINDOW).saturating_duration_since(Instant::now())).await;
         let mut workers = Workers::from_status(&status);
@@ -153,7 +153,7 @@ impl DrillRunner {
     }
 
     /// Does to each node what is planned.
-    async fn carry_out(&self, plan: &Plan, leader_probe: &LeaderProbe) -> anyhow::Result<Began> {
+    async fn execute(&self, plan: &Plan, leader_probe: &LeaderProbe) -> anyhow::Result<Began> {
         let Some(kind) = plan.kind else {
             let (since, unix) = (Instant::now(), SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default());
             self.client.transfer(&plan.nodes[0]).await?;

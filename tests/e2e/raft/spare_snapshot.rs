@@ -61,10 +61,10 @@ impl Master {
         (config.snapshot_entries, config.tail_entries) = (50, 10);
         let replica = Replica::new(config, stored).unwrap();
         let mut master = Self { store, replica, applied: LogIndex(0), state: Vec::new() };
-        master.carry_out();
+        master.execute();
         for _ in 0..100 {
             master.replica.tick();
-            master.carry_out();
+            master.execute();
         }
         assert!(master.replica.leads());
         master
@@ -72,20 +72,20 @@ impl Master {
 
     fn commit(&mut self, number: u64) {
         self.replica.propose(ProposalId(number), number.to_be_bytes().to_vec().into());
-        self.carry_out();
+        self.execute();
     }
 
-    fn carry_out(&mut self) {
+    fn execute(&mut self) {
         loop {
             let due = self.replica.take();
             if due.is_empty() {
                 return;
             }
-            due.into_iter().for_each(|output| self.carry_out_one(output));
+            due.into_iter().for_each(|output| self.execute_one(output));
         }
     }
 
-    fn carry_out_one(&mut self, output: Output) {
+    fn execute_one(&mut self, output: Output) {
         match output {
             Output::Write(write) => self.write(write),
             Output::Tell(LogEvent::Committed(entries)) => {

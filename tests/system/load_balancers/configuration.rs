@@ -28,7 +28,7 @@ fn directory_with_certificates() -> tempfile::TempDir {
     directory
 }
 
-fn said_of(kind: Kind, directory: &Path) -> String {
+fn list_warnings(kind: Kind, directory: &Path) -> String {
     let checked = kind.check(directory);
     assert!(checked.status.success(), "{}", text_of(&checked));
     text_of(&checked)
@@ -39,7 +39,7 @@ fn nginx_finds_nothing_to_warn_of() {
     let directory = directory_with_certificates();
     // `nginx -t` binds the ports, and only root may bind the shipped ones.
     Kind::Nginx.configure(directory.path(), &shipped_masters(), free_ports(3).try_into().unwrap());
-    let said = said_of(Kind::Nginx, directory.path());
+    let said = list_warnings(Kind::Nginx, directory.path());
     assert!(said.lines().all(|line| line.ends_with("is ok") || line.ends_with("is successful")), "{said}");
 }
 
@@ -47,7 +47,7 @@ fn nginx_finds_nothing_to_warn_of() {
 fn haproxy_finds_nothing_to_warn_of() {
     let directory = directory_with_certificates();
     Kind::Haproxy.configure(directory.path(), &shipped_masters(), [80, 443, 8404]);
-    assert_eq!(said_of(Kind::Haproxy, directory.path()).trim(), "Configuration file is valid");
+    assert_eq!(list_warnings(Kind::Haproxy, directory.path()).trim(), "Configuration file is valid");
 }
 
 #[test]

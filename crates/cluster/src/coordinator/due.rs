@@ -13,7 +13,7 @@ use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::LossReason;
 use akrida_wire::PlanTime;
 
-use super::plan_clock::{Reading, ReportedTimes};
+use super::plan_clock::{Reading, StoredTimes};
 use super::{At, Coordinator, Output};
 use crate::limits;
 
@@ -101,7 +101,7 @@ impl Coordinator {
             && !self.control(id, at).clock.is_settled()
         {
             let (live, until_us) = (run.live().count(), run.stats().until_us);
-            let known = ReportedTimes { live, until_us, has_lost_workers: !run.losses().is_empty() };
+            let known = StoredTimes { live, until_us, has_lost_workers: !run.losses().is_empty() };
             self.control(id, at).clock.settle(known, at.now);
         }
     }

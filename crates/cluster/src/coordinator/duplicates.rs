@@ -16,7 +16,7 @@ impl Coordinator {
     /// Rejects an incarnation of a worker while another one is live: its link is up and it sent a message within two
     /// heartbeats. A new leader gives the registered incarnation the same time to make contact. A process restarted
     /// after a kill finds its predecessor's link closed, and is admitted at once.
-    pub(super) fn turn_away_rival(
+    pub(super) fn reject_duplicate(
         &mut self,
         worker: &WorkerId,
         incarnation: Incarnation,

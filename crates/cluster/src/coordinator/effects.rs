@@ -10,7 +10,7 @@ use super::run_control::RunControl;
 use super::{At, Coordinator, Output, to};
 
 impl Coordinator {
-    pub(super) fn carry_out(&mut self, effect: Effect, at: At<'_>) -> Vec<Output> {
+    pub(super) fn execute(&mut self, effect: Effect, at: At<'_>) -> Vec<Output> {
         match effect {
             Effect::Welcome { worker, .. } => self.greet(&worker, at),
             Effect::BeginRun(run, positions) => self.begin_run(run, &positions, at),

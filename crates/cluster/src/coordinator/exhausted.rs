@@ -11,7 +11,7 @@ use crate::limits;
 
 impl Coordinator {
     /// The users of a worker have nothing left to do since this plan time.
-    pub(super) fn hear_of_exhaustion(
+    pub(super) fn handle_exhaustion(
         &mut self,
         (run, worker): (&Run, &WorkerId),
         at_us: u64,

@@ -16,7 +16,7 @@ impl Coordinator {
     /// A worker's first message to this leader on a link.
     pub(super) fn hello(&mut self, worker: &WorkerId, session: Session, at: At<'_>) -> Vec<Output> {
         let (incarnation, running) = (session.incarnation, session.running);
-        if let Some(turned_away) = self.turn_away_rival(worker, incarnation, at) {
+        if let Some(turned_away) = self.reject_duplicate(worker, incarnation, at) {
             return turned_away;
         }
         if let Some(refused) = self.quarantine(worker, incarnation, at) {

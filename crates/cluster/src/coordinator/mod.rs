@@ -266,17 +266,17 @@ impl Coordinator {
             }
             // Its slots are about to be reassigned, so it must not get more time. It resends what matters.
             Input::Message { worker, incarnation, message } if self.is_being_lost(&worker, incarnation) => {
-                self.hears_of(&worker, incarnation, &message, now, state);
+                self.record_contact(&worker, incarnation, &message, now, state);
                 Vec::new()
             }
             Input::Message { worker, incarnation, message } => match message {
                 FromWorker::Hello(Greeting { profile, running, greeted_us, capabilities }) => {
-                    let mut session = Session::heard(incarnation, now);
+                    let mut session = Session::from_contact(incarnation, now);
                     (session.profile, session.running, session.greeted_us) = (Some(profile), running, greeted_us);
                     session.capabilities = capabilities;
                     self.hello(&worker, session, at)
                 }
-                other => self.hear(&worker, incarnation, other, at),
+                other => self.handle_message(&worker, incarnation, other, at),
             },
             Input::Host(message) => self.handle_host(message, at),
             Input::Unlinked { worker, incarnation, died } => self.unlinked(&worker, incarnation, died, at),
@@ -299,7 +299,7 @@ impl Coordinator {
 
     /// Records contact from a worker's incarnation whose message is handled later, so that it does not count as silent.
     /// A message that denies its run is ignored.
-    pub fn hears_of(
+    pub fn record_contact(
         &mut self,
         worker: &WorkerId,
         incarnation: Incarnation,
@@ -382,7 +382,7 @@ impl Coordinator {
             }
             _ => {}
         }
-        let mut outputs: Vec<_> = applied.effects.into_iter().flat_map(|effect| self.carry_out(effect, at)).collect();
+        let mut outputs: Vec<_> = applied.effects.into_iter().flat_map(|effect| self.execute(effect, at)).collect();
         for run in at.state.open_runs() {
             outputs.extend(self.drive_hooks(run, at));
             outputs.extend(self.launch_if_all_are_ready(run, at));

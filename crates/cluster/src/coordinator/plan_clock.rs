@@ -49,7 +49,7 @@ impl Reading {
 
 /// What the replicated state records about a run's progress, for settling plan time.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct ReportedTimes {
+pub(super) struct StoredTimes {
     /// How many take part.
     pub(super) live: usize,
     /// Up to where there are statistics.
@@ -106,7 +106,7 @@ impl PlanClock {
     /// plan time resumes from the statistics.
     ///
     /// A report that the network has held back makes the clock late, never early. So a majority can move it forward later.
-    pub(super) fn settle(&mut self, known: ReportedTimes, now: Now) {
+    pub(super) fn settle(&mut self, known: StoredTimes, now: Now) {
         if self.is_settled() {
             return;
         }

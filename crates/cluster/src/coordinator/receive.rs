@@ -17,14 +17,14 @@ use crate::limits;
 
 impl Coordinator {
     /// Anything but the first message.
-    pub(super) fn hear(
+    pub(super) fn handle_message(
         &mut self,
         worker: &WorkerId,
         incarnation: Incarnation,
         message: FromWorker,
         at: At<'_>,
     ) -> Vec<Output> {
-        if let Some(turned_away) = self.turn_away_rival(worker, incarnation, at) {
+        if let Some(turned_away) = self.reject_duplicate(worker, incarnation, at) {
             return turned_away;
         }
         let known = at.state.worker(worker).filter(|known| known.incarnation == incarnation);
@@ -32,13 +32,13 @@ impl Coordinator {
             if known.is_none() {
                 return Vec::new();
             }
-            self.sessions.insert(worker.clone(), Session::heard(incarnation, at.now));
+            self.sessions.insert(worker.clone(), Session::from_contact(incarnation, at.now));
         }
         if let Some(session) = self.sessions.get_mut(worker) {
-            session.hear(at.now);
+            session.record_contact(at.now);
         }
         if !known.is_some_and(|known| known.is_present) {
-            return self.hear_of_stranger(worker, incarnation, message, at);
+            return self.handle_unregistered(worker, incarnation, message, at);
         }
         match message {
             FromWorker::Hello(_) => Vec::new(),
@@ -57,12 +57,12 @@ impl Coordinator {
             FromWorker::Released { run, epoch } => self.released(worker, run, epoch, at),
             FromWorker::Hook(report) => self.receive_hook_report(worker, report, at),
             FromWorker::Goodbye => self.lose(worker, incarnation, LossReason::Goodbye),
-            other => self.hear_of_run(worker, incarnation, other, at),
+            other => self.handle_run_message(worker, incarnation, other, at),
         }
     }
 
     /// A worker that is not registered in this incarnation, or was lost.
-    fn hear_of_stranger(
+    fn handle_unregistered(
         &mut self,
         worker: &WorkerId,
         incarnation: Incarnation,
@@ -135,7 +135,7 @@ impl Coordinator {
     }
 
     /// Dispatches a worker's messages about the run that it is in.
-    fn hear_of_run(
+    fn handle_run_message(
         &mut self,
         worker: &WorkerId,
         incarnation: Incarnation,
@@ -149,7 +149,7 @@ impl Coordinator {
                 self.exclude(run, &worker, excerpt(&reason))
             }
             (FromWorker::StopRun { run, at_us, reason }, Some(active)) if run == active.id() => {
-                self.hear_of_exhaustion((active, &worker), at_us, reason, at)
+                self.handle_exhaustion((active, &worker), at_us, reason, at)
             }
             (FromWorker::LeaseRows { run, feeder, request, used, want }, Some(active)) if run == active.id() => {
                 self.propose_lease(Command::LeaseRows { run, worker, incarnation, feeder, request, used, want })

@@ -84,11 +84,11 @@ impl Session {
     }
 
     /// The session of a worker that has just sent a message.
-    pub(super) fn heard(incarnation: Incarnation, now: Now) -> Self {
+    pub(super) fn from_contact(incarnation: Incarnation, now: Now) -> Self {
         Self { was_heard: true, is_linked: true, ..Self::awaited(incarnation, now) }
     }
 
-    pub(super) fn hear(&mut self, now: Now) {
+    pub(super) fn record_contact(&mut self, now: Now) {
         (self.heard_us, self.was_heard, self.is_linked) = (now.mono_us, true, true);
         self.link_has_ended = false;
     }

@@ -97,10 +97,10 @@ impl Leader {
 
     fn step(&mut self, input: Input) {
         let outputs = self.coordinator.step(input, self.now, &self.state);
-        self.carry_out(outputs);
+        self.execute(outputs);
     }
 
-    fn carry_out(&mut self, outputs: Vec<Output>) {
+    fn execute(&mut self, outputs: Vec<Output>) {
         for output in outputs {
             match output {
                 Output::SendToHost(host, message) => self.to_hosts.push((host, message)),

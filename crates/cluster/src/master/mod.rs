@@ -279,12 +279,12 @@ impl<A> Master<A> {
     }
 
     /// Handles a message from a worker's incarnation.
-    pub fn hear(&mut self, worker: WorkerId, incarnation: Incarnation, message: FromWorker, now: Now) {
+    pub fn receive(&mut self, worker: WorkerId, incarnation: Incarnation, message: FromWorker, now: Now) {
         let waits = self.gives_leases() && matches!(message, FromWorker::Hello(_));
         match &mut self.role {
             _ if matches!(message, FromWorker::NoLeader) => self.cut_off.note(worker, now),
             Role::Leads { core, .. } if waits => {
-                core.hears_of(&worker, incarnation, &message, now, &self.state);
+                core.record_contact(&worker, incarnation, &message, now, &self.state);
                 self.unconfirmed.keep_hello(worker, incarnation, message, now);
             }
             _ => self.step(Input::Message { worker, incarnation, message }, now),
@@ -358,11 +358,11 @@ impl<A> Master<A> {
             Input::Applied { .. } | Input::AppliedLate { .. } | Input::Message { message: FromWorker::Hello(_), .. }
         );
         let outputs = core.step(input, now, &self.state);
-        self.carry_out(outputs, is_proved, now);
+        self.execute(outputs, is_proved, now);
     }
 
     /// `is_proved`: whether leadership was confirmed after the input that produced `outputs` arrived.
-    fn carry_out(&mut self, outputs: Vec<Output>, is_proved: bool, now: Now) {
+    fn execute(&mut self, outputs: Vec<Output>, is_proved: bool, now: Now) {
         for output in outputs {
             match output {
                 Output::Propose(command) => self.propose(command, None, None, now),

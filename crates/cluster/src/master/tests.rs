@@ -67,7 +67,7 @@ impl Group {
     }
 
     fn say(&mut self, message: FromWorker) {
-        self.master.hear(WorkerId("w".into()), Incarnation(1), message, self.now);
+        self.master.receive(WorkerId("w".into()), Incarnation(1), message, self.now);
     }
 
     fn greet(&mut self) {

@@ -10,7 +10,7 @@ use akrida_wire::FromWorker;
 use akrida_wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
 
 use super::lease::Lease;
-use super::{Output, Stay, WorkerCore, say};
+use super::{Output, Stay, WorkerCore, to_leader};
 use crate::limits;
 
 /// What the engine is to do about hooks.
@@ -85,7 +85,7 @@ impl HookJobs {
     /// The result that is not settled, if there is one.
     pub(super) fn report(&self) -> Option<Output> {
         let Some((job, Progress::Ended(outcome))) = &self.current else { return None };
-        Some(say(FromWorker::Hook(HookReport::Ended(*job, outcome.clone()))))
+        Some(to_leader(FromWorker::Hook(HookReport::Ended(*job, outcome.clone()))))
     }
 
     fn interrupt(&mut self, cause: Progress) -> Option<Output> {
@@ -113,7 +113,7 @@ impl HookJobs {
         let newer = (self.version < Some(version)).then(|| Output::Hook(HookAction::SetValues(values)));
         let version = version.max(self.version.unwrap_or(0));
         self.version = Some(version);
-        newer.into_iter().chain([say(FromWorker::Hook(HookReport::HasValues { run, version }))]).collect()
+        newer.into_iter().chain([to_leader(FromWorker::Hook(HookReport::HasValues { run, version }))]).collect()
     }
 }
 

@@ -115,8 +115,9 @@ impl WorkerCore {
         let is_heard = self.session.is_welcomed();
         outputs.retain(|output| is_heard || !matches!(output, Output::Send(message) if !is_greeting(message)));
         if let Some(run) = self.run.as_mut().filter(|_| is_heard) {
-            outputs
-                .extend(run.outbox.take_due(now_us).into_iter().map(|delta| say(FromWorker::Delta(Box::new(delta)))));
+            outputs.extend(
+                run.outbox.take_due(now_us).into_iter().map(|delta| to_leader(FromWorker::Delta(Box::new(delta)))),
+            );
         }
         outputs
     }
@@ -203,7 +204,7 @@ impl WorkerCore {
                 self.session.lose();
                 Vec::new()
             }
-            Input::Message(message) => self.hear(message),
+            Input::Message(message) => self.receive(message),
             Input::Tick => self.tick(),
             Input::Retire => self.retire(),
             Input::Unreachable { reason } => {
@@ -244,16 +245,18 @@ impl WorkerCore {
             RunEvent::Rows(RowRequest::Lease { .. } | RowRequest::Close { .. }) if !active.is_launched() => Vec::new(),
             RunEvent::Rows(RowRequest::Lease { feeder, used, want }) => {
                 self.row_requests += 1;
-                vec![say(active.rows.ask(run, feeder, self.row_requests, used, want))]
+                vec![to_leader(active.rows.ask(run, feeder, self.row_requests, used, want))]
             }
             RunEvent::Rows(RowRequest::Exchange(request)) => {
-                active.rows.exchange(run, request).map(say).into_iter().collect()
+                active.rows.exchange(run, request).map(to_leader).into_iter().collect()
             }
-            RunEvent::Rows(RowRequest::Close { feeder, unused }) => vec![say(active.rows.close(run, feeder, unused))],
+            RunEvent::Rows(RowRequest::Close { feeder, unused }) => {
+                vec![to_leader(active.rows.close(run, feeder, unused))]
+            }
         }
     }
 
-    fn hear(&mut self, message: ToWorker) -> Vec<Output> {
+    fn receive(&mut self, message: ToWorker) -> Vec<Output> {
         let now_us = self.now_us;
         match message {
             ToWorker::Welcome { last_seq, lease_ms, heartbeat_ms, greeted_us }
@@ -304,7 +307,7 @@ impl WorkerCore {
             | ToWorker::Rows { run, .. }
             | ToWorker::RowReply { run, .. }
             | ToWorker::IntervalWidth { run, .. } => match self.run.as_mut().filter(|active| active.id == run) {
-                Some(active) => active.hear(message, now_us),
+                Some(active) => active.receive(message, now_us),
                 None => Vec::new(),
             },
         }
@@ -331,14 +334,14 @@ impl WorkerCore {
         let now_us = self.now_us;
         let Some(run) = &mut self.run else { return Vec::new() };
         run.acknowledge(last_seq, now_us);
-        let outputs = run.say_all();
+        let outputs = run.announce_all();
         outputs.into_iter().chain(self.finish()).collect()
     }
 
     fn begin(&mut self, assignment: Assignment) -> Vec<Output> {
         let id = assignment.run;
         if self.stay != Stay::Staying {
-            return vec![say(FromWorker::CannotRun { run: id, reason: "the worker is leaving".into() })];
+            return vec![to_leader(FromWorker::CannotRun { run: id, reason: "the worker is leaving".into() })];
         }
         if let Some(active) = self.run.as_mut().filter(|active| active.id == id) {
             return active.begin_again(assignment, self.now_us);
@@ -379,10 +382,10 @@ impl WorkerCore {
         if self.session.takes_heartbeat(now_us) {
             outputs.push(Output::Heartbeat { sent_us: now_us, running: self.running() });
         }
-        if self.session.takes_say_again(now_us) {
+        if self.session.take_announcement_due(now_us) {
             outputs.extend(self.session.is_greeting().then(|| self.hello()));
             outputs.extend(self.hooks.report());
-            outputs.extend(self.run.iter_mut().flat_map(|run| run.say_again(now_us)));
+            outputs.extend(self.run.iter_mut().flat_map(|run| run.announce_again(now_us)));
         }
         let lease = self.lease;
         outputs.extend(self.run.iter_mut().flat_map(|run| run.tick(&lease, now_us)));
@@ -412,7 +415,7 @@ impl WorkerCore {
                 }
                 let lost_deltas = self.run.as_ref().map_or(0, |run| run.outbox.with_samples());
                 // One that stops its users only now has not left gracefully.
-                let goodbye = is_done.then(|| say(FromWorker::Goodbye));
+                let goodbye = is_done.then(|| to_leader(FromWorker::Goodbye));
                 self.stay = Stay::Gone;
                 self.abandon().into_iter().chain(goodbye).chain([Output::Retired { lost_deltas }]).collect()
             }
@@ -427,7 +430,7 @@ impl WorkerCore {
 
     fn hello(&self) -> Output {
         let (profile, greeted_us) = (self.profile.clone(), self.session.greeted_us());
-        say(FromWorker::Hello(Greeting {
+        to_leader(FromWorker::Hello(Greeting {
             profile,
             running: self.running(),
             greeted_us,
@@ -440,7 +443,7 @@ impl WorkerCore {
     }
 }
 
-fn say(message: FromWorker) -> Output {
+fn to_leader(message: FromWorker) -> Output {
     Output::Send(message)
 }
 

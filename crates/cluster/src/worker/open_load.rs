@@ -146,7 +146,7 @@ impl OpenLoad {
             // Up to its last edit a plan is what it was, and all arbiters go on at one instant: an edit that is still
             // to come then leaves nothing out.
             let at_us = if matches!(to, Changed::Plan(_)) { 0 } else { at_us };
-            self.carry_out(Change { at_us, to });
+            self.execute(Change { at_us, to });
         }
     }
 
@@ -185,7 +185,7 @@ impl OpenLoad {
                 return Some((arrival, self.classes.class_of(index)?));
             }
             let due = self.changes.pop_front_if(|next| next.at_us <= now_us)?;
-            self.carry_out(due);
+            self.execute(due);
         }
     }
 
@@ -201,7 +201,7 @@ impl OpenLoad {
 
     /// Switches to other slots or another plan. An arbiter that receives the change late may have dispatched arrivals
     /// that are due after it: then it continues from that instant, so that none is served twice.
-    fn carry_out(&mut self, Change { at_us, to }: Change) {
+    fn execute(&mut self, Change { at_us, to }: Change) {
         match to {
             Changed::Slots(slots) => self.slots = slots,
             Changed::Plan(arrivals) => {

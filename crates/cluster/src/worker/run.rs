@@ -125,7 +125,7 @@ impl ActiveRun {
     }
 
     /// Handles a leader's message about the run.
-    pub(super) fn hear(&mut self, message: ToWorker, now_us: u64) -> Vec<Output> {
+    pub(super) fn receive(&mut self, message: ToWorker, now_us: u64) -> Vec<Output> {
         match message {
             ToWorker::Slots { epoch, slots, .. } => self.move_slots(epoch, slots),
             ToWorker::Update { plan, segment, .. } => self.update(plan, segment, now_us).into_iter().collect(),

@@ -130,7 +130,7 @@ impl Session {
     }
 
     /// Whether it is time to resend unanswered messages.
-    pub(super) fn takes_say_again(&mut self, now_us: u64) -> bool {
+    pub(super) fn take_announcement_due(&mut self, now_us: u64) -> bool {
         let due = self.stage != Stage::Absent && now_us >= self.say_again_at_us;
         if due {
             self.say_again_at_us = now_us + SAY_AGAIN_US;

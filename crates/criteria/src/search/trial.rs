@@ -145,7 +145,7 @@ impl Trial {
         if criteria.rules == Rules::Current {
             self.silence.add(&intervals.seconds[&(0, now_s)].measurements, to_us, &self.stats.total);
         }
-        self.watch.hear(criteria.thresholds, &self.stats, &intervals);
+        self.watch.observe(criteria.thresholds, &self.stats, &intervals);
         self.watch.advance(criteria.thresholds, &self.stats, now_s + 1, self.end_s);
         let is_long_enough = self.violated_s >= HOPELESS_MIN_S.max(criteria.spec.step_s / 3);
         self.is_hopeless |= self.watch.aborting(criteria.thresholds).is_some()

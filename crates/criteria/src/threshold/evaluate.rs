@@ -44,7 +44,7 @@ struct ThresholdState {
 
 impl ThresholdWatch {
     /// Takes in intervals that `stats` has just merged.
-    pub fn hear(&mut self, thresholds: &[Threshold], stats: &RunStats, intervals: &MergedIntervals) {
+    pub fn observe(&mut self, thresholds: &[Threshold], stats: &RunStats, intervals: &MergedIntervals) {
         self.seconds.add(thresholds, stats, intervals);
     }
 

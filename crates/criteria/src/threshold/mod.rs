@@ -114,7 +114,7 @@ pub enum Operator {
 
 impl Threshold {
     /// Whether the threshold needs per-second data during the run, and not only the cumulative totals.
-    fn looks_at_seconds(&self) -> bool {
+    fn needs_seconds(&self) -> bool {
         match self.judged {
             Judged::AtEnd => false,
             Judged::Continuously => self.is_per_second(),

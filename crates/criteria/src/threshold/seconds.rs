@@ -20,9 +20,9 @@ pub(super) struct Seconds(BTreeMap<u64, BTreeMap<Option<Arc<str>>, Sample>>);
 impl Seconds {
     /// Adds intervals that `stats` has just merged.
     pub(super) fn add(&mut self, thresholds: &[Threshold], stats: &RunStats, intervals: &MergedIntervals) {
-        let looking = thresholds.iter().filter(|threshold| threshold.looks_at_seconds());
+        let per_second = thresholds.iter().filter(|threshold| threshold.needs_seconds());
         // Several thresholds may have the same target.
-        let by_target: BTreeMap<_, _> = looking.map(|threshold| (&threshold.target, threshold)).collect();
+        let by_target: BTreeMap<_, _> = per_second.map(|threshold| (&threshold.target, threshold)).collect();
         for (&(segment, second), interval) in &intervals.seconds {
             if segment != stats.segment {
                 continue;

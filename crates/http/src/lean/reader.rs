@@ -22,7 +22,7 @@ pub(super) struct ResponseReader<'k> {
     unfinished: Vec<u8>,
     /// The length that the incomplete head must reach before it is parsed again. A head that arrives byte by byte is
     /// thus parsed a few times, not once per byte.
-    look_again_at: usize,
+    parse_again_at: usize,
     interim: u32,
     /// Once the response is complete: whether unsolicited bytes followed it.
     surplus: Option<bool>,
@@ -70,7 +70,7 @@ impl<'k> ResponseReader<'k> {
             answers_head,
             keep_body,
             unfinished: Vec::new(),
-            look_again_at: 0,
+            parse_again_at: 0,
             interim: 0,
             surplus: None,
             body: None,
@@ -90,7 +90,7 @@ impl<'k> ResponseReader<'k> {
         }
         let known = self.unfinished.len();
         self.unfinished.extend_from_slice(bytes);
-        if !self.is_worth_a_look(known) {
+        if !self.may_have_end(known) {
             return Ok(Progress::Partial);
         }
         let all = std::mem::take(&mut self.unfinished);
@@ -140,7 +140,7 @@ impl<'k> ResponseReader<'k> {
         loop {
             let Some((head, block)) = self.known_heads.borrow_mut().read(bytes, self.answers_head)? else {
                 self.unfinished = bytes.to_vec();
-                self.look_again_at = bytes.len() * 2;
+                self.parse_again_at = bytes.len() * 2;
                 return Ok(Progress::Partial);
             };
             let rest = &bytes[head.bytes..];
@@ -163,13 +163,13 @@ impl<'k> ResponseReader<'k> {
     }
 
     /// Whether the unfinished head, of which `known` bytes were there before, may be complete or is much longer now.
-    fn is_worth_a_look(&self, known: usize) -> bool {
+    fn may_have_end(&self, known: usize) -> bool {
         let length = self.unfinished.len();
         let ends = || {
             let new = &self.unfinished[known.saturating_sub(3)..];
             new.windows(2).any(|pair| pair == b"\n\n") || new.windows(3).any(|three| three == b"\n\r\n")
         };
-        length >= self.look_again_at || length >= limits::RESPONSE_HEAD_BYTES_MAX || ends()
+        length >= self.parse_again_at || length >= limits::RESPONSE_HEAD_BYTES_MAX || ends()
     }
 
     fn read_body(&mut self, mut bytes: &[u8]) -> Result<Progress, HttpError> {

@@ -102,7 +102,7 @@ impl Bridge {
         }
     }
 
-    fn carry_out(&mut self, message: FromMasterSide) {
+    fn execute(&mut self, message: FromMasterSide) {
         let now = self.now();
         let Some(master_side) = &mut self.master_side else { return };
         match message {
@@ -151,7 +151,7 @@ impl Handler<MasterSideSegment> for Bridge {
                 }
                 Ok(message) => {
                     self.write_batches(std::mem::take(&mut batches));
-                    self.carry_out(message);
+                    self.execute(message);
                     may_change_state = true;
                 }
                 Err(error) => self.warn(format!("a message of the master-side code is not valid: {error}")),

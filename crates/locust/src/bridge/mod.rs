@@ -149,7 +149,7 @@ impl Bridge {
         // Nothing else is read along with it.
         self.processes.memory_bytes.store(self.session.memory_bytes(), Ordering::Relaxed);
         self.announce_processes();
-        self.log_waiting_workers();
+        self.resolve_waiters();
         self.notify_if_all_have_quit();
         self.flush(context);
     }
@@ -178,7 +178,7 @@ impl Bridge {
             && let Some(exhausted) = self.exhausted.take()
         {
             tracing::info!("the code of the locustfile has ended the run");
-            exhausted.tell(StopReason::Quit);
+            exhausted.report(StopReason::Quit);
         }
     }
 
@@ -228,7 +228,7 @@ impl Bridge {
         told
     }
 
-    fn log_waiting_workers(&mut self) {
+    fn resolve_waiters(&mut self) {
         let now = self.now();
         for waiting in std::mem::take(&mut self.waiting) {
             match self.outcome(&waiting, now) {
@@ -310,7 +310,7 @@ impl Handler<Event> for Bridge {
                 }
                 Ok(said) => {
                     self.relay_stock_message(connection, &said, &body);
-                    let answer = self.session.hear(connection, said, now, self.clock.now_us());
+                    let answer = self.session.receive(connection, said, now, self.clock.now_us());
                     self.deliver(answer);
                 }
                 Err(error) => {

@@ -57,7 +57,7 @@ impl Connections {
         let (mut unread, mut bodies) = (BytesMut::new(), Bodies::default());
         loop {
             while let Some((number, command)) = protocol::take_command(&mut unread, &bodies)? {
-                self.carry_out(number, command, &mut bodies)?;
+                self.execute(number, command, &mut bodies)?;
             }
             // A large frame has its room already, and more would copy it.
             if unread.len() < READ_BYTES && unread.capacity() - unread.len() < READ_BYTES / 4 {
@@ -82,7 +82,7 @@ impl Connections {
         }
     }
 
-    fn carry_out(self: &Rc<Self>, number: u64, command: Command, bodies: &mut Bodies) -> io::Result<()> {
+    fn execute(self: &Rc<Self>, number: u64, command: Command, bodies: &mut Bodies) -> io::Result<()> {
         let mut slots = self.slots.borrow_mut();
         match command {
             Command::Define(Server { host, port, tls }) => {

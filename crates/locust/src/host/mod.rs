@@ -32,7 +32,7 @@ use crate::limits;
 use crate::python::controller::Controller;
 
 /// Reads a run's merged statistics so far: `report` in a Locust worker's format, `exceptions` as in Locust's web UI.
-pub type ReadFigures = Box<dyn Fn() -> Option<Value> + Send>;
+pub type ReadStatistics = Box<dyn Fn() -> Option<Value> + Send>;
 
 /// A handle to a host. The process is killed when the last handle is dropped.
 #[derive(Clone, Debug)]
@@ -60,7 +60,7 @@ pub struct Attachment {
     pub setup: RunSetup,
     /// How long a host that has not fired `init` leaves the run to others.
     pub standby_delay: Duration,
-    pub figures: ReadFigures,
+    pub figures: ReadStatistics,
 }
 
 #[derive(Debug)]

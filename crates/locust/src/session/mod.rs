@@ -380,7 +380,7 @@ impl Session {
             parsed_options: self.run.options.clone(),
         };
         let sends = changes.chain([ToWorker::Spawn(spawn)]).filter_map(|message| send(node, peer, message)).collect();
-        peer.tell(self.stop_timeout, now);
+        peer.record_spawn_sent(self.stop_timeout, now);
         sends
     }
 

@@ -198,7 +198,7 @@ impl Peer {
     }
 
     /// Records that a spawn command was sent. Users that stop get `stop_timeout` to finish their tasks.
-    pub(super) fn tell(&mut self, stop_timeout: Duration, now: Duration) {
+    pub(super) fn record_spawn_sent(&mut self, stop_timeout: Duration, now: Duration) {
         let order = &mut self.order;
         if order.told.iter().zip(&self.target).any(|(before, target)| target < before) {
             order.leaving_until = now + stop_timeout + 3 * limits::SPAWN_AGAIN;

@@ -14,7 +14,7 @@ use crate::{limits, report};
 
 impl Session {
     /// Handles a process's message that arrived at this instant of plan time.
-    pub fn hear(&mut self, from: ConnectionId, said: FromWorker, now: Duration, plan_us: u64) -> Option<Send> {
+    pub fn receive(&mut self, from: ConnectionId, said: FromWorker, now: Duration, plan_us: u64) -> Option<Send> {
         let node = Arc::clone(self.connections.get(&from)?);
         if !self.peers.contains_key(&node) {
             // It was silent for so long that it had been given up.

@@ -72,7 +72,7 @@ impl Stage {
     }
 
     fn say(&mut self, connection: ConnectionId, said: FromWorker) {
-        let answer = self.session.hear(connection, said, self.now, 0);
+        let answer = self.session.receive(connection, said, self.now, 0);
         self.obey(answer.into_iter().collect());
     }
 

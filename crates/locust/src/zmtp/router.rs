@@ -137,7 +137,7 @@ async fn serve(stream: TcpStream, connection: ConnectionId, events: &Recipient<E
     };
     let (sender, queue) = mpsc::channel(limits::QUEUE_MAX);
     let answers = sender.downgrade();
-    tell(events, Event::Joined { connection, identity, sender }).await?;
+    emit(events, Event::Joined { connection, identity, sender }).await?;
     let writing = write(writer, queue);
     let reading = async {
         loop {
@@ -145,7 +145,7 @@ async fn serve(stream: TcpStream, connection: ConnectionId, events: &Recipient<E
             match frame::answer(&body).filter(|_| flags.is_command()) {
                 Some(pong) => _ = answers.upgrade().map(|sender| sender.try_send(pong)),
                 None if flags.is_command() => {}
-                None => tell(events, Event::Says { connection, body }).await?,
+                None => emit(events, Event::Says { connection, body }).await?,
             }
         }
     };
@@ -155,7 +155,7 @@ async fn serve(stream: TcpStream, connection: ConnectionId, events: &Recipient<E
     }
 }
 
-async fn tell(events: &Recipient<Event>, event: Event) -> Result<(), Disconnection> {
+async fn emit(events: &Recipient<Event>, event: Event) -> Result<(), Disconnection> {
     events.send(event).await.map_err(|_| Disconnection::NobodyListens)
 }
 

@@ -211,7 +211,7 @@ impl Files {
     }
 
     /// Another master has asked or answered. Called from the thread of the links, on which nothing may wait.
-    pub(crate) fn hear(self: &Arc<Self>, from: &Arc<str>, body: &[u8]) {
+    pub(crate) fn receive(self: &Arc<Self>, from: &Arc<str>, body: &[u8]) {
         let message: ChunkMessage = match unpack(body) {
             Ok(message) => message,
             Err(error) => return tracing::warn!(%from, %error, "invalid request from another master"),

@@ -58,8 +58,8 @@ pub(super) fn start(config: &WorkerConfig, worker: Addr<WorkerActor>) -> anyhow:
 async fn check_limits(watched: Arc<WatchedWorker>) {
     let warned = Warned::default();
     let mut last_run = None;
-    while let Some(snapshot) = watched.look().await {
-        warned.look("this worker", &watched.uses(&snapshot));
+    while let Some(snapshot) = watched.snapshot().await {
+        warned.check("this worker", &watched.uses(&snapshot));
         note_run(&mut last_run, snapshot.run);
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -89,7 +89,7 @@ struct WatchedWorker {
 }
 
 impl WatchedWorker {
-    async fn look(&self) -> Option<WorkerSnapshot> {
+    async fn snapshot(&self) -> Option<WorkerSnapshot> {
         self.worker.send(Inspect).await.ok()
     }
 
@@ -126,7 +126,7 @@ fn kept(kept_max: KeptMax, http: &HttpCounts) -> impl Iterator<Item = Use> {
 impl Watched for WatchedWorker {
     fn figures(&self) -> Answering<'_, Option<NodeMetrics>> {
         Box::pin(async {
-            let snapshot = self.look().await?;
+            let snapshot = self.snapshot().await?;
             let limits_near = self.uses(&snapshot).iter().filter_map(|one| one.warning("")).count();
             let (http, connections) = (HttpCounts::now(), Connections::now());
             Some(NodeMetrics::Worker(Box::new(WorkerMetrics {
@@ -156,11 +156,11 @@ impl Watched for WatchedWorker {
     }
 
     fn is_alive(&self) -> Answering<'_, bool> {
-        Box::pin(async { self.look().await.is_some() })
+        Box::pin(async { self.snapshot().await.is_some() })
     }
 
     fn is_ready(&self) -> Answering<'_, bool> {
-        Box::pin(async { self.look().await.is_some_and(|snapshot| snapshot.is_welcomed) })
+        Box::pin(async { self.snapshot().await.is_some_and(|snapshot| snapshot.is_welcomed) })
     }
 }
 

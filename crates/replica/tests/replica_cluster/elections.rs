@@ -223,7 +223,7 @@ fn a_master_may_forget_the_term_of_a_heartbeat_that_it_has_answered() {
         world.stopped_clocks.insert(behind);
         world.isolate(behind);
         world.replica(old).transfer(RaftId(next));
-        world.carry_out(old);
+        world.execute(old);
         world.await_lead_of(next, 100);
         let term = world.replica(next).status().term;
         world.stuck_disks.insert(behind);
@@ -293,7 +293,7 @@ fn an_operator_gives_the_lead_to_another_and_it_stays_there() {
     world.await_lead_of(3, 2_000);
     world.run(10);
     world.replica(3).transfer(RaftId(1));
-    world.carry_out(3);
+    world.execute(3);
     world.await_lead_of(1, 20);
     world.run(1_000);
     assert_eq!(world.leader(), Some(1), "the lead went back without an election");
@@ -312,7 +312,7 @@ fn a_master_that_ends_gives_the_lead_to_the_best_of_the_others_and_gets_it_back(
         world.commit(3, 1);
         world.run(10);
         world.replica(3).hand_over();
-        world.carry_out(3);
+        world.execute(3);
         world.run_until("another one leads", 20, |world| world.leader() != Some(3) && world.leader().is_some());
         assert_eq!(world.leader(), Some(1), "seed {seed}");
         world.crash(3);

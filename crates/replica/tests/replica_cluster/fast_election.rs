@@ -69,7 +69,7 @@ fn the_best_master_leads_after_a_restart_even_if_its_log_was_behind() {
     for (seed, is_run_active) in (0..20).flat_map(|seed| [(seed, false), (seed, true)]) {
         let mut world = start_led(seed, 3);
         world.replica(1).hand_over();
-        world.carry_out(1);
+        world.execute(1);
         world.await_lead_of(2, SOON);
         world.crash(1);
         world.commit(2, 3);
@@ -113,7 +113,7 @@ fn followers_that_restart_together_keep_their_leader_although_they_are_better() 
     for seed in 0..20 {
         let mut world = start_led(seed, 3);
         world.replica(1).transfer(RaftId(3));
-        world.carry_out(1);
+        world.execute(1);
         world.await_lead_of(3, SOON);
         world.run(SOON + seed * 13);
         let before = leader_and_term(&mut world);
@@ -132,7 +132,7 @@ fn followers_that_restart_together_keep_their_leader_although_they_are_better() 
 fn a_master_that_cannot_hear_the_leader_does_not_depose_it() {
     let mut world = start_led(1, 3);
     world.replica(1).transfer(RaftId(3));
-    world.carry_out(1);
+    world.execute(1);
     world.await_lead_of(3, SOON);
     world.run(SOON);
     let before = leader_and_term(&mut world);
@@ -149,7 +149,7 @@ fn a_transfer_that_waits_for_slow_disks_is_not_overtaken() {
         let mut world = start_led(seed, 5);
         let term = world.replica(1).status().term;
         world.replica(1).transfer(RaftId(5));
-        world.carry_out(1);
+        world.execute(1);
         // The best master has voted, and is free to campaign; the votes of the others are late.
         world.stuck_disks.extend([2, 3, 4]);
         world.run(3 * GRACE);
@@ -171,7 +171,7 @@ fn fail_back_waits_until_no_run_is_active() {
     let mut world = start_led(1, 3);
     world.replica(2).set_run_active(true);
     world.replica(1).hand_over();
-    world.carry_out(1);
+    world.execute(1);
     world.await_lead_of(2, SOON);
     let before = leader_and_term(&mut world);
     world.run(3 * TIMEOUT);

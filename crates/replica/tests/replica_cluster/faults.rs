@@ -149,7 +149,7 @@ fn a_master_alone_that_was_deposed_does_not_lead_before_its_log_is_written() {
     let stranger =
         Message { msg_type: MessageType::MsgHeartbeat, from: 9, to: 1, term: term + 1, ..Message::default() };
     world.replica(1).receive(&stranger.write_to_bytes().unwrap()).unwrap();
-    world.carry_out(1);
+    world.execute(1);
     assert_eq!(world.leader(), None);
     world.run(400);
     world.disk_delay = 1;

@@ -20,7 +20,7 @@ fn message(kind: MessageType, to: u64, term: u64) -> Message {
 
 fn refuse(world: &mut World, to: u64, message: &Message) -> Option<Refused> {
     let answer = world.replica(to).receive(&message.write_to_bytes().unwrap()).err();
-    world.carry_out(to);
+    world.execute(to);
     answer
 }
 
@@ -81,7 +81,7 @@ fn genuine() -> (World, Vec<(u64, Bytes)>) {
     let add = vec![member(4)];
     world.add(4, 4, Stored::joining());
     world.replica(leader).change(MemberChange { add, remove: Vec::new() }).unwrap();
-    world.carry_out(leader);
+    world.execute(leader);
     world.run(200);
     world.crash(leader);
     world.await_leader();

@@ -19,7 +19,7 @@ fn change(world: &mut World, leader: u64, add: &[u64], remove: &[u64]) -> Result
     let add = add.iter().map(|id| member(*id)).collect();
     let remove = remove.iter().map(|id| RaftId(*id)).collect();
     let answer = world.replica(leader).change(MemberChange { add, remove });
-    world.carry_out(leader);
+    world.execute(leader);
     answer
 }
 

@@ -133,7 +133,7 @@ impl World {
         node.applied = 0;
         node.config.seed = self.random.u64(..);
         node.replica = Some(Replica::new(node.config.clone(), node.disk.clone()).unwrap());
-        self.carry_out(id);
+        self.execute(id);
     }
 
     /// A master dies; what it had not written is lost.
@@ -204,7 +204,7 @@ impl World {
                 let under_way = self.snapshots.iter().filter(|(until, from, _)| *until > self.now && *from == id);
                 under_way.for_each(|(.., to)| replica.still_sending(RaftId(*to)));
                 replica.tick();
-                self.carry_out(id);
+                self.execute(id);
             }
         }
     }
@@ -222,7 +222,7 @@ impl World {
             if let Err(refused) = replica.receive(&message) {
                 node.refused.push(refused.to_string());
             }
-            self.carry_out(to);
+            self.execute(to);
         }
     }
 
@@ -239,11 +239,11 @@ impl World {
                     replica.persisted(number);
                 }
             }
-            self.carry_out(id);
+            self.execute(id);
         }
     }
 
-    pub(crate) fn carry_out(&mut self, id: u64) {
+    pub(crate) fn execute(&mut self, id: u64) {
         loop {
             let Some(replica) = &mut self.nodes.get_mut(&id).unwrap().replica else { return };
             let due = replica.take();
@@ -252,12 +252,12 @@ impl World {
             }
             for output in due {
                 self.trace.push(format!("{} {id} {output:?}", self.now));
-                self.carry_out_one(id, output);
+                self.execute_one(id, output);
             }
         }
     }
 
-    fn carry_out_one(&mut self, id: u64, output: Output) {
+    fn execute_one(&mut self, id: u64, output: Output) {
         let node = self.nodes.get_mut(&id).unwrap();
         let last_due = node.writes.last().map_or(0, |(due, _)| *due);
         let due = last_due.max(self.now + self.random.u64(0..=self.disk_delay));
@@ -354,7 +354,7 @@ impl World {
         let proposal = self.next;
         let record = [id.to_be_bytes(), proposal.to_be_bytes()].concat();
         self.replica(id).propose(ProposalId(proposal), record.into());
-        self.carry_out(id);
+        self.execute(id);
         proposal
     }
 
@@ -369,7 +369,7 @@ impl World {
         let read = self.next;
         self.asked.insert(read, self.ledger.keys().next_back().copied().unwrap_or_default());
         self.replica(id).read(read);
-        self.carry_out(id);
+        self.execute(id);
         read
     }
 

@@ -59,7 +59,7 @@ impl SeriesChanges {
     }
 
     /// Samples the active or last run and its series at an entry. Entries must be passed in order.
-    pub fn look(&mut self, index: LogIndex, run: Option<RunId>, history: &[HistoryPoint]) {
+    pub fn update(&mut self, index: LogIndex, run: Option<RunId>, history: &[HistoryPoint]) {
         let is_first = self.index == LogIndex::default();
         self.index = index;
         let mut points = BTreeMap::new();
@@ -115,8 +115,8 @@ mod tests {
         }
     }
 
-    fn look(changes: &mut SeriesChanges, index: u64, run: u64, points: &[HistoryPoint]) {
-        changes.look(LogIndex(index), Some(RunId(run)), points);
+    fn update(changes: &mut SeriesChanges, index: u64, run: u64, points: &[HistoryPoint]) {
+        changes.update(LogIndex(index), Some(RunId(run)), points);
     }
 
     /// As a client follows it: a page goes on after an entry, and asks for everything if its sums are not those of the
@@ -144,20 +144,20 @@ mod tests {
     #[test]
     fn who_knows_nothing_or_another_run_gets_all() {
         let mut changes = SeriesChanges::default();
-        look(&mut changes, 5, 1, &[point(0, 3), point(1, 4)]);
+        update(&mut changes, 5, 1, &[point(0, 3), point(1, 4)]);
         let all = SeriesUpdate::Whole(vec![point(0, 3), point(1, 4)]);
         assert_eq!(changes.since(None), all);
         assert_eq!(changes.since(Some(LogIndex(4))), all, "what was before the first look is not known");
         assert_eq!(changes.since(Some(LogIndex(5))), SeriesUpdate::Changed(vec![]));
-        look(&mut changes, 7, 2, &[point(0, 3)]);
+        update(&mut changes, 7, 2, &[point(0, 3)]);
         assert_eq!(changes.since(Some(LogIndex(6))), SeriesUpdate::Whole(vec![point(0, 3)]));
     }
 
     #[test]
     fn only_what_changed_after_an_entry_is_told() {
         let mut changes = SeriesChanges::default();
-        look(&mut changes, 5, 1, &[point(0, 3), point(1, 4)]);
-        look(&mut changes, 9, 1, &[point(0, 3), point(1, 5), point(2, 1)]);
+        update(&mut changes, 5, 1, &[point(0, 3), point(1, 4)]);
+        update(&mut changes, 9, 1, &[point(0, 3), point(1, 5), point(2, 1)]);
         let changed = SeriesUpdate::Changed(vec![point(1, 5), point(2, 1)]);
         assert_eq!(changes.since(Some(LogIndex(5))), changed);
         assert_eq!(changes.since(Some(LogIndex(8))), changed, "found later than it may have happened");
@@ -167,8 +167,8 @@ mod tests {
     #[test]
     fn a_point_that_goes_begins_the_series_anew() {
         let mut changes = SeriesChanges::default();
-        look(&mut changes, 5, 1, &[point(0, 3), point(1, 4)]);
-        look(&mut changes, 6, 1, &[point(0, 7)]);
+        update(&mut changes, 5, 1, &[point(0, 3), point(1, 4)]);
+        update(&mut changes, 6, 1, &[point(0, 7)]);
         assert_eq!(changes.since(Some(LogIndex(5))), SeriesUpdate::Whole(vec![point(0, 7)]));
     }
 
@@ -216,7 +216,7 @@ mod tests {
                 let (first, second) = looks[entry as usize - 1];
                 for (looked, master) in [first, second].into_iter().zip(&mut masters) {
                     if looked {
-                        look(master, entry, 1, &points);
+                        update(master, entry, 1, &points);
                     }
                 }
                 let Some(asked) = asks[entry as usize - 1].map(|asked| &masters[asked]) else { continue };

@@ -34,7 +34,7 @@ impl TermWatch {
     }
 
     /// Records that a coordinator is notified whether it is leader.
-    pub(crate) fn told(&mut self, at: usize, leads: bool) {
+    pub(crate) fn record_leadership(&mut self, at: usize, leads: bool) {
         if leads {
             self.deposed.remove(&at)
         } else {

@@ -108,7 +108,7 @@ impl World {
             }
             Step::Finish => return self.end_change(at, number, Ok(())),
         };
-        self.carry_out_raft(at);
+        self.execute_raft(at);
         self.advance_change(at, number, completion);
     }
 

@@ -111,7 +111,7 @@ impl World {
         let Some(process) = &mut self.masters[at].process else { return };
         let Some(event) = process.log.pop_front() else { return };
         if let LogEvent::Leads { .. } | LogEvent::Follows { .. } = event {
-            self.oracle.terms.told(at, matches!(event, LogEvent::Leads { .. }));
+            self.oracle.terms.record_leadership(at, matches!(event, LogEvent::Leads { .. }));
         }
         if let LogEvent::Leads { .. } = event {
             process.first_led_us.get_or_insert(self.schedule.now_us());
@@ -150,7 +150,7 @@ impl World {
                     let early = ToWorker::Acknowledge { run: delta.run, seq: delta.seq };
                     self.with_wiring(at, |wiring, host| wiring.send(host, &worker, incarnation, early));
                 }
-                self.with_master(at, |master, now| master.hear(worker, incarnation, message, now));
+                self.with_master(at, |master, now| master.receive(worker, incarnation, message, now));
             }
         }
     }

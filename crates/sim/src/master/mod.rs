@@ -189,7 +189,7 @@ impl World {
         if self.features.has_files {
             self.plan_at_master(at, chunks::RECONCILE_EVERY_US, MasterEvent::ChunkTick);
         }
-        self.carry_out_raft(at);
+        self.execute_raft(at);
     }
 
     /// Whether a master is awake, and has a connection to another one.
@@ -273,7 +273,7 @@ impl World {
             MasterEvent::Arrived(link) => self.read_link(at, link),
             MasterEvent::Order(action) => self.master_takes_order(at, action),
             MasterEvent::RenewQueued(run) => self.with_master(at, |master, now| master.renew_queued(run, now)),
-            MasterEvent::FromHost(message) => self.master_hears_host(at, message),
+            MasterEvent::FromHost(message) => self.deliver_from_host(at, message),
         }
     }
 

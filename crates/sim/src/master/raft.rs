@@ -19,7 +19,7 @@ impl World {
         (0..due).for_each(|_| process.replica.tick());
         let (next_us, life) = (process.mono.when(process.ticks.next_us()), self.masters[at].life);
         self.schedule.at(next_us, Event::Master { at, life, what: MasterEvent::RaftTick });
-        self.carry_out_raft(at);
+        self.execute_raft(at);
         let dead = self.masters.iter().filter(|master| master.process.is_none());
         let stale: Vec<_> = dead.filter_map(|master| master.last_sent.get(&at).cloned()).collect();
         stale.iter().for_each(|send| self.raft_receive(at, send));
@@ -37,7 +37,7 @@ impl World {
         if let Err(refused) = process.replica.receive(&send.message) {
             self.note(format_args!("master {at} refuses a message: {refused}"));
         }
-        self.carry_out_raft(at);
+        self.execute_raft(at);
     }
 
     pub(super) fn raft_take(&mut self, at: usize, inbox: Inbox) {
@@ -54,7 +54,7 @@ impl World {
             }
             Inbox::Snapshot(index, state) => process.replica.snapshot(index, &state),
         }
-        self.carry_out_raft(at);
+        self.execute_raft(at);
     }
 
     pub(super) fn raft_written(&mut self, at: usize) {
@@ -72,27 +72,27 @@ impl World {
     pub(super) fn raft_persisted(&mut self, at: usize, number: u64) {
         let Some(process) = &mut self.masters[at].process else { return };
         process.replica.persisted(number);
-        self.carry_out_raft(at);
+        self.execute_raft(at);
     }
 
     /// Executes what a replica wants, until it wants nothing more.
-    pub(crate) fn carry_out_raft(&mut self, at: usize) {
+    pub(crate) fn execute_raft(&mut self, at: usize) {
         loop {
             let Some(process) = &mut self.masters[at].process else { return };
             let due = process.replica.take();
             if due.is_empty() {
                 return;
             }
-            due.into_iter().for_each(|output| self.carry_out_output(at, output));
+            due.into_iter().for_each(|output| self.execute_raft_output(at, output));
         }
     }
 
-    fn carry_out_output(&mut self, at: usize, output: Output) {
+    fn execute_raft_output(&mut self, at: usize, output: Output) {
         match output {
             Output::Send(send) => self.send_to_peer(at, send),
             Output::Write(write) => self.write(at, write),
             Output::Tell(event) => {
-                self.look_at(at, &event);
+                self.probe(at, &event);
                 self.send_to_coordinator(at, event);
             }
             Output::Removed => self.note(format_args!("master {at} was removed")),
@@ -100,7 +100,7 @@ impl World {
     }
 
     /// What the oracle and the trace note of an event.
-    fn look_at(&mut self, at: usize, event: &LogEvent) {
+    fn probe(&mut self, at: usize, event: &LogEvent) {
         match event {
             LogEvent::Committed(entries) => self.check_durable(at, entries),
             LogEvent::Restored { index, .. } => {

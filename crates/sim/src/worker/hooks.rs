@@ -12,7 +12,7 @@ use crate::invariants::hooks::values_of;
 use crate::world::World;
 
 impl World {
-    pub(super) fn carry_out_hook(&mut self, at: usize, action: HookAction) {
+    pub(super) fn execute_hook(&mut self, at: usize, action: HookAction) {
         match action {
             HookAction::Start(order) => self.start_hook(at, &order),
             HookAction::Interrupt => {

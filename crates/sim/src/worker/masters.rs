@@ -38,7 +38,7 @@ impl Masters {
     }
 
     /// Translates a message on a connection to a master into worker inputs.
-    pub(crate) fn hear(&mut self, master: usize, connection: ConnectionId, what: Down) -> Vec<Input> {
+    pub(crate) fn receive(&mut self, master: usize, connection: ConnectionId, what: Down) -> Vec<Input> {
         let link = self.links.get_mut(&master).filter(|link| link.connection == Some(connection));
         let Some(link) = link else { return Vec::new() };
         match what {

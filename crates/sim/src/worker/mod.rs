@@ -184,7 +184,7 @@ impl World {
             return self.close_at_worker(link, false);
         }
         let Some(process) = &mut self.workers[at].process else { return };
-        let inputs = process.masters.hear(master, link, what);
+        let inputs = process.masters.receive(master, link, what);
         inputs.into_iter().for_each(|input| self.step_worker(at, input));
     }
 
@@ -210,7 +210,7 @@ impl World {
         let Some(process) = &mut self.workers[at].process else { return };
         let outputs = process.core.step(input, process.mono.at(now_us));
         process.permit_until_us = process.core.may_send_until_us();
-        outputs.into_iter().for_each(|output| self.carry_out_of_worker(at, output));
+        outputs.into_iter().for_each(|output| self.execute_worker_output(at, output));
         self.arm_timer(at);
     }
 
@@ -227,26 +227,26 @@ impl World {
         }
     }
 
-    fn carry_out_of_worker(&mut self, at: usize, output: Output) {
+    fn execute_worker_output(&mut self, at: usize, output: Output) {
         match output {
-            Output::Send(message) => self.worker_says(at, message),
+            Output::Send(message) => self.send_from_worker(at, message),
             Output::Heartbeat { sent_us, running } => {
                 let users =
                     self.workers[at].process.iter().flat_map(|process| &process.loads).map(Load::len).sum::<usize>();
                 let vitals =
                     WorkerHealth { users: users as u64, cpu_permille: 100, memory_bytes: 1, ..WorkerHealth::default() };
-                self.worker_says(at, FromWorker::Heartbeat { sent_us, running, vitals });
+                self.send_from_worker(at, FromWorker::Heartbeat { sent_us, running, vitals });
             }
             Output::Retired { .. } => self.worker_leaves(at),
             Output::Rejected { reason } => {
                 self.note(format_args!("worker {at} is rejected: {reason}"));
                 self.worker_leaves(at);
             }
-            of_users => self.carry_out_on_users(at, of_users),
+            of_users => self.execute_on_users(at, of_users),
         }
     }
 
-    fn worker_says(&mut self, at: usize, mut message: FromWorker) {
+    fn send_from_worker(&mut self, at: usize, mut message: FromWorker) {
         if let FromWorker::Delta(delta) = &mut message {
             if let (Some(Bug::HideOutage), Some(report)) = (self.bug, &mut delta.interval.load) {
                 report.time.delivered_us += std::mem::take(&mut report.time.suspended_us);

@@ -26,7 +26,7 @@ const REQUESTS_PER_TASK: u64 = 8;
 pub(super) const NUMBER_MAX: u64 = 1 << 40;
 
 impl World {
-    pub(super) fn carry_out_on_users(&mut self, at: usize, output: Output) {
+    pub(super) fn execute_on_users(&mut self, at: usize, output: Output) {
         match output {
             Output::Prepare(assignment) => self.prepare(at, &assignment),
             Output::Launch { anchor_us, slots } => {
@@ -35,7 +35,7 @@ impl World {
                 }
                 self.launch_arrivals(at, anchor_us, &slots);
             }
-            Output::Hook(action) => self.carry_out_hook(at, action),
+            Output::Hook(action) => self.execute_hook(at, action),
             Output::Resume => self.resume_arrivals(at),
             Output::ChangeArrivals { arrivals, at_us } => self.change_arrivals(at, &arrivals, at_us),
             Output::OfLoad { load, order } => self.order_load(at, load, order),

@@ -97,7 +97,7 @@ fn a_restore_does_not_repeat_what_the_lost_cluster_may_have_run() {
         web_port: 2,
         priority: 0,
     };
-    log.state.begin_anew(founder, log.state.schedules["nightly"].settled_unix_ms + 1);
+    log.state.restart_with_founder(founder, log.state.schedules["nightly"].settled_unix_ms + 1);
     (1..=2).for_each(|run| _ = log.apply(next(&log, run)).unwrap());
     assert_eq!((reported(&log), log.state.queued(RunId(2)).is_some()), (vec![1], true));
 }

@@ -179,7 +179,7 @@ fn a_restore_ends_all_runs_and_empties_the_queue() {
     (1..=3).for_each(|run| _ = log.submit(run, waiting(sized(1))).expect("starts or waits"));
     let (name, host) = ("m".into(), "h".into());
     let id = akrida_model::ids::RaftId(1);
-    log.state.begin_anew(member::Member { id, name, host, port: 1, web_port: 2, priority: 0 }, 0);
+    log.state.restart_with_founder(member::Member { id, name, host, port: 1, web_port: 2, priority: 0 }, 0);
     assert!(!log.state.has_active_run() && log.state.queue().next().is_none());
     assert_eq!(log.state.dequeue_reason(RunId(3)), Some(DequeueReason::Restored));
 }

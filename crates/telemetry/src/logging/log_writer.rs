@@ -81,14 +81,14 @@ impl LogWriter {
         })
     }
 
-    fn written_by(mut carry_out: impl FnMut(What) -> io::Result<()> + Send + 'static) -> io::Result<Self> {
+    fn written_by(mut execute: impl FnMut(What) -> io::Result<()> + Send + 'static) -> io::Result<Self> {
         let (tasks, waiting) = sync_channel::<Task>(LOG_LINES_WAITING_MAX);
         let is_stuck = Arc::new(AtomicBool::new(false));
         let answers = Arc::clone(&is_stuck);
         let work = move || {
             for Task { what, done } in waiting {
                 let is_line = matches!(what, What::Append(_));
-                let result = carry_out(what);
+                let result = execute(what);
                 if is_line {
                     let count = if result.is_ok() { &LINES_WRITTEN } else { &LINES_LOST };
                     count.fetch_add(1, Ordering::Relaxed);
@@ -107,7 +107,7 @@ impl LogWriter {
     /// # Errors
     /// When it cannot be opened. Then logging continues in the old one.
     pub(super) fn reopen(&self) -> io::Result<()> {
-        self.carry_out(What::Reopen).unwrap_or_else(|| Err(io::ErrorKind::TimedOut.into()))
+        self.execute(What::Reopen).unwrap_or_else(|| Err(io::ErrorKind::TimedOut.into()))
     }
 
     /// Waits, with a timeout, until all lines are written, including those that their callers did not wait for.
@@ -120,7 +120,7 @@ impl LogWriter {
     }
 
     /// Has something done, and waits for it, unless others wait in vain: then it is done later. `None` if too much waits.
-    fn carry_out(&self, what: What) -> Option<io::Result<()>> {
+    fn execute(&self, what: What) -> Option<io::Result<()>> {
         let (done, result) = sync_channel(1);
         self.tasks.try_send(Task { what, done }).ok()?;
         if self.is_stuck.load(Ordering::Relaxed) {
@@ -136,7 +136,7 @@ impl LogWriter {
 impl Write for &LogWriter {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         // What becomes of a line that was taken is counted where it is written.
-        if self.carry_out(What::Append(line.to_vec())).is_none() {
+        if self.execute(What::Append(line.to_vec())).is_none() {
             LINES_LOST.fetch_add(1, Ordering::Relaxed);
         }
         Ok(line.len())

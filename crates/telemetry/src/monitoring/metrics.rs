@@ -121,7 +121,7 @@ pub struct PeerObservation {
     /// Whether a message from it arrived within the election timeout.
     pub is_healthy: bool,
     /// Time since its last message; `None` if there was none.
-    pub heard_ago: Option<Duration>,
+    pub time_since_contact: Option<Duration>,
 }
 
 #[derive(Clone, Debug)]

@@ -115,7 +115,7 @@ pub struct Warned(Mutex<Vec<&'static str>>);
 
 impl Warned {
     /// Takes note of what is used now.
-    pub fn look(&self, who: &str, uses: &[Use]) {
+    pub fn check(&self, who: &str, uses: &[Use]) {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let near: Vec<_> = uses.iter().filter_map(|one| Some((one.limit.name, one.warning(who)?))).collect();
         near.iter().filter(|(name, _)| !known.contains(name)).for_each(|(_, warning)| tracing::warn!("{warning}"));

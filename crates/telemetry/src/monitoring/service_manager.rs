@@ -27,7 +27,7 @@ impl Drop for ServiceReports {
     fn drop(&mut self) {
         if let Some(reports) = &self.0 {
             reports.abort();
-            tell(NotifyState::Stopping);
+            send_state(NotifyState::Stopping);
         }
     }
 }
@@ -39,18 +39,18 @@ async fn report(watched: Arc<dyn Watched>, watchdog: Option<Duration>) {
     let (mut is_up, mut said) = (false, "");
     loop {
         if timeout(limits::MONITORING_ANSWER_WAIT, watched.is_alive()).await == Ok(true) {
-            tell(NotifyState::Watchdog);
+            send_state(NotifyState::Watchdog);
             let is_ready = timeout(limits::MONITORING_ANSWER_WAIT, watched.is_ready()).await == Ok(true);
             let figures = timeout(limits::MONITORING_ANSWER_WAIT, watched.figures()).await.ok().flatten();
             let state = figures.as_ref().map_or(said, state_of);
             if state != said {
                 said = state;
-                tell(NotifyState::Status(state));
+                send_state(NotifyState::Status(state));
             }
             // Last, so that the status is current when `systemctl start` returns.
             if !is_up && (is_ready || Instant::now() >= latest_start) {
                 is_up = true;
-                tell(NotifyState::Ready);
+                send_state(NotifyState::Ready);
             }
         }
         sleep(every).await;
@@ -67,7 +67,7 @@ fn state_of(figures: &NodeMetrics) -> &'static str {
     }
 }
 
-fn tell(state: NotifyState<'_>) {
+fn send_state(state: NotifyState<'_>) {
     if let Err(error) = sd_notify::notify(&[state]) {
         tracing::debug!(%error, "the service manager does not listen");
     }

@@ -23,7 +23,7 @@ pub struct ExhaustedNotice {
 
 impl ExhaustedNotice {
     /// Sends the notice with its reason.
-    pub fn tell(&self, reason: StopReason) {
+    pub fn report(&self, reason: StopReason) {
         // Once in a run, so that a full mailbox is no reason to lose it.
         self.to.do_send(RunExhausted { run: self.run, reason });
     }

@@ -32,6 +32,6 @@ impl WorkerLink for RowLink {
     }
 
     fn stop_run(&self) {
-        self.exhausted.tell(StopReason::DataExhausted);
+        self.exhausted.report(StopReason::DataExhausted);
     }
 }

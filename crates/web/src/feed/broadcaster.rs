@@ -125,14 +125,14 @@ pub(crate) async fn follow(used: Weak<Broadcaster>, mut views: PlacedViewReceive
                 if published.is_err() {
                     return;
                 }
-                pace.hear();
+                pace.record_change();
                 let placed = views.borrow_and_update().clone();
-                broadcaster.change(|picture| picture.look(placed.index, placed.view) | picture.list(cluster.current_runs()))
+                broadcaster.change(|picture| picture.update(placed.index, placed.view) | picture.list(cluster.current_runs()))
             }
             _ = look.tick() => broadcaster.change(|picture| picture.lead(cluster.leadership())),
         };
         let is_last = cluster.health().is_draining;
-        if pace.says(is_urgent || is_last, Instant::now()) {
+        if pace.take_due(is_urgent || is_last, Instant::now()) {
             broadcaster.beats.send_replace(Tick { is_last });
         }
     }
@@ -146,7 +146,7 @@ mod tests {
     #[test]
     fn an_event_is_made_once_for_all_that_know_the_same() {
         let mut shown = FeedState { picture: picture(), made: BTreeMap::new() };
-        shown.picture.look(LogIndex(4), None);
+        shown.picture.update(LogIndex(4), None);
         let of_both = [None, Some(LogIndex(3))].map(|after| shown.event(after));
         for (after, first) in [None, Some(LogIndex(3))].into_iter().zip(&of_both) {
             assert!(Arc::ptr_eq(&shown.event(after).text, &first.text), "{after:?}");

@@ -69,7 +69,7 @@ pub(super) fn start(
 }
 
 impl Session {
-    fn say(&mut self, context: &mut WebsocketContext<Self>) {
+    fn send_pending(&mut self, context: &mut WebsocketContext<Self>) {
         if self.broadcaster.is_cut_off() {
             return;
         }
@@ -92,13 +92,13 @@ impl Session {
         context.ping(self.number.to_string().as_bytes());
     }
 
-    fn hear_pong(&mut self, payload: &[u8], context: &mut WebsocketContext<Self>) {
+    fn receive_pong(&mut self, payload: &[u8], context: &mut WebsocketContext<Self>) {
         if payload != self.number.to_string().as_bytes() {
             return;
         }
         self.unanswered = None;
         if self.has_skipped {
-            self.say(context);
+            self.send_pending(context);
         }
     }
 }
@@ -113,7 +113,7 @@ impl Actor for Session {
             Some((beat, beats))
         });
         context.add_stream(beats);
-        self.say(context);
+        self.send_pending(context);
     }
 }
 
@@ -128,7 +128,7 @@ impl StreamHandler<Tick> for Session {
             context.close(Some(CloseReason::from(CloseCode::Policy)));
             return context.stop();
         }
-        self.say(context);
+        self.send_pending(context);
     }
 }
 
@@ -136,7 +136,7 @@ impl StreamHandler<Result<Message, ProtocolError>> for Session {
     fn handle(&mut self, message: Result<Message, ProtocolError>, context: &mut Self::Context) {
         match message {
             Ok(Message::Ping(payload)) => context.pong(&payload),
-            Ok(Message::Pong(payload)) => self.hear_pong(&payload, context),
+            Ok(Message::Pong(payload)) => self.receive_pong(&payload, context),
             Ok(Message::Close(reason)) => {
                 context.close(reason);
                 context.stop();

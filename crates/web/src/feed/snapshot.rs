@@ -48,9 +48,9 @@ impl FeedSnapshot {
     }
 
     /// Updates the view, and returns whether the change should be sent immediately.
-    pub(super) fn look(&mut self, index: LogIndex, view: Option<Arc<RunView>>) -> bool {
+    pub(super) fn update(&mut self, index: LogIndex, view: Option<Arc<RunView>>) -> bool {
         let history = view.as_ref().map(|view| &view.history[..]).unwrap_or_default();
-        self.changes.look(index, view.as_ref().map(|view| view.run.id), history);
+        self.changes.update(index, view.as_ref().map(|view| view.run.id), history);
         let is_news = status(view.as_deref()) != status(self.view.as_deref());
         (self.view, self.run) = (view, None);
         is_news
@@ -173,7 +173,7 @@ pub(super) mod tests {
     #[test]
     fn before_the_first_run_there_is_a_picture_all_the_same() {
         let mut picture = picture();
-        assert!(!picture.look(LogIndex(4), None));
+        assert!(!picture.update(LogIndex(4), None));
         let event = picture.event(None);
         assert_eq!(event.index, Some(LogIndex(4)));
         let master = json!({"name": "m2", "role": "follower", "term": 3, "leader": "m1"});
@@ -191,7 +191,7 @@ pub(super) mod tests {
     #[test]
     fn whoever_is_up_to_date_or_ahead_hears_only_that_the_master_lives() {
         let mut picture = picture();
-        picture.look(LogIndex(4), None);
+        picture.update(LogIndex(4), None);
         for after in [4, 9] {
             let event = picture.event(Some(LogIndex(after)));
             assert_eq!((event.index, &said(&event)["kind"]), (None, &json!("heartbeat")), "{after}");

@@ -24,12 +24,12 @@ impl FeedThrottle {
     }
 
     /// Records that an update is pending.
-    pub(super) fn hear(&mut self) {
+    pub(super) fn record_change(&mut self) {
         self.has_news = true;
     }
 
     /// Whether to send an event now; if so, it is recorded as sent. An urgent event does not wait for a token.
-    pub(super) fn says(&mut self, is_urgent: bool, now: Instant) -> bool {
+    pub(super) fn take_due(&mut self, is_urgent: bool, now: Instant) -> bool {
         let (every, most) = (limits::WEB_FEED_NEWS_EVERY, limits::WEB_FEED_NEWS_AT_ONCE_MAX);
         let tells = is_urgent || self.has_news && now + every * (most - 1) >= self.whole;
         if tells {
@@ -57,9 +57,9 @@ mod tests {
         for now_ms in (0..).step_by(10) {
             while let Some(came_ms) = news.next_if(|came_ms| *came_ms <= now_ms) {
                 waiting.push(came_ms);
-                pace.hear();
+                pace.record_change();
             }
-            if pace.says(false, began + Duration::from_millis(now_ms)) {
+            if pace.take_due(false, began + Duration::from_millis(now_ms)) {
                 events += 1;
                 late_ms.extend(waiting.drain(..).map(|came_ms| now_ms - came_ms));
             }
@@ -99,9 +99,9 @@ mod tests {
     fn what_is_urgent_waits_for_nothing_and_does_not_silence_what_follows_for_long() {
         let began = Instant::now();
         let mut pace = FeedThrottle::new(began);
-        assert!((0..100).all(|_| pace.says(true, began)));
-        pace.hear();
-        assert!(!pace.says(false, began));
-        assert!(pace.says(false, began + limits::WEB_FEED_NEWS_EVERY));
+        assert!((0..100).all(|_| pace.take_due(true, began)));
+        pace.record_change();
+        assert!(!pace.take_due(false, began));
+        assert!(pace.take_due(false, began + limits::WEB_FEED_NEWS_EVERY));
     }
 }

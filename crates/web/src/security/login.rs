@@ -101,7 +101,7 @@ impl AppState {
             Ok(role) => role,
             Err(denied) => {
                 if denied == Denied::Wrong {
-                    let author = caller(self.security.name_to_tell(&user)).author("sign in");
+                    let author = caller(self.security.name_to_log(&user)).author("sign in");
                     // It is refused, which is the point.
                     let _ = self.cluster().change_access(AccessChange::Refuse, author, None).await;
                 }

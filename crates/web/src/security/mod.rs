@@ -107,7 +107,7 @@ impl Security {
     }
 
     /// The name that is safe to log for a rejected user. The input may be anything, even a password.
-    fn name_to_tell<'t>(&self, typed: &'t str) -> &'t str {
+    fn name_to_log<'t>(&self, typed: &'t str) -> &'t str {
         if self.role_of(typed).is_some() { typed } else { "(unknown)" }
     }
 
@@ -126,7 +126,7 @@ impl Security {
         let checked = self.role_by(user, password, client).await;
         checked.inspect_err(|denied| {
             metrics::signed_in(denied.as_str());
-            self.log_refusal(self.name_to_tell(user), client, denied.as_str());
+            self.log_refusal(self.name_to_log(user), client, denied.as_str());
         })
     }
 

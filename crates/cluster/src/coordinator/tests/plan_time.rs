@@ -1,14 +1,14 @@
 use super::*;
 use crate::coordinator::plan_clock::PlanClock;
 use crate::coordinator::plan_clock::Reading::{Confirmed, Estimated, Unknown};
-use crate::coordinator::plan_clock::ReportedTimes;
+use crate::coordinator::plan_clock::StoredTimes;
 
 fn now(mono_us: u64) -> Now {
     Now { mono_us, unix_ms: 0 }
 }
 
-fn known(live: usize, until_us: u64) -> ReportedTimes {
-    ReportedTimes { live, until_us, has_lost_workers: false }
+fn known(live: usize, until_us: u64) -> StoredTimes {
+    StoredTimes { live, until_us, has_lost_workers: false }
 }
 
 #[test]

@@ -10,7 +10,7 @@ use crate::worker::Output;
 
 impl ActiveRun {
     /// What a leader that has just welcomed the worker may not know. Deltas are sent beside it.
-    pub(in crate::worker) fn say_all(&mut self) -> Vec<Output> {
+    pub(in crate::worker) fn announce_all(&mut self) -> Vec<Output> {
         self.outbox.rewind();
         let released = matches!(self.release, Release::Done { .. }).then(|| self.released());
         let awaited = self.awaited();
@@ -18,7 +18,7 @@ impl ActiveRun {
     }
 
     /// What had no answer for some time.
-    pub(in crate::worker) fn say_again(&mut self, now_us: u64) -> Vec<Output> {
+    pub(in crate::worker) fn announce_again(&mut self, now_us: u64) -> Vec<Output> {
         self.outbox.probe_if_stuck(now_us);
         let mut outputs = self.awaited();
         if let Release::Done { said } = &mut self.release

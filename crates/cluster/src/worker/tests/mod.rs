@@ -146,13 +146,13 @@ impl Rig {
     fn give(&mut self, input: Input) -> Vec<Output> {
         let outputs = self.worker.step(input, self.now_us);
         for output in outputs.clone() {
-            self.carry_out(output);
+            self.execute(output);
         }
         self.outputs.extend(outputs.clone());
         outputs
     }
 
-    fn carry_out(&mut self, output: Output) {
+    fn execute(&mut self, output: Output) {
         match output {
             Output::Send(message) => self.said.push(message),
             Output::Heartbeat { sent_us, running } => {

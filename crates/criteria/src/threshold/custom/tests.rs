@@ -34,7 +34,7 @@ fn result(text: &str, abort: bool, seconds: &[&[&str]]) -> String {
         let mut intervals = MergedIntervals::default();
         intervals.add(&WorkerId("w".into()), &interval);
         stats.merge(&intervals);
-        watch.hear(&thresholds, &stats, &intervals);
+        watch.observe(&thresholds, &stats, &intervals);
         watch.advance(&thresholds, &stats, second + 1, u64::MAX);
         watch = rmp_serde::from_slice(&rmp_serde::to_vec(&watch).expect("packs")).expect("unpacks");
     }

@@ -49,7 +49,7 @@ impl Scene {
 
     fn judge(&mut self, thresholds: &[Threshold], complete_s: u64) {
         for intervals in self.news.drain(..) {
-            self.watch.hear(thresholds, &self.stats, &intervals);
+            self.watch.observe(thresholds, &self.stats, &intervals);
         }
         self.watch.advance(thresholds, &self.stats, complete_s, u64::MAX);
     }

@@ -90,7 +90,7 @@ impl MasterControl for Control {
     }
 
     fn queue_status(&self, run: RunId) -> Answering<'_, Option<QueueStatus>> {
-        Box::pin(self.look(move |snapshot| QueueStatus::find(snapshot.state, run)))
+        Box::pin(self.inspect(move |snapshot| QueueStatus::find(snapshot.state, run)))
     }
 
     fn renew_queued(&self, run: RunId) -> Answering<'_, ()> {
@@ -99,7 +99,7 @@ impl MasterControl for Control {
 
     fn status(&self) -> Answering<'_, ClusterStatus> {
         Box::pin(async {
-            let seen = self.look(status::Observation::from_sight).await?;
+            let seen = self.inspect(status::Observation::from_snapshot).await?;
             let raft = self.raft.status().borrow().clone();
             let links = status::Links {
                 connected: self.peer_status.peers.present(),
@@ -160,7 +160,7 @@ impl MasterControl for Control {
     fn outcome_of(&self, key: Option<RequestKey>) -> Answering<'_, Option<Reply>> {
         Box::pin(async {
             let Some(key) = key else { return Ok(None) };
-            let outcome = self.look(move |snapshot| snapshot.state.outcome_of(&key)).await?;
+            let outcome = self.inspect(move |snapshot| snapshot.state.outcome_of(&key)).await?;
             outcome.transpose().map_err(ControlError::Refused)
         })
     }
@@ -178,21 +178,21 @@ impl MasterControl for Control {
 
     fn runs(&self) -> Answering<'_, Vec<RunListed>> {
         Box::pin(async {
-            let runs: Vec<_> = self.look(|snapshot| snapshot.state.runs().cloned().collect()).await?;
+            let runs: Vec<_> = self.inspect(|snapshot| snapshot.state.runs().cloned().collect()).await?;
             apart(move || runs.iter().map(|run| RunListed::from_line(&RunLine::from_run(run))).collect()).await
         })
     }
 
     fn run_view(&self, run: RunId) -> Answering<'_, Option<Arc<RunView>>> {
         Box::pin(async move {
-            let found = self.look(move |snapshot| snapshot.state.find_run(run).cloned()).await?;
+            let found = self.inspect(move |snapshot| snapshot.state.find_run(run).cloned()).await?;
             apart(move || found.map(|run| Arc::new(RunView::from_run(&run)))).await
         })
     }
 
     fn scenario(&self) -> Answering<'_, Option<Arc<Bundle>>> {
         Box::pin(async {
-            let applied = self.look(|snapshot| snapshot.state.scenario().cloned()).await?;
+            let applied = self.inspect(|snapshot| snapshot.state.scenario().cloned()).await?;
             Ok(applied.map(|bundle| self.keys.decrypt_bundle(&bundle)).or_else(|| self.brought.clone()))
         })
     }
@@ -201,7 +201,7 @@ impl MasterControl for Control {
         // As in Locust, a single master that is restarted goes by its command line again.
         let since_unix_ms = if self.nodes.len() == 1 { self.started_unix_ms } else { 0 };
         Box::pin(async move {
-            let found = self.look(move |snapshot| {
+            let found = self.inspect(move |snapshot| {
                 let runs = snapshot.state.runs().filter(|run| run.started_unix_ms() >= since_unix_ms);
                 let last =
                     runs.filter_map(|run| run.spec().provenance.as_ref()).find(|one| one.source == Source::Masters)?;
@@ -219,7 +219,7 @@ impl MasterControl for Control {
             if let Some((_, bundle)) = of_open_run {
                 return Ok(Some(self.keys.decrypt_bundle(&bundle)));
             }
-            self.look(move |snapshot| {
+            self.inspect(move |snapshot| {
                 let spec = snapshot.state.find_run(run)?.spec();
                 // Of an older run, this is the best guess.
                 let of_masters = || snapshot.state.scenario().filter(|bundle| bundle.name == spec.scenario);
@@ -244,7 +244,7 @@ impl MasterControl for Control {
 
     fn worker_logs(&self) -> Answering<'_, BTreeMap<String, Arc<[Arc<str>]>>> {
         Box::pin(async {
-            self.look(|snapshot| {
+            self.inspect(|snapshot| {
                 let logs = snapshot.worker_logs.iter();
                 logs.map(|(worker, lines)| (worker.to_string(), Arc::clone(lines))).collect()
             })
@@ -268,7 +268,9 @@ impl MasterControl for Control {
     }
 
     fn audit(&self) -> Answering<'_, Vec<Audited>> {
-        Box::pin(async { self.look(|snapshot| snapshot.state.audit().newest().into_iter().cloned().collect()).await })
+        Box::pin(async {
+            self.inspect(|snapshot| snapshot.state.audit().newest().into_iter().cloned().collect()).await
+        })
     }
 
     fn change_members(&self, change: MemberChange, key: Option<RequestKey>) -> Answering<'_, ()> {
@@ -307,7 +309,7 @@ impl MasterControl for Control {
                 return Err(ControlError::Unavailable);
             };
             let (index, members, data) = self
-                .look(|snapshot| {
+                .inspect(|snapshot| {
                     (snapshot.state.applied().0, snapshot.state.members().to_vec(), snapshot.state.to_bytes().into())
                 })
                 .await?;
@@ -323,7 +325,7 @@ impl MasterControl for Control {
     fn digest(&self) -> Answering<'_, StateDigest> {
         Box::pin(async {
             let (applied, state) =
-                self.look(|snapshot| (snapshot.state.applied().0, snapshot.state.to_bytes())).await?;
+                self.inspect(|snapshot| (snapshot.state.applied().0, snapshot.state.to_bytes())).await?;
             let hash = apart(move || Sha256::digest(state)).await?;
             Ok(StateDigest { applied, digest: hash.iter().map(|byte| format!("{byte:02x}")).collect() })
         })

@@ -64,7 +64,7 @@ impl Control {
     /// A master of version 0.2.0 would send ciphertexts to workers.
     async fn supports_encryption(&self) -> Result<bool, ControlError> {
         self.await_newest_version().await;
-        self.look(|snapshot| snapshot.state.cluster_version() >= RELEASE_0_3).await
+        self.inspect(|snapshot| snapshot.state.cluster_version() >= RELEASE_0_3).await
     }
 
     /// Once in each term that it leads, brings the stored scenarios under the current key.
@@ -75,7 +75,7 @@ impl Control {
             let term = *self.published.leads.borrow();
             if term.is_some()
                 && term != done_in
-                && self.look(|snapshot| snapshot.state.cluster_version() >= RELEASE_0_3).await == Ok(true)
+                && self.inspect(|snapshot| snapshot.state.cluster_version() >= RELEASE_0_3).await == Ok(true)
                 && self.reencrypt().await.is_ok()
             {
                 done_in = term;
@@ -84,7 +84,7 @@ impl Control {
     }
 
     async fn reencrypt(&self) -> Result<(), ControlError> {
-        for (name, stored) in self.look(|snapshot| Vec::from_iter(snapshot.state.stored_scenarios())).await? {
+        for (name, stored) in self.inspect(|snapshot| Vec::from_iter(snapshot.state.stored_scenarios())).await? {
             let (plain, scenario) =
                 (self.keys.decrypt_bundle(&stored), name.clone().unwrap_or_else(|| Arc::clone(&stored.name)));
             if let Err(reason) = plain.check_decrypted() {

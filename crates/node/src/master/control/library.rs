@@ -28,13 +28,13 @@ use super::answers::apart;
 use super::{Control, PEER_VERSION_POLL, PEER_VERSION_WAIT};
 
 impl Control {
-    async fn look_at_run<T: Send + 'static>(
+    async fn inspect_run<T: Send + 'static>(
         &self,
         run: RunId,
         look: impl FnOnce(&RunSpec, &ClusterState) -> T + Send + 'static,
     ) -> Result<T, ControlError> {
         let found =
-            self.look(move |snapshot| snapshot.state.spec_of(run).map(|spec| look(spec, snapshot.state))).await?;
+            self.inspect(move |snapshot| snapshot.state.spec_of(run).map(|spec| look(spec, snapshot.state))).await?;
         found.ok_or(ControlError::Refused(Refusal::NoSuchRun))
     }
 }
@@ -43,7 +43,7 @@ impl LibraryControl for Control {
     fn is_shared(&self) -> Answering<'_, bool> {
         Box::pin(async {
             let deadline = Instant::now() + PEER_VERSION_WAIT;
-            while self.look(|snapshot| snapshot.state.cluster_version() < RELEASE_0_2).await? {
+            while self.inspect(|snapshot| snapshot.state.cluster_version() < RELEASE_0_2).await? {
                 if Instant::now() >= deadline {
                     return Ok(false);
                 }
@@ -58,7 +58,7 @@ impl LibraryControl for Control {
     }
 
     fn named_scenarios(&self) -> Answering<'_, Vec<ScenarioListed>> {
-        Box::pin(self.look(|snapshot| {
+        Box::pin(self.inspect(|snapshot| {
             let scenarios = snapshot.state.library().scenarios();
             scenarios.map(|(name, named)| ScenarioListed::new(name, named, snapshot.state.baseline_of(name))).collect()
         }))
@@ -66,7 +66,7 @@ impl LibraryControl for Control {
 
     fn named_scenario(&self, name: Arc<str>) -> Answering<'_, (NamedScenario, Option<RunId>)> {
         Box::pin(async move {
-            let found = self.look(move |snapshot| match snapshot.state.library().scenario(&name) {
+            let found = self.inspect(move |snapshot| match snapshot.state.library().scenario(&name) {
                 Some(named) => Ok((named.clone(), snapshot.state.baseline_of(&name))),
                 None => Err(Refusal::NoSuchScenario { name: name.to_string() }),
             });
@@ -88,16 +88,16 @@ impl LibraryControl for Control {
     }
 
     fn owner_of(&self, run: RunId) -> Answering<'_, Option<Owner>> {
-        Box::pin(self.look_at_run(run, |spec, _| spec.owner().cloned()))
+        Box::pin(self.inspect_run(run, |spec, _| spec.owner().cloned()))
     }
 
     fn baseline_for(&self, run: RunId) -> Answering<'_, (Arc<str>, Option<RunId>)> {
-        Box::pin(self.look_at_run(run, |spec, state| (Arc::clone(&spec.scenario), state.baseline_for(spec))))
+        Box::pin(self.inspect_run(run, |spec, state| (Arc::clone(&spec.scenario), state.baseline_for(spec))))
     }
 
     fn repeat_of(&self, run: RunId) -> Answering<'_, Result<StartRun, String>> {
         Box::pin(async move {
-            let repeat = self.look_at_run(run, Repeat::new).await?;
+            let repeat = self.inspect_run(run, Repeat::new).await?;
             let keys = self.keys.clone();
             apart(move || repeat.into_start(&keys).map_err(|error| format!("{error:#}"))).await
         })
@@ -105,7 +105,7 @@ impl LibraryControl for Control {
 
     fn schedules(&self) -> Answering<'_, Vec<ScheduleListed>> {
         Box::pin(async {
-            let all = self.look(|snapshot| snapshot.state.schedules().clone()).await?;
+            let all = self.inspect(|snapshot| snapshot.state.schedules().clone()).await?;
             apart(move || all.iter().map(|(name, one)| ScheduleListed::new(name, one, find_next(one))).collect()).await
         })
     }
@@ -117,7 +117,7 @@ impl LibraryControl for Control {
     fn trend(&self, scenario: String, run: Option<RunId>, caller: Author) -> Answering<'_, Trend> {
         Box::pin(async move {
             let wanted = scenario.clone();
-            let runs = self.look(move |snapshot| {
+            let runs = self.inspect(move |snapshot| {
                 let namesakes = || snapshot.state.runs().filter(|one| *one.spec().scenario == *wanted);
                 let is_own = |spec: &RunSpec| spec.owner().is_some_and(|owner| owner.is(&caller));
                 let chosen = namesakes()
@@ -144,7 +144,7 @@ impl Control {
         spec: Box<RunSpec>,
     ) -> Result<Box<RunSpec>, ControlError> {
         let (pinned, mut spec) = self
-            .look(|snapshot| {
+            .inspect(|snapshot| {
                 let pinned =
                     snapshot.state.baseline_for(&spec).filter(|_| snapshot.state.cluster_version() >= RELEASE_0_3);
                 (pinned.and_then(|id| snapshot.state.find_run(id).cloned()), spec)

@@ -210,12 +210,12 @@ impl Control {
     }
 
     /// Time since the last message from another master; `None` if there was none.
-    pub(crate) fn heard_ago(&self, master: &str) -> Option<Duration> {
-        self.raft.heard_ago(master)
+    pub(crate) fn time_since_contact(&self, master: &str) -> Option<Duration> {
+        self.raft.time_since_contact(master)
     }
 
     /// This master, and which incarnation of it this is.
-    pub(crate) fn life(&self) -> (Arc<str>, Incarnation) {
+    pub(crate) fn identity(&self) -> (Arc<str>, Incarnation) {
         let own = self.peer_status.own.borrow();
         (Arc::clone(&own.name), own.incarnation)
     }
@@ -262,7 +262,8 @@ impl Control {
         let is_isolated = quorum::is_isolated(&raft, &self.peer_status.peers.present());
         if let (Some(group), Some(leader), false) = (&raft.group, raft.leader(), is_isolated) {
             // A follower believes in a dead leader until its election timeout.
-            let silence = leader.name.as_deref().filter(|_| leader.id != raft.id).and_then(|name| self.heard_ago(name));
+            let silence =
+                leader.name.as_deref().filter(|_| leader.id != raft.id).and_then(|name| self.time_since_contact(name));
             let silence_ms = silence.unwrap_or_default().as_millis() as u64;
             watch.record_leader(group.term, now_unix_ms().saturating_sub(silence_ms));
         }
@@ -304,7 +305,7 @@ impl Control {
 
     /// Calls the masters that the state names, and as the leader names those of the group.
     pub(crate) async fn reconcile_members(&self) {
-        let Ok(known) = self.look(|snapshot| snapshot.state.members().to_vec()).await else { return };
+        let Ok(known) = self.inspect(|snapshot| snapshot.state.members().to_vec()).await else { return };
         self.peer_status.peers.set(self.to_be_called(members::all_peers(&self.nodes, &known), Instant::now()));
         let status = self.raft.status().borrow().clone();
         let Some(group) = status.group.filter(|group| group.leads && !group.is_changing) else { return };
@@ -324,7 +325,7 @@ impl Control {
             heard.find(|master| Some(&master.name) == member.name.as_ref()).map(|master| master.newest_version)
         };
         let common = cluster_version::find_common(group.iter().map(newest_of));
-        let is_raised = self.look(|snapshot| snapshot.state.cluster_version()).await.is_ok_and(|used| used < common)
+        let is_raised = self.inspect(|snapshot| snapshot.state.cluster_version()).await.is_ok_and(|used| used < common)
             && self.propose(Command::RaiseVersion(common)).await.is_ok();
         if is_raised {
             tracing::info!(version = common, "all masters support this cluster version; it is now in use");
@@ -336,7 +337,7 @@ impl Control {
     /// briefly for a master that has not connected yet.
     async fn await_newest_version(&self) -> bool {
         let deadline = Instant::now() + PEER_VERSION_WAIT;
-        while self.look(|snapshot| snapshot.state.cluster_version() < cluster_version::NEWEST).await == Ok(true) {
+        while self.inspect(|snapshot| snapshot.state.cluster_version() < cluster_version::NEWEST).await == Ok(true) {
             let Some(group) = self.raft.status().borrow().group.clone().filter(|group| group.leads) else {
                 return true;
             };
@@ -367,7 +368,7 @@ impl Control {
         }
         let awaits =
             |snapshot: CoordinatorSnapshot<'_>| snapshot.core.is_some_and(|core| core.awaits_workers(snapshot.state));
-        if self.look(awaits).await? { Err(ControlError::Unavailable) } else { Ok(()) }
+        if self.inspect(awaits).await? { Err(ControlError::Unavailable) } else { Ok(()) }
     }
 
     /// Proposes a command as the leader.
@@ -391,7 +392,7 @@ impl Control {
     }
 
     /// Runs a closure on the coordinator's snapshot of the state.
-    pub(crate) async fn look<T: Send + 'static>(
+    pub(crate) async fn inspect<T: Send + 'static>(
         &self,
         look: impl FnOnce(CoordinatorSnapshot<'_>) -> T + Send + 'static,
     ) -> Result<T, ControlError> {

@@ -10,9 +10,9 @@ impl Control {
         let group = self.raft_status().borrow().group.clone();
         let Some(term) = group.filter(|group| group.leads).map(|group| group.term) else { return };
         let is_noted =
-            self.look(move |snapshot| snapshot.state.elections().next_back().is_some_and(|last| last.term >= term));
+            self.inspect(move |snapshot| snapshot.state.elections().next_back().is_some_and(|last| last.term >= term));
         if matches!(is_noted.await, Ok(false)) {
-            let (leader, _) = self.life();
+            let (leader, _) = self.identity();
             // On failure, the next reconciliation finds the record missing and retries.
             let _ = self.propose(Command::NoteLeader { term, leader }).await;
         }

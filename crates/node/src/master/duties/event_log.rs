@@ -53,7 +53,7 @@ impl EventLog {
     /// Writes down what has happened since the last time.
     pub(crate) async fn write(&mut self, control: &Control) {
         let told = self.told.clone();
-        let looked = control.look(move |snapshot| (snapshot.state.time_ms(), told.news(snapshot.state))).await;
+        let looked = control.inspect(move |snapshot| (snapshot.state.time_ms(), told.news(snapshot.state))).await;
         let Ok((time_ms, news)) = looked else { return };
         // A master that was restarted replays its log. There, runs go on that have ended long ago.
         if !self.saw(time_ms) {

@@ -34,7 +34,7 @@ async fn reconcile(control: Arc<Control>) {
     let (mut reconciler, since) = (Reconciler::default(), Instant::now());
     loop {
         sleep(limits::CHUNKS_POLL_INTERVAL).await;
-        let Ok(needed) = control.look(|snapshot| snapshot.state.chunks()).await else { continue };
+        let Ok(needed) = control.inspect(|snapshot| snapshot.state.chunks()).await else { continue };
         if let Some(inventory) = reconciler.plan(&needed, control.files().damaged()) {
             match control.files().gather(&inventory.chunks).await {
                 Ok(()) => reconciler.confirm(inventory),
@@ -43,7 +43,7 @@ async fn reconcile(control: Arc<Control>) {
             }
         }
         if reconciler.poll_tidy(since.elapsed()) {
-            let Ok(repeatable) = control.look(|snapshot| snapshot.state.repeatable_chunks()).await else { continue };
+            let Ok(repeatable) = control.inspect(|snapshot| snapshot.state.repeatable_chunks()).await else { continue };
             control.files().tidy(&needed | &repeatable).await;
         }
     }

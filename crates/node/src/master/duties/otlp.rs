@@ -26,7 +26,7 @@ pub(super) async fn export(otlp: Otlp, control: Arc<Control>) {
     let start = || Exporter::start(&otlp).inspect_err(|error| tracing::error!("{error:#}")).ok().flatten();
     loop {
         sleep(POLL).await;
-        let detached = control.look(|snapshot| {
+        let detached = control.inspect(|snapshot| {
             let runs = snapshot.state.recent_runs(now_unix_ms()).filter(|run| run.spec().distribution.is_detached);
             runs.filter(|_| snapshot.core.is_some()).map(|run| run.id()).collect::<Vec<_>>()
         });

@@ -47,7 +47,7 @@ async fn reconcile(control: Arc<Control>, own: watch::Sender<PeerHello>) {
     loop {
         introduce(&control, &own);
         control.note_leader();
-        control.resource_usage().look();
+        control.resource_usage().check();
         control.note_in_log();
         event_log.write(&control).await;
         control.reconcile_members().await;

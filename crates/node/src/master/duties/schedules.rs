@@ -25,7 +25,7 @@ pub(super) async fn follow(build: BuildSpec, control: Arc<Control>) {
         if !control.raft_status().borrow().leads() || control.has_clock_jumped() {
             continue;
         }
-        let schedules = control.look(|snapshot| snapshot.core.map(|_| snapshot.state.schedules().clone())).await;
+        let schedules = control.inspect(|snapshot| snapshot.core.map(|_| snapshot.state.schedules().clone())).await;
         for (name, schedule) in schedules.ok().flatten().unwrap_or_default() {
             if let Some(due) = find_due(&schedule, now_unix_ms())
                 && let Err(error) = settle(&name, &schedule.spec, due, &build, &control).await
@@ -53,7 +53,7 @@ async fn settle(
     let run = RunId(fastrand::u64(..));
     let change = ScheduleChange::Settle { span: due.span, run, start };
     control.propose(Command::Schedule { name: Arc::clone(name), change }).await?;
-    match control.look(move |snapshot| snapshot.state.find_unstarted(run).cloned()).await? {
+    match control.inspect(move |snapshot| snapshot.state.find_unstarted(run).cloned()).await? {
         Some(missed) => tracing::warn!(schedule = &**name, "occurrence missed: {}", missed.reason),
         None => tracing::info!(schedule = &**name, %run, "occurrence submitted"),
     }

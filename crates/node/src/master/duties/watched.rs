@@ -113,7 +113,7 @@ impl WatchedMaster {
 
     /// The leader's metrics; `None` if the coordinator does not respond in time.
     async fn leader(&self, raft: &RaftStatus) -> Option<LeaderMetrics> {
-        let seen = self.control.look(|snapshot| {
+        let seen = self.control.inspect(|snapshot| {
             let now = Now { mono_us: snapshot.now_us, unix_ms: 0 };
             let of_core =
                 snapshot.core.map(|core| (core.workers_view(now, snapshot.state), core.work(now, snapshot.state)));
@@ -135,11 +135,11 @@ impl WatchedMaster {
             match_index: member.matched,
             lag: member.lag,
             is_healthy: member.is_healthy,
-            heard_ago: member.name.as_deref().and_then(|name| self.control.heard_ago(name)),
+            time_since_contact: member.name.as_deref().and_then(|name| self.control.time_since_contact(name)),
         };
         let (runs, of_state) = self
             .control
-            .look(|snapshot| (select_runs(snapshot.state, now_unix_ms()), LeaderMetrics::from_state(snapshot.state)))
+            .inspect(|snapshot| (select_runs(snapshot.state, now_unix_ms()), LeaderMetrics::from_state(snapshot.state)))
             .await
             .ok()?;
         let runs = spawn_blocking(move || runs.into_iter().map(ExportedRun::into_view).collect()).await.ok()?;

@@ -67,7 +67,7 @@ async fn subscribe(wanted: BTreeSet<Subscription>, control: Arc<Control>) {
     let mut status = control.raft_status();
     while status.wait_for(|status| status.leads()).await.is_ok() {
         while leads(&control) {
-            let seen = control.look(|snapshot| {
+            let seen = control.inspect(|snapshot| {
                 let subscriptions: BTreeSet<_> = snapshot.state.subscriptions().cloned().collect();
                 snapshot.core.map(|_| (subscriptions, snapshot.state.cluster_version()))
             });
@@ -120,7 +120,7 @@ async fn deliver(webhook: Webhook, control: Arc<Control>) {
 /// The oldest delivery that is not postponed, with the view of its run.
 async fn next_due(webhook: &str, postponed: BTreeSet<Delivery>, control: &Control) -> Option<(Delivery, Subject)> {
     let webhook = webhook.to_owned();
-    let due = control.look(move |snapshot| {
+    let due = control.inspect(move |snapshot| {
         // A leader that is still applying its log would repeat deliveries that are settled further on.
         snapshot.core?;
         let delivery = snapshot.state.pending_deliveries(&webhook).into_iter().find(|due| !postponed.contains(due))?;
@@ -139,7 +139,7 @@ async fn next_due(webhook: &str, postponed: BTreeSet<Delivery>, control: &Contro
 pub(crate) async fn await_first_attempts(control: &Control) {
     let deadline = Instant::now() + EXIT_WAIT;
     loop {
-        let pending = control.look(|snapshot| {
+        let pending = control.inspect(|snapshot| {
             let webhooks = snapshot.state.webhook_statuses().into_keys();
             webhooks.flat_map(|webhook| snapshot.state.pending_deliveries(&webhook)).collect::<Vec<_>>()
         });

@@ -33,13 +33,13 @@ pub(crate) struct AutostartRequest {
 
 /// Waits until the run is started or given up, and does its part for that.
 pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Control>) -> StartOutcome {
-    let (master, incarnation) = control.life();
+    let (master, incarnation) = control.identity();
     let mut starter = Starter::new(request.command, master, incarnation, request.expect_workers, request.max_wait);
     let (since, mut logged) = (Instant::now(), None);
     let observe = if request.counts_processes { Observation::counting_processes } else { Observation::new };
     loop {
         // A coordinator that does not answer is asked again.
-        let observation = control.look(move |snapshot| observe(snapshot.state, snapshot.core)).await;
+        let observation = control.inspect(move |snapshot| observe(snapshot.state, snapshot.core)).await;
         match observation.map_or(StartStep::Idle, |observation| starter.poll(&observation, since.elapsed())) {
             StartStep::Idle => {}
             StartStep::AwaitWorkers { connected, cancel: overdue } => {

@@ -248,7 +248,7 @@ impl RunMode {
             exit = conclude(&view, &own.scenario, Some(said), true, &mut own.outputs, options)?;
         }
         if !is_told {
-            ordered_shutdown::farewell(control).await;
+            ordered_shutdown::shut_down_in_order(control).await;
         }
         Ok(exit)
     }

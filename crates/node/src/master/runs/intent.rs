@@ -31,12 +31,12 @@ impl Drop for Intent {
 }
 
 async fn keep(command: u64, control: Arc<Control>) {
-    let (master, incarnation) = control.life();
+    let (master, incarnation) = control.identity();
     let mut keeper = IntentKeeper::new(command, master, incarnation);
     let (since, mut has_logged) = (Instant::now(), false);
     loop {
         // A coordinator that does not answer is asked again.
-        if let Ok(observation) = control.look(|snapshot| Observation::new(snapshot.state, snapshot.core)).await {
+        if let Ok(observation) = control.inspect(|snapshot| Observation::new(snapshot.state, snapshot.core)).await {
             let (connected, now_us) = (control.there(), since.elapsed().as_micros() as u64);
             let step = keeper.poll(&observation, &connected, control.raft_status().borrow().group.as_ref(), now_us);
             match step {

@@ -46,7 +46,7 @@ pub(crate) async fn host_requested_runs(
     let mut known = Vec::new();
     views.mark_changed();
     while views.changed().await.is_ok() {
-        let hosted = control.look(|snapshot| {
+        let hosted = control.inspect(|snapshot| {
             let hosted = snapshot.state.active_runs().filter(|run| run.master_side().is_some());
             hosted.map(|run| run.id()).collect::<Vec<_>>()
         });

@@ -24,7 +24,7 @@ pub(crate) async fn offer(bundle: Arc<Bundle>, plain: Option<Packed>, is_alone: 
     let is_plain =
         |known: &Arc<Bundle>| plain.as_ref().is_some_and(|plain| control.keys.decrypt_bundle(known) == plain.bundle);
     loop {
-        let seen = control.look(|snapshot| (snapshot.core.is_some(), snapshot.state.scenario().cloned())).await;
+        let seen = control.inspect(|snapshot| (snapshot.core.is_some(), snapshot.state.scenario().cloned())).await;
         match seen {
             Ok((_, Some(known))) if control.keys.decrypt_bundle(&known) == bundle => return,
             Ok((leads, Some(known))) if is_plain(&known) => {
@@ -71,7 +71,7 @@ async fn give(
 
 /// Replaces the stored scenario by the same with encrypted files, once all masters can read them.
 async fn replace_plain(stored: &Bundle, bundle: &Arc<Bundle>, control: &Control) -> Result<(), ControlError> {
-    if control.look(|snapshot| snapshot.state.cluster_version() < RELEASE_0_3).await? {
+    if control.inspect(|snapshot| snapshot.state.cluster_version() < RELEASE_0_3).await? {
         return Ok(());
     }
     control.files().secure(&bundle.chunks().collect::<Vec<_>>()).await?;

@@ -26,7 +26,7 @@ pub(crate) async fn dismiss(control: &Arc<Control>) {
 }
 
 /// Waits until no worker or other master needs this master, so that it can exit.
-pub(crate) async fn farewell(control: &Arc<Control>) {
+pub(crate) async fn shut_down_in_order(control: &Arc<Control>) {
     webhooks::await_first_attempts(control).await;
     let until = Instant::now() + WORKERS_WAIT;
     while Instant::now() < until && !workers_are_gone(control).await {
@@ -41,7 +41,7 @@ pub(crate) async fn farewell(control: &Arc<Control>) {
 
 /// Whether all workers have deregistered, according to the replicated log.
 async fn workers_are_gone(control: &Arc<Control>) -> bool {
-    let left = control.look(|snapshot| snapshot.state.workers().filter(|(_, worker)| worker.is_present).count());
+    let left = control.inspect(|snapshot| snapshot.state.workers().filter(|(_, worker)| worker.is_present).count());
     left.await.is_ok_and(|left| left == 0)
 }
 

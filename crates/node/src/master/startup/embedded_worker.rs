@@ -90,7 +90,7 @@ impl EmbeddedWorker {
 async fn forget_earlier(control: &Control) -> Earlier {
     let mut workers = Vec::new();
     loop {
-        let left = control.look(|snapshot| {
+        let left = control.inspect(|snapshot| {
             let present = snapshot.state.workers().filter(|(_, worker)| worker.is_present);
             let present = present.map(|(id, worker)| (id.clone(), worker.incarnation)).collect::<Vec<_>>();
             snapshot.core.is_some().then_some((present, snapshot.state.run().map(|run| run.id())))
@@ -114,7 +114,7 @@ async fn forget_earlier(control: &Control) -> Earlier {
 
 async fn is_taken(control: &Control, worker: &WorkerId, incarnation: Incarnation) -> bool {
     let worker = worker.clone();
-    let taken = control.look(move |snapshot| {
+    let taken = control.inspect(move |snapshot| {
         snapshot.state.worker(&worker).is_some_and(|known| known.incarnation == incarnation && known.is_present)
     });
     taken.await.unwrap_or(false)

@@ -74,7 +74,7 @@ impl PeerInbox for RaftInbound {
                 return self.hosts.get().into_iter().for_each(|hosts| hosts.receive(&peer.name, &body));
             }
             PeerFrameKind::Chunks => {
-                return self.files.get().into_iter().for_each(|files| files.hear(&peer.name, &body));
+                return self.files.get().into_iter().for_each(|files| files.receive(&peer.name, &body));
             }
         };
         if let Some(raft) = self.raft.get() {

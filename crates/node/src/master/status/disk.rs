@@ -30,10 +30,10 @@ impl Disk {
     /// The directory's size and free space; `None` if the system does not report them, or not in time. It does not
     /// block the calling thread: there may be many files, or the disk may be unresponsive.
     pub(crate) async fn figures(&self) -> Option<DiskMetrics> {
-        self.told_by(measured).await
+        self.read_usage(measured).await
     }
 
-    async fn told_by(
+    async fn read_usage(
         &self,
         measure: impl FnOnce(&Path) -> Option<DiskMetrics> + Send + 'static,
     ) -> Option<DiskMetrics> {
@@ -94,9 +94,9 @@ mod tests {
             let _ = answered.recv();
             None
         };
-        assert_eq!(disk.told_by(silent).await, None);
+        assert_eq!(disk.read_usage(silent).await, None);
         let (ask, asked) = channel();
-        assert_eq!(disk.told_by(move |directory| ask.send(()).ok().and(measured(directory))).await, None);
+        assert_eq!(disk.read_usage(move |directory| ask.send(()).ok().and(measured(directory))).await, None);
         assert!(asked.recv().is_err(), "another thread waits for the disk");
         drop(answer);
         disk.wait_max = Duration::from_secs(60);

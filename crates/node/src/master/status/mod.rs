@@ -70,7 +70,7 @@ pub(crate) struct Configured<'a> {
 }
 
 impl Observation {
-    pub(crate) fn from_sight(snapshot: CoordinatorSnapshot<'_>) -> Self {
+    pub(crate) fn from_snapshot(snapshot: CoordinatorSnapshot<'_>) -> Self {
         let now = Now { mono_us: snapshot.now_us, unix_ms: 0 };
         let excluded = snapshot.state.open_runs().flat_map(|run| run.excluded());
         let contested = snapshot.core.into_iter().flat_map(|core| core.contested_names(now));

@@ -58,8 +58,8 @@ impl ResourceUsage {
     }
 
     /// Measures, and logs a warning when it begins. To be called every second or so.
-    pub(crate) fn look(&self) {
-        self.warned.look(WHO, &self.uses());
+    pub(crate) fn check(&self) {
+        self.warned.check(WHO, &self.uses());
     }
 
     fn of_runs(&self) -> Vec<Use> {

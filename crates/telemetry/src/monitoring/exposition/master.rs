@@ -43,7 +43,11 @@ impl MetricSet {
         let help = "Whether another master responded within an election timeout.";
         self.gauges("locust_raft_peer_healthy", help, peers(|peer| Some(peer.is_healthy.into())));
         let help = "How long ago this leader heard from another master.";
-        self.gauges("locust_raft_peer_last_contact_seconds", help, peers(|peer| Some(peer.heard_ago?.as_secs_f64())));
+        self.gauges(
+            "locust_raft_peer_last_contact_seconds",
+            help,
+            peers(|peer| Some(peer.time_since_contact?.as_secs_f64())),
+        );
         self.work(leader);
         self.count("locust_workers_connected", "Workers that are connected.", leader.connected());
         let help = "Workers that a run waits for when it starts by itself.";

@@ -119,8 +119,9 @@ mod tests {
         let lost = |reason| LostWorkerView { worker: WorkerId("c".into()), at_s: 2.0, reported_until_s: 1.0, reason };
         run.incidents.lost_workers = [LossReason::Died, LossReason::Silence, LossReason::Died].map(lost).to_vec();
         let peer = |name: &str| PeerObservation { name: name.to_owned(), ..PeerObservation::default() };
-        let (match_index, lag, heard_ago) = (Some(1_490), Some(8), Some(Duration::from_millis(250)));
-        let peers = vec![PeerObservation { match_index, lag, heard_ago, ..peer("master-2") }, peer("master-3")];
+        let (match_index, lag, time_since_contact) = (Some(1_490), Some(8), Some(Duration::from_millis(250)));
+        let peers =
+            vec![PeerObservation { match_index, lag, time_since_contact, ..peer("master-2") }, peer("master-3")];
         let runs = alone(run);
         let leader = LeaderMetrics { workers_expected: 4, workers, peers, runs, ..LeaderMetrics::default() };
         let text =
