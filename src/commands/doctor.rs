@@ -1,10 +1,10 @@
 //! `akrida doctor`: checks a host and a cluster.
 
 use std::path::Path;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use akrida_api::MasterUrl;
 use akrida_api::masters::Trust;
+use akrida_api::{ClusterStatus, MasterRole, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
 use akrida_config::monitoring::MonitoringConfig;
@@ -39,18 +39,27 @@ pub(super) fn examine(arguments: &DoctorArgs) -> anyhow::Result<Exit> {
         None => None,
     };
     let masters = masters(arguments, node.as_ref());
-    let heard =
-        actix_rt::System::new().block_on(async { ClusterClient::new(masters, RetryPolicy::default()).each().await });
-    let heard: Vec<MasterReport> = heard.into_iter().map(|(address, said)| MasterReport { address, said }).collect();
+    let (heard, leader) = actix_rt::System::new().block_on(ask(masters));
     let mut findings = match &node {
         Some(Node::Master(config)) => of_master(config, &heard),
         Some(Node::Worker(config)) => of_worker(config, &heard),
         None => of_host(USERS),
     };
-    findings.extend(cluster::check(&heard));
+    findings.extend(cluster::check(&heard, leader.as_ref()));
     let shown = if arguments.json { format!("{:#}\n", listing::json(&findings)) } else { listing::text(&findings) };
     print_all(shown)?;
     Ok(if listing::is_fit(&findings) { Exit::Passed } else { Exit::Failed { code: 1 } })
+}
+
+/// What each master reports by itself, and the leader's status if only followers were reached, which forward to it.
+async fn ask(masters: Vec<MasterUrl>) -> (Vec<MasterReport>, Option<ClusterStatus>) {
+    let client = ClusterClient::new(masters, RetryPolicy { total: Duration::ZERO, ..RetryPolicy::default() });
+    let each = client.each().await;
+    let roles = || each.iter().filter_map(|(_, answer)| Some(answer.as_ref().ok()?.0.role));
+    let is_needed = roles().any(|role| role == MasterRole::Follower) && roles().all(|role| role != MasterRole::Leader);
+    let forwarded = if is_needed { client.status().await.ok() } else { None };
+    let leader = forwarded.filter(|status| status.role == MasterRole::Leader);
+    (each.into_iter().map(|(address, said)| MasterReport { address, said }).collect(), leader)
 }
 
 fn node(

@@ -42,6 +42,7 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
         state.runs().count(),
     ));
     warn_of_missing_files(&state, &restored);
+    warn_of_tokens(&state);
     let keys = keys::load(&config);
     for (name, bundle) in state.stored_scenarios() {
         if let Err(reason) = keys.decrypt_bundle(&bundle).check_decrypted() {
@@ -50,6 +51,18 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
     }
     print_to_stderr(&next_steps(&config, &anew));
     Ok(())
+}
+
+/// A backup does not know of later revocations.
+fn warn_of_tokens(state: &ClusterState) {
+    let valid = state.access().tokens().iter().filter(|(_, token)| !token.is_over(now_unix_ms()));
+    let names: Vec<&str> = valid.map(|(name, _)| &**name).collect();
+    if !names.is_empty() {
+        print_to_stderr(&format!(
+            "warning: these API tokens are valid again, even if they were revoked after the backup: {}\n",
+            names.join(", ")
+        ));
+    }
 }
 
 /// Copies the chunks of a backup into a data directory, and returns them.

@@ -6,7 +6,7 @@ use akrida_api::{ApiError, ClusterStatus, INSECURE, MasterRole, NOT_LET_IN};
 
 use super::Finding;
 
-/// Clocks that differ more make logs and reports hard to read together. Nothing that a cluster decides depends on them.
+/// Clocks that differ more make logs and reports hard to read together.
 const CLOCKS_APART_MS: i64 = 1_000;
 
 /// What a master reported about itself and the cluster.
@@ -18,17 +18,18 @@ pub struct MasterReport {
     pub said: Result<(ClusterStatus, i64), ApiError>,
 }
 
-/// The findings for a cluster.
+/// The findings for a cluster. `leader` is the status of a leader that was reached only through a follower.
 #[must_use]
-pub fn check(heard: &[MasterReport]) -> Vec<Finding> {
+pub fn check(heard: &[MasterReport], leader: Option<&ClusterStatus>) -> Vec<Finding> {
     let mut findings: Vec<Finding> = heard.iter().map(answers).collect();
     let said: Vec<&(ClusterStatus, i64)> = heard.iter().filter_map(|one| one.said.as_ref().ok()).collect();
     if said.is_empty() {
         return findings;
     }
     findings.extend(strays(heard));
-    let statuses: Vec<&ClusterStatus> = said.iter().map(|(status, _)| status).collect();
+    let statuses: Vec<&ClusterStatus> = said.iter().map(|(status, _)| status).chain(leader).collect();
     findings.extend([quorum(&statuses), clocks(&said), versions(&statuses)]);
+    findings.extend(check_coverage(heard.len(), &statuses));
     findings.extend(warnings(&statuses));
     findings
 }
@@ -44,6 +45,14 @@ pub fn web_port_called(heard: &[MasterReport], host: &str, port: u16) -> Option<
     }
     let advice = format!("workers connect to port {} there", right.port);
     Some(Finding::fail("port", format!("{host}:{port} is a web port and does not accept workers"), advice))
+}
+
+/// Clocks and versions are known only of the masters that were asked.
+fn check_coverage(asked: usize, statuses: &[&ClusterStatus]) -> Option<Finding> {
+    let members = statuses.iter().map(|status| status.members.len()).max().filter(|members| *members > asked)?;
+    let found =
+        format!("only {asked} of {members} masters were asked, so the others' clocks and versions are not checked");
+    Some(Finding::warn("masters", found, "name each master with --masters"))
 }
 
 fn answers(heard: &MasterReport) -> Finding {
@@ -178,13 +187,24 @@ mod tests {
         MasterReport { address: "a:1".to_owned(), said: Ok((status, ahead_ms)) }
     }
 
+    fn check(heard: &[MasterReport]) -> Vec<Finding> {
+        super::check(heard, None)
+    }
+
+    #[test]
+    fn a_leader_that_is_reached_through_a_follower_counts() {
+        let (leader, _) = heard("m0", true, 3, 0).said.expect("a status");
+        let findings = super::check(&[heard("m1", false, 3, 0)], Some(&leader));
+        assert_eq!([verdict(&findings, "quorum"), verdict(&findings, "masters")], [Verdict::Ok, Verdict::Warn]);
+    }
+
     fn verdict(findings: &[Finding], check: &str) -> Verdict {
         findings.iter().find(|finding| finding.check == check).map(|finding| finding.verdict).expect("it was checked")
     }
 
     #[test]
     fn a_whole_cluster_is_fit() {
-        let findings = check(&[heard("m0", true, 3, 5), heard("m1", false, 3, -5)]);
+        let findings = check(&[heard("m0", true, 3, 5), heard("m1", false, 3, -5), heard("m2", false, 3, 0)]);
         assert!(findings.iter().all(|finding| finding.verdict == Verdict::Ok), "{findings:?}");
     }
 
@@ -216,7 +236,7 @@ mod tests {
             MasterReport { said, ..heard }
         };
         let ours = [of("1", 3, heard("m0", true, 3, 0)), of("1", 3, heard("m1", false, 3, 0))];
-        assert!(check(&ours).iter().all(|finding| finding.verdict == Verdict::Ok));
+        assert!(check(&ours).iter().all(|finding| finding.verdict == Verdict::Ok || finding.check == "masters"));
         let [leader, follower] = ours;
         let findings = check(&[leader, follower, of("2", 9, heard("m2", true, 1, 0))]);
         assert_eq!(verdict(&findings, "cluster"), Verdict::Fail, "{findings:?}");

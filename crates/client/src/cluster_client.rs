@@ -60,7 +60,11 @@ impl ClusterClient {
 
     /// Its masters, beginning with the one that answered last.
     pub(super) fn masters_in_turn(&self) -> Vec<MasterUrl> {
-        self.masters.in_turn().map(|(_, master)| master.clone()).collect()
+        self.masters
+            .in_turn()
+            .filter(|(place, _)| !self.masters.is_foreign(*place))
+            .map(|(_, master)| master.clone())
+            .collect()
     }
 
     /// Starts a run, or queues it if it may wait.
@@ -305,11 +309,13 @@ impl ClusterClient {
     /// # Errors
     /// When no master answers.
     pub async fn snapshot(&self) -> Result<Bytes, ClientError> {
+        self.masters.choose_cluster().await?;
         let digests = self.masters.send_to_each(&get(paths::CLUSTER_DIGEST)).await;
         let applied = |answer: &Result<Answer, ApiError>| {
             answer.as_ref().ok().and_then(|answer| parsed::<StateDigest>(answer).ok()).map(|digest| digest.applied)
         };
-        let best = digests.iter().enumerate().filter_map(|(at, answer)| Some((applied(answer)?, Reverse(at)))).max();
+        let own = digests.iter().enumerate().filter(|(at, _)| !self.masters.is_foreign(*at));
+        let best = own.filter_map(|(at, answer)| Some((applied(answer)?, Reverse(at)))).max();
         if let Some((_, Reverse(at))) = best {
             self.masters.prefer(at);
         }

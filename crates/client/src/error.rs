@@ -22,6 +22,9 @@ pub enum ClientError {
     /// No master can be spoken with until the operator changes an address or a certificate. Nothing was asked.
     #[error("{0}")]
     Insecure(String),
+    /// The masters belong to several clusters, and none has a majority of them. Nothing was asked.
+    #[error("{0}, and none has a majority of them: name the masters of one with --masters")]
+    SeveralClusters(String),
     /// The cluster refuses.
     #[error("{error}")]
     Refused {

@@ -1,18 +1,24 @@
 //! Sends a request to one master after the other until one answers it.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
-use akrida_api::{ApiError, IDEMPOTENCY_KEY, INSECURE, MasterUrl};
+use akrida_api::{ApiError, IDEMPOTENCY_KEY, INSECURE, MasterUrl, paths};
 use awc::http::Method;
 use awc::http::header::{AUTHORIZATION, CONTENT_TYPE};
 use bytes::Bytes;
+use futures_util::StreamExt as _;
 use futures_util::future::join_all;
-use tokio::time::{Instant, sleep};
+use futures_util::stream::FuturesUnordered;
+use serde_json::Value;
+use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::cluster_choice::Clusters;
+use crate::cluster_client::get;
 use crate::error::ClientError;
 use crate::fault::Fault;
 use crate::http_client::http_client;
+use crate::limits;
 use crate::locate::locate;
 use crate::retry::{self, RetryPolicy};
 
@@ -47,6 +53,13 @@ pub(super) struct Masters {
     preferred: Cell<usize>,
     /// Whether any has ever answered.
     answered: Cell<bool>,
+    /// The cluster that each has reported. It is forgotten when the master fails: it may return with other data.
+    cluster_ids: RefCell<Vec<Option<String>>>,
+    /// The cluster that this client uses.
+    chosen_id: RefCell<Option<String>>,
+    /// Whether that cluster has answered a request. From then on the choice stands.
+    is_choice_final: Cell<bool>,
+    has_warned: Cell<bool>,
     retry_policy: RetryPolicy,
     http: awc::Client,
 }
@@ -63,7 +76,17 @@ enum MasterResponse {
 impl Masters {
     pub(super) fn new(all: Vec<MasterUrl>, retry_policy: RetryPolicy) -> Self {
         let http = http_client(all.iter().find_map(MasterUrl::trust), None, None);
-        Self { all, preferred: Cell::new(0), answered: Cell::new(false), retry_policy, http }
+        Self {
+            cluster_ids: RefCell::new(vec![None; all.len()]),
+            all,
+            preferred: Cell::new(0),
+            answered: Cell::new(false),
+            chosen_id: RefCell::default(),
+            is_choice_final: Cell::new(false),
+            has_warned: Cell::new(false),
+            retry_policy,
+            http,
+        }
     }
 
     /// Makes a request with one key, until a master answers it or the retries end. There is none with masters that have
@@ -73,11 +96,15 @@ impl Masters {
         let key = (request.method != Method::GET).then(|| format!("{:032x}", fastrand::u128(..)));
         let mut rounds = 0;
         loop {
+            self.choose_cluster().await?;
             let mut last = Fault::passing("there are no masters");
             let mut may_pass = self.answered.get();
-            for (place, master) in self.in_turn() {
-                match self.ask_one(master, request, key.as_deref()).await {
-                    MasterResponse::Answered(answer) => return Ok(answer),
+            for (place, _) in self.in_turn() {
+                match self.ask_member(place, request, key.as_deref()).await {
+                    MasterResponse::Answered(answer) => {
+                        self.is_choice_final.set(self.chosen_id.borrow().is_some());
+                        return Ok(answer);
+                    }
                     MasterResponse::Refused(error) => return Err(error),
                     MasterResponse::MayPass(fault) => {
                         may_pass |= !fault.is_lasting;
@@ -104,6 +131,81 @@ impl Masters {
             }
             sleep(pause).await;
         }
+    }
+
+    /// Asks all masters for their cluster, and chooses one. A single address needs no choice.
+    pub(super) async fn choose_cluster(&self) -> Result<(), ClientError> {
+        if self.all.len() < 2 || self.is_choice_final.get() {
+            return Ok(());
+        }
+        let addresses: Vec<_> = self.addresses().collect();
+        let with_clusters = |decide: &dyn Fn(Clusters<'_>) -> Option<String>| {
+            let ids = self.cluster_ids.borrow();
+            decide(Clusters::new(addresses.iter().map(String::as_str).zip(ids.iter().map(Option::as_deref))))
+        };
+        let mut asking: FuturesUnordered<_> = (0..self.all.len()).map(|place| self.identify(place)).collect();
+        let mut deadline = Instant::now() + limits::CLIENT_ANSWER_WAIT;
+        while let Ok(Some(_)) = timeout_at(deadline, asking.next()).await {
+            // A master that hangs must not delay every command.
+            if with_clusters(&|clusters| clusters.find_majority().map(str::to_owned)).is_some() {
+                deadline = deadline.min(Instant::now() + limits::CLIENT_CLUSTER_ID_WAIT);
+            }
+        }
+        let chosen_id = with_clusters(&|clusters| clusters.choose().map(str::to_owned));
+        match (with_clusters(&|clusters| clusters.are_several().then(|| clusters.describe())), &chosen_id) {
+            (Some(several), None) => return Err(ClientError::SeveralClusters(several)),
+            (Some(several), Some(id)) if !self.has_warned.replace(true) => tracing::warn!("{several}; using {id}"),
+            _ => {}
+        }
+        // A request beside this one may have made the choice meanwhile.
+        if !self.is_choice_final.get() {
+            let ids = self.cluster_ids.borrow();
+            self.in_turn()
+                .find(|(place, _)| ids[*place] == chosen_id)
+                .into_iter()
+                .for_each(|(place, _)| self.prefer(place));
+            self.chosen_id.replace(chosen_id);
+        }
+        Ok(())
+    }
+
+    /// Records the cluster of a master, unless it is known. One that waits to join a cluster has none.
+    async fn identify(&self, place: usize) -> Result<(), Fault> {
+        if self.cluster_ids.borrow()[place].is_some() {
+            return Ok(());
+        }
+        let master = &self.all[place];
+        let status = match self.ask_one(master, &get(&format!("{}?local=true", paths::CLUSTER)), None).await {
+            MasterResponse::Answered(answer) => serde_json::from_slice::<Value>(&answer.body).unwrap_or_default(),
+            MasterResponse::Refused(error) => return Err(Fault::passing(format!("{master}: {error}"))),
+            MasterResponse::MayPass(fault) => return Err(fault),
+        };
+        let id = status["cluster_id"].as_str().filter(|id| !id.is_empty());
+        self.cluster_ids.borrow_mut()[place] = id.map(str::to_owned);
+        Ok(())
+    }
+
+    /// Whether a master is known to belong to another cluster than the chosen one.
+    pub(super) fn is_foreign(&self, place: usize) -> bool {
+        let (ids, chosen_id) = (self.cluster_ids.borrow(), self.chosen_id.borrow());
+        ids[place].is_some() && chosen_id.is_some() && ids[place] != *chosen_id
+    }
+
+    /// Makes a request of a master, if it belongs to the chosen cluster.
+    async fn ask_member(&self, place: usize, request: &Request, key: Option<&str>) -> MasterResponse {
+        let (master, is_chosen) = (&self.all[place], self.chosen_id.borrow().is_some());
+        if is_chosen && let Err(fault) = self.identify(place).await {
+            return MasterResponse::MayPass(fault);
+        }
+        let response = if self.is_foreign(place) {
+            MasterResponse::MayPass(Fault::passing(format!("{master} belongs to another cluster")))
+        } else {
+            self.ask_one(master, request, key).await
+        };
+        if matches!(response, MasterResponse::MayPass(_)) {
+            self.cluster_ids.borrow_mut()[place] = None;
+        }
+        response
     }
 
     /// The next request goes to the master at this place first.

@@ -21,6 +21,9 @@ pub const CLIENT_ANSWER_WAIT: Duration = Duration::from_secs(8);
 /// How long a client waits for the answer to a request that starts a run or reads a whole state.
 pub const CLIENT_LONG_ANSWER_WAIT: Duration = Duration::from_secs(40);
 
+/// How long a client waits for the other masters' cluster ids once a majority has reported the same.
+pub const CLIENT_CLUSTER_ID_WAIT: Duration = Duration::from_millis(200);
+
 /// How often a client that follows a run polls its statistics.
 pub const CLIENT_VIEW_EVERY: Duration = Duration::from_secs(1);
 

@@ -33,26 +33,43 @@ fn start() -> StartRun {
     StartRun { bundle: Some(bundle().into()), params, ..serde_json::from_str("{}").unwrap() }
 }
 
-/// Answers each connection with the next of these, the last one again and again, and keeps what was asked.
+/// Answers each connection with the next of these, and keeps what was asked.
 fn scripted(answers: &'static [&'static str]) -> (u16, JoinHandle<Vec<String>>) {
+    scripted_in(None, answers)
+}
+
+/// The same for a master that also reports its cluster whenever it is asked.
+fn scripted_in(cluster: Option<&'static str>, answers: &'static [&'static str]) -> (u16, JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     let served = thread::spawn(move || {
         answers
             .iter()
             .map(|answer| {
-                let (mut stream, _) = listener.accept().unwrap();
-                let mut asked = Vec::new();
-                let mut chunk = [0; 4_096];
-                while !asked.windows(4).any(|bytes| bytes == b"\r\n\r\n") {
-                    let count = stream.read(&mut chunk).unwrap();
-                    asked.extend_from_slice(&chunk[..count]);
-                    if count == 0 {
-                        break;
+                loop {
+                    let (mut stream, _) = listener.accept().unwrap();
+                    let mut asked = Vec::new();
+                    let mut chunk = [0; 4_096];
+                    while !asked.windows(4).any(|bytes| bytes == b"\r\n\r\n") {
+                        let count = stream.read(&mut chunk).unwrap();
+                        asked.extend_from_slice(&chunk[..count]);
+                        if count == 0 {
+                            break;
+                        }
                     }
+                    if let Some(id) = cluster.filter(|_| asked.starts_with(b"GET /api/v1/cluster?local=true ")) {
+                        let body = format!(r#"{{"cluster_id":"{id}"}}"#);
+                        write!(
+                            stream,
+                            "HTTP/1.1 200 OK\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}",
+                            body.len()
+                        )
+                        .unwrap();
+                        continue;
+                    }
+                    stream.write_all(answer.as_bytes()).unwrap();
+                    break String::from_utf8_lossy(&asked).into_owned();
                 }
-                stream.write_all(answer.as_bytes()).unwrap();
-                String::from_utf8_lossy(&asked).into_owned()
             })
             .collect()
     });
@@ -94,13 +111,28 @@ async fn a_master_that_is_gone_is_passed_over() {
 
 #[actix_rt::test]
 async fn requests_that_find_the_same_master_silent_go_on_to_the_next_one_each() {
-    let (silent, asked) = scripted(&[UNAVAILABLE, UNAVAILABLE]);
-    let (leader, done) = scripted(&[DONE, DONE]);
+    let (silent, asked) = scripted_in(Some("a"), &[UNAVAILABLE, UNAVAILABLE]);
+    let (leader, done) = scripted_in(Some("a"), &[DONE, DONE]);
     // Without retries: each master is asked once.
     let client = client(&[silent, leader], 0);
     let (one, other) = join(client.transfer("m2"), client.transfer("m3")).await;
     one.and(other).unwrap();
     assert_eq!([asked, done].map(|served| served.join().unwrap().len()), [2, 2]);
+}
+
+#[actix_rt::test]
+async fn a_master_of_another_cluster_gets_no_request() {
+    let (foreign, untouched) = scripted_in(Some("old"), &[DONE]);
+    let (follower, _) = scripted_in(Some("new"), &[UNAVAILABLE]);
+    let (leader, done) = scripted_in(Some("new"), &[DONE]);
+    let refused = client(&[foreign, leader], 0).transfer("m2").await.unwrap_err().to_string();
+    assert!(refused.contains(&format!("new: 127.0.0.1:{leader}; old: 127.0.0.1:{foreign}")), "{refused}");
+
+    client(&[follower, foreign, leader], 0).transfer("m2").await.unwrap();
+    assert!(done.join().unwrap()[0].starts_with("POST"));
+    // Its only answer is still there for a client that names it alone.
+    client(&[foreign], 0).transfer("m2").await.unwrap();
+    untouched.join().unwrap();
 }
 
 #[actix_rt::test]
