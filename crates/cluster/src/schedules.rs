@@ -57,7 +57,7 @@ impl Recurrence {
         let mut past: Vec<u64> =
             all.take_while(|due| *due <= now_unix_ms).take(limits::OCCURRENCES_SETTLED_MAX).collect();
         let timely = past.pop_if(|last| now_unix_ms - *last <= limits::OCCURRENCE_DELAY_MAX.as_millis() as u64);
-        let cause = "the cluster had no leader, or its clock jumped";
+        let cause = "the cluster had no leader, or its clock was wrong";
         let missed = match past.len() {
             0 => None,
             1 => Some(format!("it was due while {cause}").into()),

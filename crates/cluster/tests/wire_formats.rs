@@ -45,6 +45,7 @@ fn frames_keep_their_header_and_their_kinds() {
         ("part", FrameKind::Part),
         ("chunks", FrameKind::Chunks),
         ("master-side", FrameKind::MasterSide),
+        ("clock", FrameKind::Clock),
     ];
     assert_eq!(kinds.map(|(_, kind)| kind), FrameKind::ALL);
     let frame = |kind| Frame { kind, version: 1, body: Bytes::from_static(b"body") };

@@ -51,10 +51,12 @@ pub enum FrameKind {
     Chunks = 15,
     /// A [`super::master_side::Forwarded`].
     MasterSide = 16,
+    /// A master's wall clock, in milliseconds since the Unix epoch.
+    Clock = 17,
 }
 
 impl FrameKind {
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 17] = [
         Self::Hello,
         Self::Challenge,
         Self::Proof,
@@ -71,6 +73,7 @@ impl FrameKind {
         Self::Part,
         Self::Chunks,
         Self::MasterSide,
+        Self::Clock,
     ];
 
     fn from_byte(byte: u8) -> Option<Self> {

@@ -178,8 +178,15 @@ impl Master {
         let attachments = attachments(&coordinator);
         let links = open_links(ports.links, server_options, &runtime, attachments.clone(), &peers)?;
         let (others, rejected_peers, places) = (peers.clone(), links.rejected_peers(), links.places());
-        let peer_status =
-            PeerStatus { own: own.subscribe(), peers: others, rejected_peers, places, partition_switch, hosts };
+        let peer_status = PeerStatus {
+            own: own.subscribe(),
+            peers: others,
+            rejected_peers,
+            places,
+            partition_switch,
+            hosts,
+            clocks: Arc::clone(&inbound.clocks),
+        };
         let control =
             Control::new(config, coordinator, raft.clone(), published, peer_status, files, part.brings().cloned());
         control.await_own_worker(part.runs_users());

@@ -76,6 +76,7 @@ async fn receive(mut reader: FrameReader, peer: &PeerHello, inbox: &dyn PeerInbo
             FrameKind::Bootstrap => PeerFrameKind::Bootstrap,
             FrameKind::Chunks => PeerFrameKind::Chunks,
             FrameKind::MasterSide => PeerFrameKind::MasterSide,
+            FrameKind::Clock => PeerFrameKind::Clock,
             other => return LinkError::NotAllowed(other),
         };
         inbox.receive(peer, kind, frame.body);

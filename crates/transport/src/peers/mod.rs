@@ -52,6 +52,8 @@ pub enum PeerFrameKind {
     Chunks,
     /// A message from or to a host of master-side code that is attached to a follower.
     MasterSide,
+    /// A reading of the sender's wall clock.
+    Clock,
 }
 
 /// Receives messages from other masters. Its methods run on the links' thread: they must be fast and never block.
@@ -244,6 +246,7 @@ impl From<PeerFrameKind> for FrameKind {
             PeerFrameKind::Bootstrap => Self::Bootstrap,
             PeerFrameKind::Chunks => Self::Chunks,
             PeerFrameKind::MasterSide => Self::MasterSide,
+            PeerFrameKind::Clock => Self::Clock,
         }
     }
 }

@@ -120,6 +120,7 @@ impl MasterControl for Control {
             }
             status.warnings.extend(self.resource_usage.warnings());
             status.warnings.extend(self.data_in_place.warning());
+            status.warnings.extend(self.compare_clocks().to_warning(&self.node.name));
             status.warnings.extend(self.certificates.warnings(&self.node.name, (now_unix_ms() / 1_000).cast_signed()));
             if self.is_draining.load(Ordering::Relaxed) {
                 status.warnings.push(format!("{} is shutting down", self.node.name));

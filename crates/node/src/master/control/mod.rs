@@ -39,6 +39,7 @@ use super::host_router::HostRouter;
 use super::membership::changes::Changes;
 use super::membership::members;
 use super::status::data_in_place::DataInPlace;
+use super::status::peer_clocks::{Agreement, PeerClocks};
 use super::status::quorum::{self, QuorumWatch};
 use super::status::resource_usage::ResourceUsage;
 use super::status::steady_clock::SteadyClock;
@@ -112,6 +113,7 @@ pub(crate) struct PeerStatus {
     /// Connections of workers.
     pub(crate) places: ConnectionPermits,
     pub(crate) hosts: Arc<HostRouter>,
+    pub(crate) clocks: Arc<Mutex<PeerClocks>>,
 }
 
 /// Since when a master has known of no leader.
@@ -173,6 +175,10 @@ impl Control {
             coordinator_answered: Mutex::new(Instant::now()),
             clock: Mutex::new(SteadyClock::new(Instant::now(), now_unix_ms())),
         }
+    }
+
+    pub(crate) fn peer_status(&self) -> &PeerStatus {
+        &self.peer_status
     }
 
     /// The large files of scenarios.
@@ -241,10 +247,10 @@ impl Control {
         self.is_draining.store(true, Ordering::Relaxed);
     }
 
-    /// Whether the wall clock has gone steadily for some minutes until now. To be asked often.
+    /// Whether the wall clock has been steady for some minutes, and agrees with a majority. To be asked often.
     pub(crate) fn has_steady_clock(&self) -> bool {
         let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
-        clock.is_steady(Instant::now(), now_unix_ms())
+        clock.is_steady(Instant::now(), now_unix_ms()) && self.compare_clocks() == Agreement::Confirmed
     }
 
     /// Takes note of whether there is a leader.

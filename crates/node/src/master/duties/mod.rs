@@ -1,7 +1,8 @@
 //! The periodic work of a master.
 
 pub(crate) mod access;
-pub(crate) mod elections;
+pub(crate) mod clocks;
+mod elections;
 pub(crate) mod event_log;
 pub(crate) mod files_reconciler;
 mod otlp;

@@ -15,6 +15,7 @@ use akrida_web::{BuildSpec, ControlError, LibraryControl, MasterControl};
 use tokio::time::sleep;
 
 use crate::master::control::Control;
+use crate::master::status::peer_clocks::Agreement;
 
 const POLL: Duration = Duration::from_millis(500);
 
@@ -22,7 +23,10 @@ pub(super) async fn follow(build: BuildSpec, control: Arc<Control>) {
     loop {
         sleep(POLL).await;
         // A clock that has jumped may jump back.
-        if !control.raft_status().borrow().leads() || control.has_clock_jumped() {
+        if !control.raft_status().borrow().leads()
+            || control.has_clock_jumped()
+            || control.compare_clocks() != Agreement::Confirmed
+        {
             continue;
         }
         let schedules = control.inspect(|snapshot| snapshot.core.map(|_| snapshot.state.schedules().clone())).await;

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Instant;
 
 use akrida_config::NodeConfig;
 use akrida_model::ids::{Incarnation, RaftId};
@@ -11,12 +12,14 @@ use akrida_storage::RaftHandle;
 use akrida_storage::peers::{PeerFrame, PeerSender};
 use akrida_storage::store::Identity;
 use akrida_transport::peers::{PeerFrameKind, PeerInbox, Peers};
+use akrida_wire::body::unpack;
 use akrida_wire::handshake::PeerHello;
 use bytes::Bytes;
 use tokio::sync::watch;
 
 use crate::master::files::Files;
 use crate::master::host_router::HostRouter;
+use crate::master::status::peer_clocks::PeerClocks;
 
 /// This master's hello. It has the identity from the data directory before any peer receives it: a link established
 /// without that would carry messages of another cluster. `command` is a hash of the run that the master is to
@@ -42,6 +45,7 @@ pub(crate) struct RaftInbound {
     hosts: OnceLock<Arc<HostRouter>>,
     /// The last known incarnation of each other master.
     lives: Mutex<BTreeMap<Arc<str>, Incarnation>>,
+    pub(crate) clocks: Arc<Mutex<PeerClocks>>,
 }
 
 impl RaftInbound {
@@ -75,6 +79,12 @@ impl PeerInbox for RaftInbound {
             }
             PeerFrameKind::Chunks => {
                 return self.files.get().into_iter().for_each(|files| files.receive(&peer.name, &body));
+            }
+            PeerFrameKind::Clock => {
+                let mut clocks = self.clocks.lock().unwrap_or_else(PoisonError::into_inner);
+                return unpack(&body)
+                    .into_iter()
+                    .for_each(|unix_ms| clocks.record(&peer.name, unix_ms, Instant::now()));
             }
         };
         if let Some(raft) = self.raft.get() {

@@ -3,6 +3,7 @@
 pub(crate) mod certificates;
 pub(crate) mod data_in_place;
 pub(crate) mod disk;
+pub(crate) mod peer_clocks;
 pub(crate) mod quorum;
 pub(crate) mod resource_usage;
 pub(crate) mod steady_clock;

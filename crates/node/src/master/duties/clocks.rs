@@ -1,0 +1,43 @@
+//! Exchanges wall clock readings with the other masters.
+
+use std::sync::{Arc, PoisonError};
+use std::time::{Duration, Instant};
+
+use akrida_os::wall_clock::now_unix_ms;
+use akrida_state::cluster_version::RELEASE_0_4;
+use akrida_transport::peers::PeerFrameKind;
+use akrida_wire::body::pack;
+use tokio::time::sleep;
+
+use crate::master::control::Control;
+use crate::master::status::peer_clocks::Agreement;
+
+const SEND_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Sends this master's clock, and logs when the others begin to contradict it.
+pub(super) async fn exchange(control: Arc<Control>) {
+    let mut is_logged = false;
+    loop {
+        let peers = &control.peer_status().peers;
+        for peer in peers.present().iter().filter(|peer| peer.newest_version >= RELEASE_0_4) {
+            // The next reading replaces one that is lost.
+            let _ = peers.send(&peer.name, PeerFrameKind::Clock, pack(&now_unix_ms()));
+        }
+        let warning = control.compare_clocks().to_warning(&control.identity().0);
+        warning.iter().filter(|_| !is_logged).for_each(|warning| tracing::warn!("{warning}"));
+        is_logged = warning.is_some();
+        sleep(SEND_INTERVAL).await;
+    }
+}
+
+impl Control {
+    pub(crate) fn compare_clocks(&self) -> Agreement {
+        let (raft, present) = (self.raft_status().borrow().clone(), self.peer_status().peers.present());
+        let is_older = |name: &str| present.iter().any(|peer| &*peer.name == name && peer.newest_version < RELEASE_0_4);
+        let voters = raft.group.iter().flat_map(|group| &group.members).filter(|member| member.is_voter);
+        let others = voters.filter_map(|member| member.name.clone()).filter(|name| *name != raft.name);
+        let others: Vec<_> = others.map(|name| (Arc::clone(&name), !is_older(&name))).collect();
+        let clocks = self.peer_status().clocks.lock().unwrap_or_else(PoisonError::into_inner);
+        clocks.compare(&others, Instant::now(), now_unix_ms())
+    }
+}

@@ -1,0 +1,98 @@
+//! Compares this master's wall clock with those of the others. One that was wrong from the start never jumps.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Clocks that differ by no more agree.
+const TOLERANCE_MS: u64 = 10_000;
+
+/// An older reading is from a master that is gone.
+const READING_AGE_MAX: Duration = Duration::from_secs(5);
+
+/// The last reading of each other master's clock, in milliseconds since the Unix epoch, and when it arrived.
+#[derive(Debug, Default)]
+pub(crate) struct PeerClocks(BTreeMap<Arc<str>, (u64, Instant)>);
+
+/// What the other masters' clocks show of this one.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Agreement {
+    /// A majority of the voters, this master included, has the same time.
+    Confirmed,
+    /// Too few have reported.
+    Unknown,
+    /// No majority has this time, and this master has another: so many seconds later.
+    Contradicted(Arc<str>, i64),
+}
+
+impl PeerClocks {
+    pub(crate) fn record(&mut self, master: &Arc<str>, unix_ms: u64, now: Instant) {
+        self.0.insert(Arc::clone(master), (unix_ms, now));
+    }
+
+    /// `others` are the other voters, each with whether its release reports its clock. One that cannot is taken to
+    /// agree, so that schedules run during an upgrade.
+    pub(crate) fn compare(&self, others: &[(Arc<str>, bool)], now: Instant, unix_ms: u64) -> Agreement {
+        let (mut agreeing, mut agreement) = (1, Agreement::Unknown);
+        for (name, reports) in others {
+            let reading = self.0.get(name).map(|(read_ms, at)| (*read_ms, now.saturating_duration_since(*at)));
+            let fresh = reading.filter(|(_, age)| *age <= READING_AGE_MAX);
+            match fresh.map(|(read_ms, age)| read_ms.saturating_add(age.as_millis() as u64)) {
+                Some(other_ms) if other_ms.abs_diff(unix_ms) > TOLERANCE_MS => {
+                    let ahead_s = other_ms.cast_signed().saturating_sub(unix_ms.cast_signed()) / 1_000;
+                    agreement = Agreement::Contradicted(Arc::clone(name), ahead_s);
+                }
+                Some(_) => agreeing += 1,
+                None => agreeing += usize::from(!reports),
+            }
+        }
+        if 2 * agreeing > others.len() + 1 { Agreement::Confirmed } else { agreement }
+    }
+}
+
+impl Agreement {
+    pub(crate) fn to_warning(&self, own: &str) -> Option<String> {
+        let Self::Contradicted(other, ahead_s) = self else { return None };
+        let (seconds, relation) = (ahead_s.unsigned_abs(), if *ahead_s > 0 { "behind" } else { "ahead of" });
+        Some(format!(
+            "the clock of {own} is {seconds} s {relation} that of {other}, and no majority agrees with it: no schedule \
+             starts while {own} is the leader"
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOON_MS: u64 = 1_700_000_000_000;
+
+    /// Each other master has a clock that is so many seconds ahead, or sends none.
+    fn compare(ahead_s: &[Option<i64>], reports: bool, age_s: u64) -> Agreement {
+        let (start, mut clocks) = (Instant::now(), PeerClocks::default());
+        let others: Vec<_> = (0..ahead_s.len()).map(|at| (Arc::from(format!("m{at}")), reports)).collect();
+        for ((name, _), ahead_s) in others.iter().zip(ahead_s) {
+            ahead_s
+                .iter()
+                .for_each(|ahead_s| clocks.record(name, NOON_MS.saturating_add_signed(ahead_s * 1_000), start));
+        }
+        clocks.compare(&others, start + Duration::from_secs(age_s), NOON_MS + age_s * 1_000)
+    }
+
+    #[test]
+    fn a_clock_needs_a_majority() {
+        assert_eq!(compare(&[], true, 0), Agreement::Confirmed);
+        assert_eq!(compare(&[Some(10), Some(28_800)], true, 4), Agreement::Confirmed);
+        assert_eq!(compare(&[Some(0), None], true, 0), Agreement::Confirmed);
+        assert_eq!(compare(&[Some(11), None], true, 0), Agreement::Contradicted("m0".into(), 11));
+        let warning = compare(&[Some(-28_800); 2], true, 1).to_warning("m").expect("a warning");
+        assert!(warning.starts_with("the clock of m is 28800 s ahead of that of m1"), "{warning}");
+    }
+
+    #[test]
+    fn silence_confirms_nothing_unless_the_release_sends_no_clock() {
+        assert_eq!(compare(&[None, None], true, 0), Agreement::Unknown);
+        assert_eq!(compare(&[Some(0), Some(0)], true, 6), Agreement::Unknown);
+        assert_eq!(compare(&[None, None], false, 0), Agreement::Confirmed);
+    }
+}
