@@ -199,3 +199,40 @@ def test_a_ramp_does_not_delay_the_next_stage_of_a_shape(place, tmp_path):
         summary = place.run(tmp_path, target, SHAPE, "--strict")
     (ramp,) = [check for check in summary["verdict"]["checks"] if check["code"] == "users_not_reached"]
     assert (ramp["status"], ramp["expected"]) == ("gap", 12) and "before stage" in ramp["message"]
+
+
+RESET = """
+from locust import HttpUser, constant, events, runners, task
+
+runners.WORKER_REPORT_INTERVAL = 10
+
+@events.init.add_listener
+def init(environment, **_):
+    environment.runner.register_message("reset", lambda **_: environment.stats.reset_all())
+
+class U(HttpUser):
+    wait_time = constant(0.1)
+    iterations = 0
+
+    @task
+    def get(self):
+        self.iterations += 1
+        self.client.get("/before" if self.iterations <= 25 else "/after")
+        if self.iterations == 25:
+            self.environment.runner.send_message("reset")
+"""
+
+
+def test_a_reset_on_a_cluster_keeps_no_earlier_request(cluster, tmp_path):
+    with serve({}) as target:
+        summary = cluster.run(tmp_path, target, RESET, "-u", "1", "-t", "6s")
+    assert [row["name"] for row in summary["endpoints"] if row["requests"]] == ["/after"]
+    assert summary["generator_errors"] == []
+
+
+def test_a_class_that_a_shape_chooses_in_vain_is_named(tmp_path):
+    text = SHAPE.replace("(12, 1)", "(2, 100, [U])").replace("else (2, 100)", "else (2, 100, [V])")
+    with serve({}) as target:
+        (tmp_path / "locustfile.py").write_text(text + "class V(U): pass")
+        code, output = finish(start(tmp_path, "--headless", "-H", target.url, "-f", "locustfile.py"))
+    assert code == 0 and "no user of V starts" in output, output

@@ -58,6 +58,9 @@ pub const READY_WAIT: Duration = Duration::from_secs(50);
 /// How long a run waits for a first Locust worker to connect to a bridge that has none.
 pub const FIRST_WAIT: Duration = Duration::from_secs(15);
 
+/// How long a reset of the statistics waits for the processes to report what belongs before it.
+pub const RESET_REPORT_WAIT: Duration = Duration::from_millis(500);
+
 /// How long a process gets for its last report and its end, once its users had their time to stop.
 pub const LAST_REPORT_WAIT: Duration = Duration::from_secs(10);
 

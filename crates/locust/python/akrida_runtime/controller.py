@@ -55,6 +55,8 @@ class Controller(ABC):
         # Stops the run; None before its stop.
         self.stopper: Any = None
         self.starter: Any = None
+        self.target_users = 0
+        self.started_classes: set[Any] = set()
         self.stock_start, self.stock_stop, self.stock_quit = self.runner.start, self.runner.stop, self.runner.quit
         logging.getLogger("locust.runners").addFilter(self.filter_log)
         wrap(self.runner, "start", self.on_start_call)
@@ -125,6 +127,7 @@ class Controller(ABC):
     def command_begin(self, run: dict[str, Any]) -> None:
         self.settings.apply_to_run(run["settings"])
         self.has_run = True
+        self.target_users, self.started_classes = 0, set()
         self.is_open = self.recorder.is_open_model = run["is_open"]
         if self.stopper is not None:
             # The code has quit before the run.
@@ -238,12 +241,21 @@ class Controller(ABC):
             return
         self.is_started.wait()
         if self.stopper is None and not self.is_open:
+            self.check_classes(user_count, keywords.get("user_classes"))
             self.start_users(start, user_count, spawn_rate, wait=wait, **keywords)
         elif self.stopper is None and is_users_frame(sys._getframe(1).f_back):
             self.warn(START_CONFLICT)
             if self.is_headless:
                 self.environment.process_exit_code = USAGE_EXIT_CODE
             self.begin_stop("quit")
+
+    def check_classes(self, users: int, classes: list[Any] | None) -> None:
+        """Locust replaces no running user: a class gets users only while their number rises."""
+        if users > self.target_users:
+            self.started_classes.update(classes or self.started_classes or self.runner.user_classes)
+        elif unused := [one.__name__ for one in classes or () if users and one not in self.started_classes]:
+            self.warn(f"no user of {', '.join(unused)} starts: the stage that chooses it does not add users")
+        self.target_users = users
 
     def on_stop_call(self, stop: Callable[..., Any], *arguments: Any, **keywords: Any) -> None:
         if not self.is_headless or self.is_open:

@@ -33,6 +33,7 @@ MASTER_STOP_WAIT_S = 5.0
 # Locust keeps a count for each second, and each error text, for as long as it runs. Rates need the last 12 seconds.
 SECONDS_KEPT = 20
 ERRORS_KEPT = 1_000
+REPORT_INTERVAL_S = 1.0
 # Messages that arrive during init, before their handlers are registered.
 EARLY_MESSAGES_MAX = 10_000
 
@@ -70,7 +71,9 @@ class Worker:
         stock = dict.fromkeys(stock_names() - set(RUN_OPTIONS))
         vars(argument_parser).update(default_args_dict=lambda: stock)
         # The master's timeout is measured by the wall clock, which may jump. This process exits with its parent.
-        vars(runners).update(WORKER_REPORT_INTERVAL=1.0, CPU_MONITOR_INTERVAL=1.0, MASTER_HEARTBEAT_TIMEOUT=math.inf)
+        vars(runners).update(
+            WORKER_REPORT_INTERVAL=REPORT_INTERVAL_S, CPU_MONITOR_INTERVAL=1.0, MASTER_HEARTBEAT_TIMEOUT=math.inf
+        )
         # Older versions complain of newer messages. Custom messages without a handler get a warning of their own.
         runners.logger.addFilter(lambda record: "Unknown message type received" not in record.getMessage())
         wrap(gevent, "signal_handler", ignore_sigterm)
@@ -119,6 +122,8 @@ class Worker:
         report_forever(runner)
 
     def fill_report(self, data: dict[str, Any], **_: Any) -> None:
+        # The file may have raised it, and the bridge takes a process that reports less often for stalled.
+        vars(runners).update(WORKER_REPORT_INTERVAL=min(runners.WORKER_REPORT_INTERVAL, REPORT_INTERVAL_S))
         self.recorder.sampler.flush(self.notify)
         data.update(self.recorder.take_report())
         statistics = self.runner.stats
@@ -155,6 +160,8 @@ class Worker:
                 self.stopper = self.stopper or gevent.spawn(self.end_run)
             elif kind == messages.RESET_SAMPLES:
                 if not is_early:
+                    # The bridge waits for what belongs before the reset.
+                    self.runner._send_stats()
                     self.recorder.sampler.reset()
             elif kind == messages.MASTER_STOPPED:
                 self.has_master_stopped.set()

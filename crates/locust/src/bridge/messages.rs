@@ -239,17 +239,17 @@ impl Handler<EndRun> for Bridge {
 }
 
 impl Handler<Drain> for Bridge {
-    type Result = actix::MessageResult<Drain>;
+    type Result = ResponseActFuture<Self, Sealed>;
 
-    fn handle(&mut self, _: Drain, _: &mut Context<Self>) -> Self::Result {
-        self.pass_on_reset();
-        actix::MessageResult(Sealed {
-            users: self.session.users(),
-            cpu_permille: self.session.cpu_permille(),
-            measurements: self.session.drain(),
-            users_without_process: self.session.users_without_process(),
+    fn handle(&mut self, _: Drain, context: &mut Context<Self>) -> Self::Result {
+        let reported = done(self.pass_on_reset(context));
+        Box::pin(reported.into_actor(self).map(|(), bridge, _| Sealed {
+            users: bridge.session.users(),
+            cpu_permille: bridge.session.cpu_permille(),
+            measurements: bridge.session.drain(),
+            users_without_process: bridge.session.users_without_process(),
             ..Sealed::default()
-        })
+        }))
     }
 }
 

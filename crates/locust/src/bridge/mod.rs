@@ -10,7 +10,7 @@ pub mod messages;
 mod processes;
 mod relay;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -57,6 +57,8 @@ pub struct Bridge {
     capture: Arc<RunCapture>,
     /// The number of statistics resets that were sent to the processes.
     resets: u32,
+    /// The processes that have not reported since the last reset was sent.
+    unreported: BTreeSet<ConnectionId>,
     spawned: Spawned,
     /// Notified once the locustfile's code has ended the run.
     exhausted: Option<ExhaustedNotice>,
@@ -89,6 +91,8 @@ enum Awaited {
     Ready(usize),
     /// No more users are left than are wanted.
     Stopped,
+    /// Each process has reported what it measured before a reset.
+    Reported,
     /// The last reports are here, and no process of our own is left, whose code may have something to do at its end.
     Over,
 }
@@ -97,8 +101,8 @@ impl Bridge {
     /// Starts a bridge to which no process has connected. If it panics, the process ends: actix would drop the bridge
     /// alone, and the worker without it would take runs that it cannot serve.
     #[must_use]
-    pub fn open(manner: BridgeMode) -> Addr<Self> {
-        let acting = Context::new().into_future(Self::new(manner));
+    pub fn open(mode: BridgeMode) -> Addr<Self> {
+        let acting = Context::new().into_future(Self::new(mode));
         let address = acting.address();
         actix::spawn(async move {
             if AssertUnwindSafe(acting).catch_unwind().await.is_err() {
@@ -108,11 +112,11 @@ impl Bridge {
         address
     }
 
-    fn new(manner: BridgeMode) -> Self {
+    fn new(mode: BridgeMode) -> Self {
         let began_s = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0.0, |since| since.as_secs_f64());
         let began = Instant::now();
         Self {
-            session: Session::new(match manner {
+            session: Session::new(match mode {
                 BridgeMode::Owning => {
                     SessionOptions { end_with_run: true, absence_max: Duration::ZERO, began_s, files: Vec::new() }
                 }
@@ -131,6 +135,7 @@ impl Bridge {
             warnings: None,
             capture: Arc::default(),
             resets: 0,
+            unreported: BTreeSet::new(),
             spawned: Spawned::default(),
             exhausted: None,
             waiting: Vec::new(),
@@ -195,16 +200,22 @@ impl Bridge {
         }
     }
 
-    /// Has the processes select their samples again after a reset of the statistics.
-    fn pass_on_reset(&mut self) {
+    /// If the statistics are being reset, has the processes report now and select their samples again. Their next regular
+    /// report would carry up to a second of earlier requests past the reset.
+    fn pass_on_reset(&mut self, context: &mut Context<Self>) -> Option<oneshot::Receiver<Result<(), Arc<str>>>> {
         let resets = self.capture.resets();
-        if std::mem::replace(&mut self.resets, resets) != resets {
-            let send = |to: &ConnectionId| {
-                Some(Send { to: *to, node: Arc::clone(self.session.node_at(*to)?), message: ToWorker::ResetSamples })
-            };
-            let sends: Vec<_> = self.senders.keys().filter_map(send).collect();
-            self.deliver(sends);
+        if std::mem::replace(&mut self.resets, resets) == resets {
+            return None;
         }
+        let send = |to: &ConnectionId| {
+            Some(Send { to: *to, node: Arc::clone(self.session.node_at(*to)?), message: ToWorker::ResetSamples })
+        };
+        let sends: Vec<_> = self.senders.keys().filter_map(send).collect();
+        self.unreported = sends.iter().map(|send| send.to).collect();
+        self.deliver(sends);
+        let reported = self.wait_for(Awaited::Reported, limits::RESET_REPORT_WAIT);
+        self.go_on(context);
+        Some(reported)
     }
 
     /// Adds a warning to the run.
@@ -271,6 +282,7 @@ impl Bridge {
                 if ready >= count { is_synced.then_some(Ok(())) } else { is_late.then(late) }
             }
             Awaited::Stopped => (is_late || self.session.has_stopped_enough()).then_some(Ok(())),
+            Awaited::Reported => (is_late || self.unreported.is_empty()).then_some(Ok(())),
             Awaited::Over => {
                 let is_drained = self.master_side.as_ref().is_none_or(|master_side| master_side.relay.is_drained(now));
                 (is_late || (self.session.is_over() && !self.processes.are_running() && is_drained)).then_some(Ok(()))
@@ -309,6 +321,9 @@ impl Handler<Event> for Bridge {
                     return self.flush(context);
                 }
                 Ok(said) => {
+                    if matches!(said, FromWorker::Stats(_)) {
+                        self.unreported.remove(&connection);
+                    }
                     self.relay_stock_message(connection, &said, &body);
                     let answer = self.session.receive(connection, said, now, self.clock.now_us());
                     self.deliver(answer);
@@ -320,6 +335,7 @@ impl Handler<Event> for Bridge {
             },
             Event::Left { connection } => {
                 self.senders.remove(&connection);
+                self.unreported.remove(&connection);
                 self.session.leave(connection, now);
             }
         }
