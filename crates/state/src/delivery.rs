@@ -63,6 +63,16 @@ pub struct Gap {
     pub outage_us: u64,
 }
 
+/// When workers may follow a change of the plan a second late. Under a plan that keeps changing, that allowance would hide
+/// a worker that is lost or paused.
+#[derive(Clone, Copy)]
+enum Allowance {
+    /// In runs from before cluster version 7.
+    Always,
+    /// Before this instant, from which a lost worker's reports are missing, unless a worker has withheld load.
+    Until(u64),
+}
+
 /// What the plan has in a span.
 struct Demand {
     amount_milli: u64,
@@ -99,9 +109,15 @@ impl Run {
 
     /// Compares the seconds that every worker of the run has reported.
     pub(super) fn compare_load(&mut self, complete_s: u64) {
+        let allowance = self.find_allowance();
         for (delivery, load, spec) in self.deliveries() {
-            delivery.compare_until(complete_s.saturating_mul(SECOND_US), u64::MAX, spec, load);
+            delivery.compare_until(complete_s.saturating_mul(SECOND_US), u64::MAX, allowance, spec, load);
         }
+    }
+
+    fn find_allowance(&self) -> Allowance {
+        let first_loss_us = self.losses.iter().map(|loss| loss.reported_until_us).fold(u64::MAX, u64::min);
+        if self.keeps_accounts() { Allowance::Until(first_loss_us) } else { Allowance::Always }
     }
 
     /// That of the run, and that of each load if it has several.
@@ -116,9 +132,10 @@ impl Run {
     pub(super) fn compare_last_load(&mut self) {
         let is_cut_short = self.stop_reason == Some(StopReason::WorkerLost);
         let end_us = self.spec.plan.ends_at_us().filter(|_| !is_cut_short).unwrap_or(self.stats.until_us);
+        let allowance = self.find_allowance();
         for (delivery, load, spec) in self.deliveries() {
             delivery.extend_to(end_us);
-            delivery.compare_until(u64::MAX, end_us, spec, load);
+            delivery.compare_until(u64::MAX, end_us, allowance, spec, load);
         }
     }
 }
@@ -194,7 +211,14 @@ impl Delivery {
         }
     }
 
-    fn compare_until(&mut self, complete_us: u64, end_us: u64, spec: &RunSpec, load: Option<&ClassLoad>) {
+    fn compare_until(
+        &mut self,
+        complete_us: u64,
+        end_us: u64,
+        allowance: Allowance,
+        spec: &RunSpec,
+        load: Option<&ClassLoad>,
+    ) {
         let ends = [spec.plan.ends_at_us(), load.and_then(|load| load.plan().ends_at_us())];
         let end_us = ends.into_iter().flatten().fold(end_us, u64::min);
         let start_us = load.map_or(0, |load| load.starts_at_us().unwrap_or(u64::MAX));
@@ -202,16 +226,20 @@ impl Delivery {
             self.compared_until_us = span.to_us;
             let span = LoadSpan { to_us: span.to_us.min(end_us), ..span };
             if span.from_us >= self.counted_from_us() && span.from_us.max(start_us) < span.to_us {
-                self.compare(span, &Demand::from_span(span, spec, load));
+                self.compare(span, &Demand::from_span(span, spec, load), allowance);
             }
         }
     }
 
-    fn compare(&mut self, span: LoadSpan, demand: &Demand) {
+    fn compare(&mut self, span: LoadSpan, demand: &Demand, allowance: Allowance) {
         let LoadSpan { from_us, to_us, time } = span;
         self.compared_us += to_us - from_us;
         self.planned_milli = self.planned_milli.saturating_add(demand.amount_milli);
-        if time.delivered_us.saturating_add(ROUNDING_US) >= demand.least_us {
+        let least_us = match allowance {
+            Allowance::Until(until_us) if to_us > until_us || time.suspended_us > 0 => demand.full_us,
+            Allowance::Until(_) | Allowance::Always => demand.least_us,
+        };
+        if time.delivered_us.saturating_add(ROUNDING_US) >= least_us {
             return;
         }
         let missing_us = demand.full_us.saturating_sub(time.delivered_us);

@@ -60,6 +60,9 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
         (total.count(&AUTH_RETRIES), "more rejected for their credentials", total.count(&AUTH_RETRIES) > 0),
     ];
     text.extend(rest.iter().filter(|(.., is_shown)| *is_shown).map(|(count, what, _)| format!(", {count} {what}")));
+    if run.stats().segment > 0 {
+        text += &format!("; only those after {:.1} s count", to_s(run.stats().since_us));
+    }
     let check = Check::new(Code::RequestsCounted, Status::Passed, text).with_counts(sent.saturating_add(unsent), ended);
     has_reports(run).then_some(check)
 }

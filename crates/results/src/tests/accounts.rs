@@ -7,6 +7,7 @@ use akrida_model::plan::classes::ClassShare;
 use akrida_model::settings::SEGMENTED;
 use akrida_model::stats::breakdown::Counts;
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
+use akrida_model::stats::measurements::Arrivals;
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::metrics::builtin::{BUSY_LOOP_PAUSES, ITERATION_STALLS, POOL_WAIT, SCRIPT_PAUSED_S};
 use akrida_state::baseline_spec::{BaselineMode, BaselineSpec};
@@ -328,4 +329,19 @@ fn a_client_of_the_last_release_gets_the_new_gaps() {
     });
     let without_evidence = RunView { evidence: None, ..view.clone() };
     assert_eq!(without_evidence.with_verdict(true).verdict.reasons, view.verdict.reasons);
+}
+
+#[test]
+fn the_delivered_share_of_an_open_model_is_at_most_that_of_its_arrivals() {
+    let per_s = ArrivalRate::per_second(10.0).expect("a rate");
+    let stages = vec![RateStage { from: per_s, to: per_s, length_us: None }];
+    let plan = ArrivalPlan::new(stages, Distribution::Uniform, 10, LatePolicy::Queue).expect("valid");
+    let view = run_in(RELEASE_0_4, "0.4.0", with_plan(Plan::open(plan, Some(END_US))), |second, interval| {
+        let dropped = if second == 3 { 4 } else { 0 };
+        let arrivals = Arrivals { due: 10, started: 10 - dropped, late: 0, dropped };
+        interval.measurements = std::mem::take(&mut interval.measurements).with_arrivals(arrivals);
+        interval.load.iter_mut().for_each(|load| load.time.delivered_us = 65_536 * SECOND_US);
+    });
+    let line = view.verdict.accounts[0].to_text();
+    assert!(line.starts_with("Load: 96 of 100 arrivals, 96.0 % delivered"), "{line}");
 }

@@ -286,3 +286,24 @@ fn arrivals_that_were_dropped_while_an_older_worker_kept_rows_count_as_lost() {
         assert_eq!(weight("30 rows stayed unused"), (unused > 0).then_some(Verdict::Degraded));
     }
 }
+
+#[test]
+fn a_changing_plan_does_not_hide_a_lost_worker() {
+    let missing = |version| {
+        let mut log = Log::new();
+        let mut spec = closed(6);
+        spec.distribution.on_loss = LossPolicy::Continue;
+        log.apply(Command::RaiseVersion(version)).expect("raises");
+        ["a", "b"].iter().for_each(|name| log.register_as(name, 1, WorkerProfile::default()));
+        log.start(spec).expect("starts");
+        log.apply(Command::LaunchRun { run: RUN }).expect("launches");
+        log.report_both(0..2, &load(10, 0));
+        log.lose("b", LossReason::Died);
+        for (second, users) in [(2, 40), (3, 20), (4, 40), (5, 20)] {
+            log.edit(second, users);
+            log.report("a", second..second + 1, &load(users / 2, 0));
+        }
+        log.final_gaps().iter().map(|(.., missing)| missing).sum::<f64>()
+    };
+    assert_eq!([missing(6), missing(7)], [20.0, 60.0]);
+}

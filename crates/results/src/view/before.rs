@@ -73,6 +73,7 @@ impl RunView {
             gate: None,
             analysis: None,
             observed: Vec::new(),
+            load_totals: Vec::new(),
             script: None,
             evidence: None,
             defects: None,

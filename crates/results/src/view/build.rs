@@ -22,7 +22,7 @@ use super::origin::RunOrigin;
 use super::progress::{arrivals, elapsed_s, reported_at_us, target_users, unix_ms};
 use super::samples::SamplesView;
 use super::search::SearchView;
-use super::shortfall::Shortfall;
+use super::shortfall::{LoadTotals, Shortfall};
 use super::{
     Audit, EndpointView, ErrorView, ExceptionView, Incidents, LostWorkerView, RunInfo, RunView, Status, history, loads,
 };
@@ -96,6 +96,7 @@ impl RunView {
         let view = Self {
             arrivals: arrivals(run),
             observed: QueryView::from_run(run),
+            load_totals: LoadTotals::from_run(run),
             run: info(run),
             status: status(run),
             user_count: stats.users(),

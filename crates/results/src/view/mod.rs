@@ -44,7 +44,7 @@ use serde::{Deserialize, Serialize};
 
 use self::hooks::HooksView;
 use self::master_side::{LostHostView, MasterSideView};
-use self::shortfall::Shortfall;
+use self::shortfall::{LoadTotals, Shortfall};
 use crate::check::Evidence;
 use crate::validity::Validity;
 use crate::verdict::{Defects, Verdict};
@@ -151,6 +151,9 @@ pub struct RunView {
     /// Present if a script drives the load; its verdict then follows [`Self::script_rules`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub script: Option<akrida_model::stats::script::ScriptReport>,
+    /// The load so far, of the run and of each of its loads. Empty for a script, and from masters before 0.4.0.
+    #[serde(default)]
+    pub load_totals: Vec<LoadTotals>,
     /// Whether it has passed.
     #[serde(default)]
     pub verdict: Verdict,

@@ -43,6 +43,37 @@ pub struct ShortfallInterval {
     pub missing: f64,
 }
 
+/// The planned and the missing load since the start of the statistics, in thousandths of a user-second or an arrival.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LoadTotals {
+    pub planned_milli: u64,
+    pub missing_milli: u64,
+}
+
+impl LoadTotals {
+    pub(crate) fn from_run(run: &Run) -> Vec<Self> {
+        let Some(of_run) = run.delivery().filter(|_| !run.spec().is_segmented()) else { return Vec::new() };
+        let deliveries = [of_run].into_iter().chain(run.loads().iter().map(|load| &load.delivery));
+        let totals = |one: &Delivery| Self {
+            planned_milli: one.planned_milli,
+            missing_milli: sum(one, |gap| gap.missing_milli),
+        };
+        deliveries.map(totals).collect()
+    }
+
+    /// The share that the worst of the loads has delivered since `earlier`; `None` if nothing was planned.
+    #[must_use]
+    pub fn find_least_share(totals: &[Self], earlier: &[Self]) -> Option<f64> {
+        let share = |(at, now): (usize, &Self)| {
+            let before = earlier.get(at).copied().unwrap_or_default();
+            let planned_milli = now.planned_milli.checked_sub(before.planned_milli).filter(|milli| *milli > 0)?;
+            let missing_milli = now.missing_milli.saturating_sub(before.missing_milli);
+            Some(planned_milli.saturating_sub(missing_milli) as f64 / planned_milli as f64)
+        };
+        totals.iter().enumerate().filter_map(share).reduce(f64::min)
+    }
+}
+
 impl Shortfall {
     /// `None` while less is missing than the plan has in an average second.
     pub(crate) fn from_run(run: &Run) -> Option<Self> {

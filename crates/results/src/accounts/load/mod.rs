@@ -8,13 +8,14 @@ mod workers;
 
 use akrida_criteria::check_code::Code;
 use akrida_criteria::search::step::{Step, StepVerdict};
-use akrida_state::delivery::Delivery;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::run::Run;
 
 use super::{Scope, count_of, has_reports};
-use crate::check::{Check, Status};
+use crate::check::{Check, Status, to_s};
 use crate::view::RunView;
 use crate::view::search::{Outcome, SearchView, cause};
+use crate::view::shortfall::LoadTotals;
 
 pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
     let mut checks = [workers::check(run, view, scope), delivery::check_rows(run, view)].concat();
@@ -53,8 +54,16 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
         let (ended, all) = segments::count(run);
         return has_reports(run).then(|| passed(format!("{ended} of {all} segments complete")).with_counts(all, ended));
     }
-    let deliveries = [run.delivery()?].into_iter().chain(run.loads().iter().map(|load| &load.delivery));
-    let percent = deliveries.filter_map(compute_delivered_percent).reduce(f64::min);
+    if view.load_totals.is_empty() {
+        return None;
+    }
+    // Workers report the time in which they served arrivals, which only approximates how many they started.
+    let of_arrivals = view
+        .arrivals
+        .filter(|arrivals| arrivals.due > 0)
+        .map(|arrivals| arrivals.due.saturating_sub(arrivals.dropped + arrivals.missed) as f64 / arrivals.due as f64);
+    let shares = LoadTotals::find_least_share(&view.load_totals, &[]).into_iter().chain(of_arrivals);
+    let percent = shares.reduce(f64::min).map(|share| 100.0 * share);
     let iterations = || view.loads.iter().filter_map(|load| load.iterations);
     let amounts = [
         (planned::count_users(run), "users"),
@@ -67,12 +76,8 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     parts.extend(percent.map(|percent| format!("{percent:.1} % delivered")));
     let out_of_rows = view.incidents.users_out_of_rows.0.values().copied().fold(0, u64::saturating_add);
     parts.extend((out_of_rows > 0).then(|| format!("{} ran out of rows", count_of(out_of_rows, "user"))));
+    let end_us = run.plan().ends_at_us().filter(|_| run.stop_reason() == Some(StopReason::DataExhausted));
+    parts.extend(end_us.map(|end_us| format!("until its data ran out at {:.1} s", to_s(end_us))));
     let check = passed(if parts.is_empty() { "none was planned".to_owned() } else { parts.join(", ") });
     Some(check.with_values(100.0, percent.unwrap_or(100.0)))
-}
-
-fn compute_delivered_percent(delivery: &Delivery) -> Option<f64> {
-    let missing_milli = delivery.gaps.iter().map(|gap| gap.missing_milli).fold(0, u64::saturating_add);
-    let delivered_milli = delivery.planned_milli.saturating_sub(missing_milli);
-    (delivery.planned_milli > 0).then(|| 100.0 * delivered_milli as f64 / delivery.planned_milli as f64)
 }
