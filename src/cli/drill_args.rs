@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use akrida_api::{Drill, MasterUrl};
+use akrida_api::{Drill, MasterUrl, run_id};
+use akrida_model::ids::RunId;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 
 use super::cluster_args::share;
@@ -18,6 +19,9 @@ pub(crate) struct DrillArgs {
     /// Use a temporary local cluster: three masters, four workers and a counting target
     #[arg(long, conflicts_with = "masters")]
     local: bool,
+    /// The run to measure, whose worker kill-worker takes [default: the only active run]
+    #[arg(long, value_name = "ID", conflicts_with = "local", value_parser = parse_run)]
+    run: Option<RunId>,
     /// Number of rounds
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     rounds: u32,
@@ -27,9 +31,13 @@ pub(crate) struct DrillArgs {
     /// Longest acceptable time without a leader
     #[arg(long, value_name = "SPAN", default_value = "2s", value_parser = duration::parse_positive)]
     leader_within: Duration,
-    /// Lowest acceptable load during the drill, relative to the load before
+    /// Lowest acceptable load during the drill, as a share of the planned load
     #[arg(long, value_name = "SHARE", default_value = "98%", value_parser = share)]
     load_at_least: f64,
+}
+
+fn parse_run(text: &str) -> Result<RunId, String> {
+    run_id(text).ok_or_else(|| "expected the id of a run, as `akrida runs list` shows it".to_owned())
 }
 
 fn drills() -> impl TypedValueParser<Value = Drill> {
@@ -44,13 +52,15 @@ pub struct DrillCommand {
     pub drills: Vec<Drill>,
     /// To which cluster: its masters; one on this machine alone if `None`.
     pub masters: Option<Vec<MasterUrl>>,
+    /// The run to measure; the only active one if `None`.
+    pub run: Option<RunId>,
     /// Number of rounds.
     pub rounds: u32,
     /// Where the results go as JSON.
     pub json: Option<PathBuf>,
     /// Longest acceptable time without a leader.
     pub leader_within: Duration,
-    /// Least load that is good enough, of that before the drill.
+    /// Least load that is good enough, as a share of the plan.
     pub load_at_least: f64,
 }
 
@@ -61,7 +71,7 @@ impl DrillArgs {
         masters: &super::cluster_args::MastersArgs,
         environment: &Environment,
     ) -> Result<DrillCommand, String> {
-        let Self { mut drills, local, rounds, json, leader_within, load_at_least } = self;
+        let Self { mut drills, local, run, rounds, json, leader_within, load_at_least } = self;
         if drills.is_empty() {
             if !local {
                 let names: Vec<_> = Drill::ALL.iter().map(|drill| drill.as_str()).collect();
@@ -70,6 +80,6 @@ impl DrillArgs {
             drills = Drill::ALL.to_vec();
         }
         let masters = if local { None } else { Some(masters.named_or_local(environment)?) };
-        Ok(DrillCommand { drills, masters, rounds, json, leader_within, load_at_least })
+        Ok(DrillCommand { drills, masters, run, rounds, json, leader_within, load_at_least })
     }
 }

@@ -31,6 +31,7 @@ fn drill(outcome: &DrillOutcome, goals: &Goals) -> Value {
             "before_per_s": load.before_per_s,
             "during_per_s": load.during_per_s,
             "share": load.share(),
+            "share_of": if load.delivered.is_some() { "plan" } else { "rate" },
             "worst_second_share": load.worst_share(),
             "schedule_lag_p99_us": {"before": load.lag_p99_us[0], "during": load.lag_p99_us[1]},
         })
@@ -39,6 +40,7 @@ fn drill(outcome: &DrillOutcome, goals: &Goals) -> Value {
         "drill": outcome.drill.as_str(),
         "round": outcome.round,
         "node": outcome.node,
+        "run": outcome.run.map(|run| run.to_string()),
         "began_unix_ms": outcome.began_unix_ms,
         "leader_before": outcome.leaders[0],
         "leader_after": outcome.leaders[1],

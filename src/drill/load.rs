@@ -1,14 +1,22 @@
-//! Compares the load during a drill with that before it, from the time series of the run.
+//! Measures the load during a drill: against the plan, and against the request rate before it.
 
 use akrida_model::stats::histogram::Histogram;
+use akrida_results::view::shortfall::LoadTotals;
 use akrida_results::view::{HistoryPoint, RunView};
 
 /// Seconds at the end of a series that may lack the statistics of some workers.
 const UNSETTLED_S: u64 = 2;
 
+/// Standard errors by which the request rate may fall by chance.
+const CHANCE_ERRORS: f64 = 4.0;
+
 /// What the generator did before and during a drill.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Load {
+    /// The share of the planned load that was delivered; `None` if the run does not report it, as with a script.
+    pub delivered: Option<f64>,
+    /// By how many requests per second the rate may fall by chance; `None` if the plan may have changed it.
+    pub chance_per_s: Option<f64>,
     /// Requests per second in the control window before.
     pub before_per_s: f64,
     /// Requests per second from the beginning of the drill on.
@@ -21,7 +29,7 @@ pub struct Load {
 
 impl Load {
     /// Compares the seconds of a run up to the beginning of a drill with those from then on. `views` are the run at the
-    /// start of the control window, at the beginning of the drill, and after it. `None` if there was no load before.
+    /// start of the control window, at the beginning of the drill, and after it. `None` if there was no load.
     ///
     /// No clock decides what was before: it is what the run knew when the drill began.
     #[must_use]
@@ -33,31 +41,67 @@ impl Load {
             end.history.iter().filter(|point| point.second > after && point.second <= up_to).collect()
         };
         let (before, during) = (rates(from, until), rates(until, last));
-        let before_per_s = mean(&before).filter(|rate| *rate > 0.0)?;
+        let is_reset = begin.run.statistics_since_unix_ms != end.run.statistics_since_unix_ms;
+        let delivered = LoadTotals::find_least_share(&end.load_totals, if is_reset { &[] } else { &begin.load_totals });
+        let before_per_s = mean(&before).unwrap_or(0.0);
+        if delivered.is_none() && before_per_s == 0.0 {
+            return None;
+        }
+        // Users count as delivered while they exist, so only the rate shows that they have stopped sending.
+        let is_steady =
+            end.arrivals.is_none() && before.iter().chain(&during).all(|point| point.users == end.user_count);
         let lag = |from: &RunView, to: &RunView| {
             let lag = to.schedule_lag.as_ref()?;
             let since = from.schedule_lag.as_ref().map_or_else(|| lag.clone(), |earlier| lag.since(earlier));
             Histogram::quantile_us(&since, 0.99)
         };
         Some(Self {
+            delivered,
+            chance_per_s: estimate_chance_per_s(&before, during.len()).filter(|_| is_steady || delivered.is_none()),
             before_per_s,
-            during_per_s: mean(&during)?,
-            worst_per_s: during.iter().map(|point| point.rps).fold(f64::INFINITY, f64::min),
+            during_per_s: mean(&during).unwrap_or(0.0),
+            worst_per_s: during.iter().map(|point| point.rps).reduce(f64::min).unwrap_or(0.0),
             lag_p99_us: [lag(start, begin), lag(begin, end)],
         })
     }
 
-    /// The load during the drill as a share of that before.
+    /// The load during the drill as a share of the plan, or else of the request rate before.
     #[must_use]
     pub fn share(&self) -> f64 {
-        self.during_per_s / self.before_per_s
+        self.delivered.unwrap_or(self.during_per_s / self.before_per_s)
     }
 
-    /// The same of the worst second.
+    /// The worst second as a share of the request rate before, if there was any.
     #[must_use]
-    pub fn worst_share(&self) -> f64 {
-        self.worst_per_s / self.before_per_s
+    pub fn worst_share(&self) -> Option<f64> {
+        (self.before_per_s > 0.0).then(|| self.worst_per_s / self.before_per_s)
     }
+
+    /// Why the load was below this share, if it was.
+    #[must_use]
+    pub fn describe_shortfall(&self, least: f64) -> Option<String> {
+        let Self { before_per_s, during_per_s, .. } = self;
+        if let Some(delivered) = self.delivered.filter(|delivered| *delivered < least) {
+            return Some(format!(
+                "the load fell to {:.1} % of the plan, goal {:.0} %",
+                100.0 * delivered,
+                100.0 * least
+            ));
+        }
+        (during_per_s + self.chance_per_s? < least * before_per_s).then(|| {
+            format!("the load fell from {before_per_s:.0} to {during_per_s:.0} requests/s, more than chance explains")
+        })
+    }
+}
+
+/// Random waits scatter the rate at least as a Poisson process does. With long waits, a window may also miss one request
+/// of each user.
+fn estimate_chance_per_s(before: &[&HistoryPoint], during_points: usize) -> Option<f64> {
+    let (rate, count) = (mean(before)?, before.len() as f64);
+    let variance = before.iter().map(|point| (point.rps - rate).powi(2)).sum::<f64>() / (count - 1.0).max(1.0);
+    let per_window = 1.0 / count + 1.0 / during_points.max(1) as f64;
+    let users = before.iter().map(|point| point.users).max()? as f64;
+    Some(CHANCE_ERRORS * (variance.max(rate) * per_window).sqrt() + users * per_window)
 }
 
 fn mean(points: &[&HistoryPoint]) -> Option<f64> {
@@ -97,7 +141,34 @@ mod tests {
         let end = run(&[0, 100, 100, 100, 100, 100, 100, 60, 100, 100, 100, 70, 20]);
         let load = Load::from_views([&start, &begin, &end]).expect("load");
         assert_eq!((load.before_per_s, load.during_per_s, load.worst_per_s), (100.0, 92.0, 60.0));
-        assert_eq!((load.share(), load.worst_share()), (0.92, 0.6));
+        assert_eq!((load.share(), load.worst_share()), (0.92, Some(0.6)));
+    }
+
+    /// Eight seconds before the drill, and eight in it. `missing` is of 100 planned in the drill.
+    fn judge(before: [u64; 8], during: [u64; 8], missing: u64, is_ramp: bool) -> Option<String> {
+        let seconds = [&before[..], &during, &[0, 0]].concat();
+        let view = |length: usize, planned_milli, missing_milli| RunView {
+            load_totals: vec![LoadTotals { planned_milli, missing_milli }],
+            user_count: if is_ramp { 9 } else { 1 },
+            ..run(&seconds[..length])
+        };
+        let views = [view(3, 10, 7), view(10, 50, 7), view(18, 150, 7 + missing)];
+        Load::from_views(views.each_ref()).expect("load").describe_shortfall(0.98)
+    }
+
+    #[test]
+    fn a_ramp_is_judged_by_its_plan() {
+        assert_eq!(judge([600; 8], [100; 8], 0, true), None);
+        let reason = judge([100; 8], [170; 8], 43, true);
+        assert_eq!(reason.as_deref(), Some("the load fell to 57.0 % of the plan, goal 98 %"));
+    }
+
+    #[test]
+    fn a_steady_load_may_fall_by_chance_and_no_more() {
+        assert_eq!(judge([9, 12, 7, 11, 10, 13, 8, 10], [8; 8], 0, false), None);
+        assert_eq!(judge([0, 500, 0, 0, 500, 0, 0, 500], [0, 0, 500, 0, 0, 500, 0, 0], 0, false), None);
+        let reason = judge([300; 8], [300, 0, 0, 300, 300, 300, 300, 300], 0, false);
+        assert_eq!(reason.as_deref(), Some("the load fell from 300 to 225 requests/s, more than chance explains"));
     }
 
     #[test]

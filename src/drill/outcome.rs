@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use akrida_api::Drill;
+use akrida_model::ids::RunId;
 use akrida_state::drill::DrillNote;
 
 use super::load::Load;
@@ -24,6 +25,10 @@ pub struct DrillOutcome {
     pub leaderless: Duration,
     /// When all workers were attached to the leader for good, after the last fault began; `None` if they never were.
     pub attached: Option<Duration>,
+    /// The run that was measured.
+    pub run: Option<RunId>,
+    /// Whether that run ended for lack of workers.
+    pub has_ended_run: bool,
     /// The load before and during the drill; `None` if no run went on.
     pub load: Option<Load>,
     /// The longest silence of the live feed before and during the drill, for a page on the master that it was done to.
@@ -68,7 +73,7 @@ impl DrillOutcome {
             passed,
             feed_gap_ms: Some(self.feed_gap[1].as_millis() as u64),
             lag_p99_us: self.load.as_ref().and_then(|load| load.lag_p99_us[1]),
-            worst_second_permille: self.load.as_ref().map(|load| permille(load.worst_share())),
+            worst_second_permille: self.load.as_ref().and_then(Load::worst_share).map(permille),
         }
     }
 }

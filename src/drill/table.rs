@@ -34,7 +34,7 @@ pub fn head() -> String {
         "NODE",
         "LEADER",
         "BACK",
-        "BEFORE -> DURING",
+        "BEFORE -> DURING, SHARE",
         "SECOND",
         "MS",
         "GAP",
@@ -62,7 +62,7 @@ pub fn row(outcome: &DrillOutcome, goals: &Goals) -> String {
         &seconds(*leaderless),
         &attached.map_or_else(|| "never".to_owned(), seconds),
         &load.map_or_else(none, rates),
-        &load.map_or_else(none, |load| format!("{:.0} %", 100.0 * load.worst_share())),
+        &load.and_then(super::Load::worst_share).map_or_else(none, |share| format!("{:.0} %", 100.0 * share)),
         &load.map_or_else(none, |load| format!("{} -> {}", lag(load.lag_p99_us[0]), lag(load.lag_p99_us[1]))),
         &seconds(feed_gap[1]),
         &lost(outcome.lost()),
@@ -131,7 +131,11 @@ pub(super) mod tests {
             leaders: ["master-1".to_owned(), "master-2".to_owned()],
             leaderless: Duration::from_millis(110),
             attached: Some(Duration::from_millis(152)),
+            run: None,
+            has_ended_run: false,
             load: Some(Load {
+                delivered: Some(0.998),
+                chance_per_s: Some(40.0),
                 before_per_s: 300.0,
                 during_per_s: 299.4,
                 worst_per_s: 288.0,
@@ -150,7 +154,7 @@ pub(super) mod tests {
         let shown = head() + &row(&outcome(Drill::KillLeader), &GOALS) + &row(&slow, &GOALS);
         let expected = "
                                WITHOUT  WORKERS                       LOAD   WORST        LAG P99    FEED
-DRILL            NODE           LEADER     BACK           BEFORE -> DURING  SECOND             MS     GAP  LOST  DOUBLED  VERDICT
+DRILL            NODE           LEADER     BACK    BEFORE -> DURING, SHARE  SECOND             MS     GAP  LOST  DOUBLED  VERDICT
 kill-leader      master-1       0.11 s   0.15 s     300/s -> 299/s  99.8 %    96 %     1.2 -> 2.0  1.21 s     0        0  passed
 partition-leader master-1       3.00 s   0.15 s                          -       -              -  1.21 s     0        0  FAILED
     no leader for 3.00 s, goal 2.00 s

@@ -26,7 +26,7 @@ const MISSING_WITH_WORKER: f64 = 0.25;
 pub struct Goals {
     /// The longest time without a leader.
     pub leader_within: Duration,
-    /// The least load of that before, as a share.
+    /// The least load, as a share of the plan.
     pub load_at_least: f64,
 }
 
@@ -46,10 +46,10 @@ impl Goals {
         let is_attached = attached.is_some_and(|span| span <= ATTACHED_WITHIN);
         unless(is_attached, format!("not all workers reconnected within {}", seconds(ATTACHED_WITHIN)));
         unless(*feed_gap <= FEED_GAP_MAX, format!("the live feed was silent for {}", seconds(*feed_gap)));
+        unless(!outcome.has_ended_run, "the run ended, because it lost its workers".to_owned());
         if let Some(load) = &outcome.load {
             let least = if kills_worker { self.load_at_least - MISSING_WITH_WORKER } else { self.load_at_least };
-            let (share, goal) = (100.0 * load.share(), 100.0 * least);
-            unless(load.share() >= least, format!("the load fell to {share:.1} %, goal {goal:.0} %"));
+            load.describe_shortfall(least).into_iter().for_each(|reason| unless(false, reason));
             let lag_us = load.lag_p99_us[1].unwrap_or(0);
             let lag_ms = lag_us as f64 / 1e3;
             unless(lag_us <= LAG_P99_MAX_US, format!("the generator was late: schedule lag p99 {lag_ms:.0} ms"));
@@ -82,8 +82,9 @@ mod tests {
         let bad = DrillOutcome {
             leaderless: Duration::from_millis(2_350),
             attached: None,
+            has_ended_run: true,
             feed_gap: [Duration::from_secs(1), Duration::from_secs(9)],
-            load: Some(Load { during_per_s: 150.0, lag_p99_us: [None, Some(250_000)], ..load }),
+            load: Some(Load { delivered: Some(0.5), lag_p99_us: [None, Some(250_000)], ..load }),
             counted: RequestCounts { lost: 3, doubled: 4, received: None },
             ..good
         };
@@ -93,7 +94,8 @@ mod tests {
                 "no leader for 2.35 s, goal 2.00 s",
                 "not all workers reconnected within 15.00 s",
                 "the live feed was silent for 9.00 s",
-                "the load fell to 50.0 %, goal 98 %",
+                "the run ended, because it lost its workers",
+                "the load fell to 50.0 % of the plan, goal 98 %",
                 "the generator was late: schedule lag p99 250 ms",
                 "3 samples were lost",
                 "4 samples were counted twice",

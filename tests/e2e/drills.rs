@@ -116,6 +116,31 @@ mod extended {
     }
 
     #[test]
+    fn a_killed_worker_is_not_quarantined_and_its_loss_is_unknown() {
+        let target = Target::start(&[]);
+        let options = Options {
+            masters: 1,
+            master: "  drills: { enabled: true }\n  fault_tolerance: { max_retries: 0 }\n".to_owned(),
+            worker: "  drills: { supervised: true }\n".to_owned(),
+            ..Options::default()
+        };
+        let cluster = Cluster::start(&options, &["worker-1", "worker-2"]);
+        let run = Run::start(&cluster, &target, &["-u", "20", "-r", "50"]);
+        await_requests(&target, 200);
+        let drill = |more: &[&str]| {
+            let mut command = cluster.command(&["drill", "kill-worker", "--masters", &cluster.addresses()]);
+            text(&command.args(more).output().expect("the program starts"))
+        };
+        assert!(drill(&["--run", "0000000000000001"]).contains("run 0000000000000001 is not active"));
+        let output = drill(&[]);
+        assert!(output.contains("kill-worker: worker-1; run "), "{output}");
+        let status = raw_http::send(&cluster.url(0), "GET", "/api/v1/cluster", &[], b"").expect("an answer");
+        assert!(!status.text().contains("quarantined"), "{}", status.text());
+        let ended = run.stop(&cluster);
+        assert_eq!(ended.drills()[0].get("lost"), Some(&Value::Null));
+    }
+
+    #[test]
     fn a_cluster_of_its_own_loses_no_sample() {
         let directory = tempfile::tempdir().expect("a temporary folder");
         let mut drill = program();

@@ -898,7 +898,7 @@ export type RunSummary = {
     "worst_second_permille": number | null;
     "schedule_lag_p99_us": number | null;
     "feed_gap_ms": number | null;
-    "lost": number;
+    "lost": number | null;
     "doubled": number;
     "passed": boolean;
   }>;

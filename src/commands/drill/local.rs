@@ -50,9 +50,9 @@ pub(super) async fn drill(
     let cluster = Rc::new(LocalCluster::start(LAYOUT).await?);
     cluster.supervise();
     let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
-    let course =
-        DrillRunner::prepare(Rc::clone(&client), cluster.masters(), turns(command).map(|(_, drill)| drill)).await?;
-    let site = LocalSetup { client, course, target };
+    let drills = turns(command).map(|(_, drill)| drill);
+    let runner = DrillRunner::prepare(Rc::clone(&client), cluster.masters(), drills, None).await?;
+    let site = LocalSetup { client, runner, target };
     print_all(table::head())?;
     for (round, drill) in turns(command) {
         let done = site.drill(drill, round, goals).await;
@@ -64,7 +64,7 @@ pub(super) async fn drill(
 
 struct LocalSetup {
     client: Rc<ClusterClient>,
-    course: DrillRunner,
+    runner: DrillRunner,
     target: Target,
 }
 
@@ -75,7 +75,7 @@ impl LocalSetup {
         let start = StartRun { bundle: Some(Arc::new(bundle)), ..StartRun::default() };
         let run = self.client.start(&start).await?;
         self.await_view(run, |view| view.status == Status::Running && view.total.requests > 0).await?;
-        let mut outcome = self.course.drill(drill, round, Some(run)).await?;
+        let mut outcome = self.runner.drill(drill, round, Some(run)).await?;
         self.client.note_drill(run, &outcome.note(goals.missed_by(&outcome).is_empty())).await?;
         self.client.stop(run).await?;
         let view = self.await_view(run, |view| view.status == Status::Stopped).await?;

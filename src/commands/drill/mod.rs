@@ -70,12 +70,16 @@ async fn on_cluster(
     outcomes: &mut Vec<DrillOutcome>,
 ) -> anyhow::Result<()> {
     let client = Rc::new(ClusterClient::new(masters.clone(), RetryPolicy::default()));
-    let course = DrillRunner::prepare(Rc::clone(&client), masters, turns(command).map(|(_, drill)| drill)).await?;
+    let run = plan::choose_run(&client.status().await?, command.run)?;
+    let drills = turns(command).map(|(_, drill)| drill);
+    let runner = DrillRunner::prepare(Rc::clone(&client), masters, drills, run).await?;
     print_all(table::head())?;
     for (round, drill) in turns(command) {
         let context = || format!("{drill}, round {round}");
-        let run = course.active_run().await.with_context(context)?;
-        let outcome = course.drill(drill, round, run).await.with_context(context)?;
+        if run.is_some() {
+            plan::choose_run(&client.status().await?, run).with_context(context)?;
+        }
+        let outcome = runner.drill(drill, round, run).await.with_context(context)?;
         let note = outcome.note(goals.missed_by(&outcome).is_empty());
         record(outcome, goals, outcomes)?;
         if let Some(run) = run

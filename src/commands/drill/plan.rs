@@ -1,7 +1,8 @@
 //! Decides whom a drill takes away, and which masters must be watched to measure it.
 
-use akrida_api::{ClusterStatus, Drill, FaultKind, MemberStatus};
-use anyhow::Context;
+use akrida_api::{ClusterStatus, Drill, FaultKind, MemberStatus, run_id};
+use akrida_model::ids::RunId;
+use anyhow::{Context, bail};
 
 /// Those whom a drill takes away, one after the other, and how.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,7 +15,7 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub(super) fn new(drill: Drill, status: &ClusterStatus, leader: &str) -> anyhow::Result<Self> {
+    pub(super) fn new(drill: Drill, status: &ClusterStatus, leader: &str, run: Option<RunId>) -> anyhow::Result<Self> {
         let mut followers: Vec<&MemberStatus> = status.members.iter().filter(|member| member.name != leader).collect();
         followers.sort_by(|one, other| (other.priority, &one.name).cmp(&(one.priority, &other.name)));
         let follower =
@@ -26,8 +27,12 @@ impl Plan {
             Drill::PartitionLeader => (vec![leader.to_owned()], Some(FaultKind::CutOff)),
             Drill::KillFollower => (vec![follower()?], Some(FaultKind::Die)),
             Drill::KillWorker => {
-                let mut present = status.workers.iter().filter(|worker| worker.is_present());
-                (vec![present.next().context("there is no worker")?.name.clone()], Some(FaultKind::Die))
+                // Without a run, only an idle worker: any other belongs to a run that was not named.
+                let run = run.map(|run| run.to_string());
+                let worker = status.workers.iter().find(|worker| worker.is_present() && worker.run == run);
+                let missing =
+                    || format!("there is no worker {}", run.as_ref().map_or("without a run", |_| "in the run"));
+                (vec![worker.with_context(missing)?.name.clone()], Some(FaultKind::Die))
             }
             Drill::RollingRestart => {
                 let others = followers.iter().rev().map(|member| member.name.clone());
@@ -41,6 +46,23 @@ impl Plan {
     /// The masters without which the drill cannot be measured.
     pub(super) fn watched(&self) -> &[String] {
         if self.kind == Some(FaultKind::Restart) { &self.nodes } else { std::slice::from_ref(&self.next_leader) }
+    }
+}
+
+/// The run that drills measure: the named one, or the only active one.
+pub(super) fn choose_run(status: &ClusterStatus, named: Option<RunId>) -> anyhow::Result<Option<RunId>> {
+    // A master of 0.1.0 reports only one.
+    let of_first_release = status.run.iter().filter(|run| run.ended_unix_ms.is_none() && status.active_runs.is_empty());
+    let active: Vec<_> = status.active_runs.iter().chain(of_first_release).collect();
+    match (named, &active[..]) {
+        (Some(named), _) if active.iter().any(|run| run_id(&run.id) == Some(named)) => Ok(Some(named)),
+        (Some(named), _) => bail!("run {named} is not active"),
+        (None, []) => Ok(None),
+        (None, [only]) => Ok(run_id(&only.id)),
+        (None, several) => {
+            let runs: Vec<_> = several.iter().map(|run| format!("{} ({})", run.id, run.scenario)).collect();
+            bail!("several runs are active; name one with --run: {}", runs.join(", "))
+        }
     }
 }
 

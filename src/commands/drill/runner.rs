@@ -3,9 +3,11 @@
 use std::rc::Rc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use akrida_api::{ClusterStatus, Drill, Fault, FaultKind, MasterRole, MasterUrl, MemberStatus, WorkerStatus, run_id};
+use akrida_api::{ClusterStatus, Drill, Fault, FaultKind, MasterRole, MasterUrl, MemberStatus, WorkerStatus};
 use akrida_client::{ClusterClient, Detail, RetryPolicy};
 use akrida_model::ids::RunId;
+use akrida_model::stop_reason::StopReason;
+use akrida_os::stdio::print_to_stderr;
 use akrida_results::view::RunView;
 use anyhow::{Context, bail};
 use tokio::time::{Instant, sleep};
@@ -64,46 +66,56 @@ impl DrillRunner {
         client: Rc<ClusterClient>,
         masters: Vec<MasterUrl>,
         drills: impl Iterator<Item = Drill>,
+        run: Option<RunId>,
     ) -> anyhow::Result<Self> {
         let status = await_whole(&client).await?;
         let roster = Roster::identify(&client, &masters, &status).await?;
-        let course = Self { client, orders: ClusterClient::new(masters.clone(), ONCE), masters, roster };
+        let runner = Self { client, orders: ClusterClient::new(masters.clone(), ONCE), masters, roster };
         let mut leader = status.name.clone();
         let mut checked = Vec::new();
         for drill in drills {
             let context = || format!("no drill was run, because {drill} is not possible");
-            let plan = Plan::new(drill, &status, &leader).with_context(context)?;
+            let plan = Plan::new(drill, &status, &leader, run).with_context(context)?;
             leader.clone_from(&plan.next_leader);
             if !checked.contains(&plan) {
-                course.check(&plan).await.with_context(context)?;
+                runner.check(&plan).await.with_context(context)?;
                 checked.push(plan);
             }
         }
-        if let Err(error) = course.roster.require(status.members.iter().map(|member| &member.name)) {
+        if let Err(error) = runner.roster.require(status.members.iter().map(|member| &member.name)) {
             tracing::warn!("a drill fails if a master that it cannot observe becomes leader; {error}");
         }
-        Ok(course)
-    }
-
-    /// The run that goes on.
-    pub(super) async fn active_run(&self) -> anyhow::Result<Option<RunId>> {
-        let run = self.client.status().await?.run.filter(|run| run.ended_unix_ms.is_none());
-        Ok(run.and_then(|run| run_id(&run.id)))
+        Ok(runner)
     }
 
     /// Does a drill and measures it; `run` is what goes on meanwhile.
     pub(super) async fn drill(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<DrillOutcome> {
         let status = await_whole(&self.client).await?;
-        let leader = status.leader.as_ref().map(|leader| leader.name.clone()).context("nobody leads")?;
-        let plan = Plan::new(drill, &status, &leader)?;
+        let leader = status.leader.as_ref().map(|leader| leader.name.clone()).context("there is no leader")?;
+        let plan = Plan::new(drill, &status, &leader, run)?;
         self.check(&plan).await?;
+        let measured =
+            run.map_or_else(|| "no run is active, so no load is measured".to_owned(), |run| format!("run {run}"));
+        print_to_stderr(&format!("{drill}: {}; {measured}\n", plan.nodes.join(", ")));
+        if drill != Drill::KillWorker {
+            return self.measure(drill, round, run, &plan).await;
+        }
+        // Before, so that this loss does not put it in quarantine; and after, so that it counts towards none.
+        self.client.readmit(&plan.nodes[0]).await?;
+        let outcome = self.measure(drill, round, run, &plan).await;
+        let readmitted = self.client.readmit(&plan.nodes[0]).await;
+        outcome.and_then(|outcome| Ok(readmitted.map(|()| outcome)?))
+    }
+
+    async fn measure(&self, drill: Drill, round: u32, run: Option<RunId>, plan: &Plan) -> anyhow::Result<DrillOutcome> {
+        let status = await_whole(&self.client).await?;
         let leader_probe = LeaderProbe::start(&self.masters);
         let listener = Listener::start(&self.masters, self.roster.place_of(&plan.nodes[0]).unwrap_or(0), run.is_some());
         let start = self.view(run).await?;
         let control = Instant::now();
         sleep(CONTROL).await;
         let begin = self.view(run).await?;
-        let began = self.execute(&plan, &leader_probe).await?;
+        let began = self.execute(plan, &leader_probe).await?;
         let since = began.first;
         sleep((since + WINDOW).saturating_duration_since(Instant::now())).await;
         let mut workers = Workers::from_status(&status);
@@ -122,13 +134,16 @@ impl DrillRunner {
             (Some(start), Some(begin), Some(end)) => Load::from_views([start, begin, end]),
             _ => None,
         };
+        let has_ended_run = end.as_ref().is_some_and(|end| end.run.stop_reason == Some(StopReason::WorkerLost));
         let audit = end.map(|end| end.incidents.audit).unwrap_or_default();
         Ok(DrillOutcome {
             drill,
             round,
             node: if let [node] = &plan.nodes[..] { node.clone() } else { "all masters".to_owned() },
             began_unix_ms: began.first_unix_ms,
-            leaders: [leader, leader_probe.leader().unwrap_or_default()],
+            run,
+            has_ended_run,
+            leaders: [status.name.clone(), leader_probe.leader().unwrap_or_default()],
             leaderless: leader_probe.leaderless_since(since),
             attached: attached(),
             load,

@@ -21,7 +21,7 @@ const COLUMNS: Column<DrillDone>[] = [
   { key: "worst", title: "Worst second", show: (row) => share(row.worst_second_permille) },
   { key: "lag", title: "Lag p99 (ms)", show: (row) => ms(row.schedule_lag_p99_us) },
   { key: "feed", title: "Feed gap", show: (row) => seconds(row.feed_gap_ms) },
-  { key: "lost", title: "Lost", show: (row) => count(row.lost) },
+  { key: "lost", title: "Lost", show: (row) => (row.lost === null ? "unknown" : count(row.lost)) },
   { key: "doubled", title: "Double-counted", show: (row) => count(row.doubled) },
   {
     key: "passed",

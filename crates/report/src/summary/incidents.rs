@@ -141,7 +141,7 @@ pub(super) struct Drill {
     leaderless_ms: u64,
     /// When all workers were attached to the leader again; null if they never were.
     workers_attached_ms: Option<u64>,
-    /// The load from then on, in thousandths of that before; null if there was none.
+    /// The load from then on, in thousandths of the plan, or else of the request rate before; null if there was none.
     load_permille: Option<u32>,
     /// The second with the fewest requests from then on, in thousandths of the load before; null if there was none.
     worst_second_permille: Option<u32>,
@@ -149,8 +149,8 @@ pub(super) struct Drill {
     schedule_lag_p99_us: Option<u64>,
     /// The longest gap in the live feed for a web UI on the affected master; null if no client was listening.
     feed_gap_ms: Option<u64>,
-    /// Requests that workers had sent and that are not in the result.
-    lost: u64,
+    /// Requests that workers had sent and that are not in the result; null after a worker was killed, whose count is lost too.
+    lost: Option<u64>,
     /// Requests that are in the result more often than they were sent.
     doubled: u64,
     passed: bool,
@@ -168,7 +168,7 @@ impl Drill {
             worst_second_permille: drill.worst_second_permille,
             schedule_lag_p99_us: drill.lag_p99_us,
             feed_gap_ms: drill.feed_gap_ms,
-            lost: drill.lost,
+            lost: crate::drill_text::find_lost(drill),
             doubled: drill.doubled,
             passed: drill.passed,
         }
