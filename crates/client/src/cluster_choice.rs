@@ -2,42 +2,52 @@
 
 use std::collections::BTreeMap;
 
+/// What a master reports of its cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Membership {
+    pub(super) cluster_id: String,
+    pub(super) members: usize,
+}
+
 /// The masters that have reported their cluster, by its id.
 #[derive(Debug)]
-pub(super) struct Clusters<'a> {
-    addresses: BTreeMap<&'a str, Vec<&'a str>>,
+pub(super) struct Clusters {
+    /// With the size of the cluster.
+    addresses: BTreeMap<String, (Vec<String>, usize)>,
     /// All masters of the client, also those that have not answered.
     given: usize,
 }
 
-impl<'a> Clusters<'a> {
-    /// From the address of each master, and its cluster if that is known.
-    pub(super) fn new(masters: impl IntoIterator<Item = (&'a str, Option<&'a str>)>) -> Self {
-        let mut clusters = Self { addresses: BTreeMap::new(), given: 0 };
-        for (address, cluster) in masters {
-            clusters.given += 1;
-            cluster.into_iter().for_each(|cluster| clusters.addresses.entry(cluster).or_default().push(address));
+impl Clusters {
+    pub(super) fn new(addresses: impl IntoIterator<Item = String>, memberships: &[Option<Membership>]) -> Self {
+        let mut clusters = Self { addresses: BTreeMap::new(), given: memberships.len() };
+        for (address, membership) in addresses.into_iter().zip(memberships) {
+            let Some(Membership { cluster_id, members }) = membership else { continue };
+            let (addresses, size) = clusters.addresses.entry(cluster_id.clone()).or_default();
+            addresses.push(address);
+            *size = (*size).max(*members);
         }
         clusters
     }
 
-    /// The cluster of more than half of the masters.
-    pub(super) fn find_majority(&self) -> Option<&'a str> {
-        self.addresses.iter().find(|(_, addresses)| 2 * addresses.len() > self.given).map(|(cluster, _)| *cluster)
+    /// Whether more than half of the given masters are of one cluster, so that no further answer changes the choice.
+    pub(super) fn is_decided(&self) -> bool {
+        self.addresses.values().any(|(addresses, _)| 2 * addresses.len() > self.given)
     }
 
-    /// The only cluster, or that of the majority; `None` if there is neither.
-    pub(super) fn choose(&self) -> Option<&'a str> {
-        if self.are_several() { self.find_majority() } else { self.addresses.keys().next().copied() }
+    /// The only cluster, or that of most answers. Those must also be a majority of the given masters or of that cluster:
+    /// a few masters of a lost cluster must not win while those of the current one are down.
+    pub(super) fn choose(&self) -> Option<&str> {
+        let answers: usize = self.addresses.values().map(|(addresses, _)| addresses.len()).sum();
+        let is_chosen = |count: usize, size: usize| count == answers || 2 * count > answers.max(size.min(self.given));
+        self.addresses.iter().find(|(_, (addresses, size))| is_chosen(addresses.len(), *size)).map(|(id, _)| &**id)
     }
 
-    pub(super) fn are_several(&self) -> bool {
-        self.addresses.len() > 1
-    }
-
-    pub(super) fn describe(&self) -> String {
-        let each = self.addresses.iter().map(|(cluster, addresses)| format!("{cluster}: {}", addresses.join(", ")));
-        format!("the masters belong to {} clusters ({})", self.addresses.len(), Vec::from_iter(each).join("; "))
+    /// Which is which, if there are several.
+    pub(super) fn describe_conflict(&self) -> Option<String> {
+        let each = self.addresses.iter().map(|(id, (addresses, _))| format!("{id}: {}", addresses.join(", ")));
+        let each = Vec::from_iter(each);
+        (each.len() > 1).then(|| format!("the masters belong to {} clusters ({})", each.len(), each.join("; ")))
     }
 }
 
@@ -45,24 +55,25 @@ impl<'a> Clusters<'a> {
 mod tests {
     use super::*;
 
-    fn clusters<'a>(ids: &[Option<&'a str>]) -> Clusters<'a> {
-        Clusters::new(["m1", "m2", "m3", "m4", "m5"].into_iter().zip(ids.iter().copied()))
+    /// An empty id stands for a master that does not answer.
+    fn clusters(ids: &[&str], members: usize) -> Clusters {
+        let membership = |id: &&str| (!id.is_empty()).then(|| Membership { cluster_id: (*id).to_owned(), members });
+        Clusters::new((1..).map(|number| format!("m{number}")), &Vec::from_iter(ids.iter().map(membership)))
     }
 
     #[test]
     fn the_only_cluster_or_that_of_most_masters_is_chosen() {
-        let (old, new) = (Some("old"), Some("new"));
-        assert_eq!(clusters(&[None, old, None]).choose(), old, "the last master of a cluster");
-        assert_eq!(clusters(&[old, new, new]).choose(), new);
-        assert_eq!(clusters(&[None, None, None]).choose(), None);
+        assert_eq!(clusters(&["", "old", ""], 3).choose(), Some("old"), "the last master of a cluster");
+        assert_eq!(clusters(&["old", "new", "new"], 5).choose(), Some("new"));
+        assert_eq!(clusters(&["old", "new", "new", ""], 3).choose(), Some("new"), "one address is outdated");
+        assert_eq!(clusters(&["", "", ""], 3).choose(), None);
     }
 
     #[test]
-    fn masters_that_do_not_answer_count_against_a_majority() {
-        let (old, new) = (Some("old"), Some("new"));
-        assert_eq!(clusters(&[old, new, None]).choose(), None);
-        let unclear = clusters(&[old, new, new, None, None]);
+    fn a_minority_of_a_cluster_does_not_win() {
+        assert_eq!(clusters(&["old", "new", ""], 1).choose(), None);
+        let unclear = clusters(&["old", "old", "new", "", ""], 5);
         assert_eq!(unclear.choose(), None);
-        assert_eq!(unclear.describe(), "the masters belong to 2 clusters (new: m2, m3; old: m1)");
+        assert_eq!(unclear.describe_conflict().unwrap(), "the masters belong to 2 clusters (new: m3; old: m1, m2)");
     }
 }

@@ -309,7 +309,7 @@ impl ClusterClient {
     /// # Errors
     /// When no master answers.
     pub async fn snapshot(&self) -> Result<Bytes, ClientError> {
-        self.masters.choose_cluster().await?;
+        self.masters.choose_cluster(false).await?;
         let digests = self.masters.send_to_each(&get(paths::CLUSTER_DIGEST)).await;
         let applied = |answer: &Result<Answer, ApiError>| {
             answer.as_ref().ok().and_then(|answer| parsed::<StateDigest>(answer).ok()).map(|digest| digest.applied)

@@ -13,7 +13,7 @@ use futures_util::stream::FuturesUnordered;
 use serde_json::Value;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use crate::cluster_choice::Clusters;
+use crate::cluster_choice::{Clusters, Membership};
 use crate::cluster_client::get;
 use crate::error::ClientError;
 use crate::fault::Fault;
@@ -54,10 +54,10 @@ pub(super) struct Masters {
     /// Whether any has ever answered.
     answered: Cell<bool>,
     /// The cluster that each has reported. It is forgotten when the master fails: it may return with other data.
-    cluster_ids: RefCell<Vec<Option<String>>>,
+    memberships: RefCell<Vec<Option<Membership>>>,
     /// The cluster that this client uses.
     chosen_id: RefCell<Option<String>>,
-    /// Whether that cluster has answered a request. From then on the choice stands.
+    /// Whether that cluster has answered a request. From then on the choice stands while it has a master.
     is_choice_final: Cell<bool>,
     has_warned: Cell<bool>,
     retry_policy: RetryPolicy,
@@ -77,7 +77,7 @@ impl Masters {
     pub(super) fn new(all: Vec<MasterUrl>, retry_policy: RetryPolicy) -> Self {
         let http = http_client(all.iter().find_map(MasterUrl::trust), None, None);
         Self {
-            cluster_ids: RefCell::new(vec![None; all.len()]),
+            memberships: RefCell::new(vec![None; all.len()]),
             all,
             preferred: Cell::new(0),
             answered: Cell::new(false),
@@ -96,7 +96,8 @@ impl Masters {
         let key = (request.method != Method::GET).then(|| format!("{:032x}", fastrand::u128(..)));
         let mut rounds = 0;
         loop {
-            self.choose_cluster().await?;
+            // A client that follows a run goes on with the cluster that was restored from its own.
+            self.choose_cluster(rounds > 0 && request.method == Method::GET).await?;
             let mut last = Fault::passing("there are no masters");
             let mut may_pass = self.answered.get();
             for (place, _) in self.in_turn() {
@@ -133,45 +134,41 @@ impl Masters {
         }
     }
 
-    /// Asks all masters for their cluster, and chooses one. A single address needs no choice.
-    pub(super) async fn choose_cluster(&self) -> Result<(), ClientError> {
-        if self.all.len() < 2 || self.is_choice_final.get() {
+    /// Asks all masters for their cluster, and chooses one. A single address needs no choice. With `may_replace`, a final
+    /// choice is made again if no master of that cluster answers.
+    pub(super) async fn choose_cluster(&self, may_replace: bool) -> Result<(), ClientError> {
+        if self.all.len() < 2 || (self.is_choice_final.get() && !may_replace) {
             return Ok(());
         }
-        let addresses: Vec<_> = self.addresses().collect();
-        let with_clusters = |decide: &dyn Fn(Clusters<'_>) -> Option<String>| {
-            let ids = self.cluster_ids.borrow();
-            decide(Clusters::new(addresses.iter().map(String::as_str).zip(ids.iter().map(Option::as_deref))))
-        };
+        let find_clusters = || Clusters::new(self.addresses(), &self.memberships.borrow());
         let mut asking: FuturesUnordered<_> = (0..self.all.len()).map(|place| self.identify(place)).collect();
         let mut deadline = Instant::now() + limits::CLIENT_ANSWER_WAIT;
         while let Ok(Some(_)) = timeout_at(deadline, asking.next()).await {
             // A master that hangs must not delay every command.
-            if with_clusters(&|clusters| clusters.find_majority().map(str::to_owned)).is_some() {
+            if find_clusters().is_decided() {
                 deadline = deadline.min(Instant::now() + limits::CLIENT_CLUSTER_ID_WAIT);
             }
         }
-        let chosen_id = with_clusters(&|clusters| clusters.choose().map(str::to_owned));
-        match (with_clusters(&|clusters| clusters.are_several().then(|| clusters.describe())), &chosen_id) {
-            (Some(several), None) => return Err(ClientError::SeveralClusters(several)),
-            (Some(several), Some(id)) if !self.has_warned.replace(true) => tracing::warn!("{several}; using {id}"),
+        let clusters = find_clusters();
+        let is_gone = (0..self.all.len()).all(|place| self.is_of_chosen(place) != Some(true));
+        if self.is_choice_final.get() && !(may_replace && is_gone && clusters.choose().is_some()) {
+            return Ok(());
+        }
+        match (clusters.describe_conflict(), clusters.choose()) {
+            (Some(conflict), None) => return Err(ClientError::SeveralClusters(conflict)),
+            (Some(conflict), Some(id)) if !self.has_warned.replace(true) => tracing::warn!("{conflict}; using {id}"),
             _ => {}
         }
-        // A request beside this one may have made the choice meanwhile.
-        if !self.is_choice_final.get() {
-            let ids = self.cluster_ids.borrow();
-            self.in_turn()
-                .find(|(place, _)| ids[*place] == chosen_id)
-                .into_iter()
-                .for_each(|(place, _)| self.prefer(place));
-            self.chosen_id.replace(chosen_id);
+        self.chosen_id.replace(clusters.choose().map(str::to_owned));
+        if let Some((place, _)) = self.in_turn().find(|(place, _)| self.is_of_chosen(*place) == Some(true)) {
+            self.prefer(place);
         }
         Ok(())
     }
 
     /// Records the cluster of a master, unless it is known. One that waits to join a cluster has none.
     async fn identify(&self, place: usize) -> Result<(), Fault> {
-        if self.cluster_ids.borrow()[place].is_some() {
+        if self.memberships.borrow()[place].is_some() {
             return Ok(());
         }
         let master = &self.all[place];
@@ -180,15 +177,20 @@ impl Masters {
             MasterResponse::Refused(error) => return Err(Fault::passing(format!("{master}: {error}"))),
             MasterResponse::MayPass(fault) => return Err(fault),
         };
+        let members = status["members"].as_array().map_or(0, Vec::len);
         let id = status["cluster_id"].as_str().filter(|id| !id.is_empty());
-        self.cluster_ids.borrow_mut()[place] = id.map(str::to_owned);
+        self.memberships.borrow_mut()[place] = id.map(|id| Membership { cluster_id: id.to_owned(), members });
         Ok(())
+    }
+
+    /// `None` while the master's cluster is not known, or none is chosen.
+    fn is_of_chosen(&self, place: usize) -> Option<bool> {
+        Some(self.memberships.borrow()[place].as_ref()?.cluster_id == *self.chosen_id.borrow().as_ref()?)
     }
 
     /// Whether a master is known to belong to another cluster than the chosen one.
     pub(super) fn is_foreign(&self, place: usize) -> bool {
-        let (ids, chosen_id) = (self.cluster_ids.borrow(), self.chosen_id.borrow());
-        ids[place].is_some() && chosen_id.is_some() && ids[place] != *chosen_id
+        self.is_of_chosen(place) == Some(false)
     }
 
     /// Makes a request of a master, if it belongs to the chosen cluster.
@@ -203,7 +205,7 @@ impl Masters {
             self.ask_one(master, request, key).await
         };
         if matches!(response, MasterResponse::MayPass(_)) {
-            self.cluster_ids.borrow_mut()[place] = None;
+            self.memberships.borrow_mut()[place] = None;
         }
         response
     }
