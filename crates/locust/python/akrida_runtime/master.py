@@ -29,6 +29,8 @@ RAMP_SLACK_S = 2.0
 WORKER_WAIT_S = 10.0
 # As in Locust, in addition to the stop timeout.
 STOP_WAIT_S = 60.0
+# How long a reset waits for the workers. Those behind a bridge never confirm it.
+RESET_WAIT_S = 1.0
 POLL_S = 0.02
 # Locust's interval between two calls of a load shape.
 TICK_S = 1.0
@@ -116,6 +118,14 @@ class MasterController(Controller):
         if not self.server.is_listener() or node_id not in self.server.positions:
             self.has_unreported_errors = True
             self.warn(f"the master-side code has logged an exception: {msg}")
+
+    def on_reset(self) -> None:
+        """Returns once the workers have followed, so that requests which the code causes next are not reset too."""
+        self.server.reset_clients.clear()
+        super().on_reset()
+        is_running = self.is_launched.is_set() and self.stopper is None
+        if is_running and not self.is_resetting and gevent.getcurrent().parent is not None:
+            wait_until(lambda: self.server.reset_clients.issuperset(self.server.positions), RESET_WAIT_S)
 
     def receive(self, position: int, body: bytes) -> None:
         self.server.receive(position, body)

@@ -16,6 +16,8 @@ WARNING = "akrida_warning"
 # `samples.rs` describes this one.
 SAMPLES = "akrida_samples"
 RESET_SAMPLES = "akrida_reset_samples"
+# Not a message: a key in the last report before a reset.
+BEFORE_RESET = "akrida_before_reset"
 
 # `limits::RELAYED_MESSAGE_BYTES_MAX` in Rust is the same.
 MESSAGE_BYTES_MAX = 8 * 1024 * 1024

@@ -44,6 +44,8 @@ class Server:
         self.names: dict[int, str] = {}
         self.ready_positions: set[int] = set()
         self.stopped_clients: set[str] = set()
+        # Those that have reported what belongs before the last reset.
+        self.reset_clients: set[str] = set()
         # What workers that join later must get, too.
         self.sticky: dict[str, Any] = {}
         # Whether the code has stopped the users in a run that goes on.
@@ -88,6 +90,9 @@ class Server:
     # From workers.
 
     def receive(self, position: int, body: bytes) -> None:
+        # Here, and not in the listener: a message handler may be the one that waits for it.
+        if messages.BEFORE_RESET.encode() in body:
+            self.reset_clients.add(Message.unserialize(body).node_id)
         self.inbox.put((position, body))
 
     def keep_only(self, names: dict[int, str]) -> None:

@@ -132,6 +132,13 @@ class Worker:
             keep_last(SECONDS_KEPT, entry.num_reqs_per_sec)
             keep_last(SECONDS_KEPT, entry.num_fail_per_sec)
 
+    def report_before_reset(self) -> None:
+        """The bridge and the master side wait for this report."""
+        data: dict[str, Any] = {}
+        self.runner.environment.events.report_to_master.fire(client_id=self.runner.client_id, data=data)
+        self.notify("stats", {**data, messages.BEFORE_RESET: True})
+        self.recorder.sampler.reset()
+
     # The transport.
 
     def send(self, send: Callable[[Any, Any], None], client: Any, message: Any) -> None:
@@ -160,9 +167,7 @@ class Worker:
                 self.stopper = self.stopper or gevent.spawn(self.end_run)
             elif kind == messages.RESET_SAMPLES:
                 if not is_early:
-                    # The bridge waits for what belongs before the reset.
-                    self.runner._send_stats()
-                    self.recorder.sampler.reset()
+                    self.report_before_reset()
             elif kind == messages.MASTER_STOPPED:
                 self.has_master_stopped.set()
             elif kind in STOCK_KINDS or (self.runner and kind in self.runner.custom_messages):
