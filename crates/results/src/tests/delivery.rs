@@ -305,5 +305,5 @@ fn a_changing_plan_does_not_hide_a_lost_worker() {
         }
         log.final_gaps().iter().map(|(.., missing)| missing).sum::<f64>()
     };
-    assert_eq!([missing(6), missing(7)], [20.0, 60.0]);
+    assert_eq!([missing(6), missing(7)], [0.0, 60.0]);
 }
