@@ -95,6 +95,17 @@ tests:
             exp_annotations:
               summary: "No leader"
               description: "Nothing can be started or stopped. Load ends when the workers' lease does. See 'akrida doctor'."
+  # A master that leads again continues its counter, which then includes what the other leader has counted.
+  - interval: 15s
+    input_series:
+      - { series: 'locust_requests_total{job="locust-master",instance="m1"}', values: '0+300x3 stale _ 1800 2100' }
+      - { series: 'locust_requests_total{job="locust-master",instance="m2"}', values: '_x4 1200 1500 stale' }
+      - { series: 'locust_worker_requests_total{job="locust-worker",instance="w1"}', values: '0+300x7' }
+    promql_expr_test:
+      - expr: round(job:locust_requests:rate1m)
+        eval_time: 105s
+        exp_samples:
+          - { labels: '{job="locust-master"}', value: 20 }
   # What is recorded of each of two clusters is its own.
   - interval: 15s
     input_series:

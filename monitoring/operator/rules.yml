@@ -189,7 +189,9 @@ spec:
     - name: locust_recording
       rules:
         - record: job:locust_requests:rate1m
-          expr: sum by (namespace, job) (rate(locust_requests_total{job="locust-master"}[1m]))
+          expr: >-
+            label_replace(sum by (namespace) (rate(locust_worker_requests_total{job="locust-worker"}[1m])), "job", "locust-master", "", "")
+            or sum by (namespace, job) (rate(locust_requests_total{job="locust-master"}[1m]))
         - record: job:locust_failures:ratio_rate1m
           expr: >-
             sum by (namespace, job) (rate(locust_requests_total{job="locust-master", result="failed"}[1m]))
