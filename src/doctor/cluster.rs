@@ -235,9 +235,13 @@ mod tests {
                 .map(|(status, ahead_ms)| (ClusterStatus { cluster_id: cluster.to_owned(), term, ..status }, ahead_ms));
             MasterReport { said, ..heard }
         };
-        let ours = [of("1", 3, heard("m0", true, 3, 0)), of("1", 3, heard("m1", false, 3, 0))];
-        assert!(check(&ours).iter().all(|finding| finding.verdict == Verdict::Ok || finding.check == "masters"));
-        let [leader, follower] = ours;
+        let ours = [
+            of("1", 3, heard("m0", true, 3, 0)),
+            of("1", 3, heard("m1", false, 3, 0)),
+            of("1", 3, heard("m2", false, 3, 0)),
+        ];
+        assert!(check(&ours).iter().all(|finding| finding.verdict == Verdict::Ok));
+        let [leader, follower, _] = ours;
         let findings = check(&[leader, follower, of("2", 9, heard("m2", true, 1, 0))]);
         assert_eq!(verdict(&findings, "cluster"), Verdict::Fail, "{findings:?}");
         assert_eq!(verdict(&findings, "quorum"), Verdict::Ok, "that of most masters: {findings:?}");
