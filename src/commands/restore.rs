@@ -11,7 +11,7 @@ use akrida_os::stdio::print_to_stderr;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_replica::stored::Stored;
 use akrida_state::ClusterState;
-use akrida_storage::restore::Anew;
+use akrida_storage::restore::NewCluster;
 use akrida_storage::store::{LogStore, RedbStore, backup, backup_chunks};
 use akrida_transport::chunks::store::ChunkStore;
 use anyhow::{Context, anyhow, bail};
@@ -25,14 +25,14 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
     let (snapshot, origin) = backup::read(&arguments.file)?;
     let mut state = ClusterState::from_bytes(&snapshot.data)
         .with_context(|| format!("backup {} cannot be used", arguments.file.display()))?;
-    let anew = Anew::draw(&config.node.name);
-    state.restart_with_founder(member_of(&config.node, anew.founder.id), now_unix_ms());
-    let stored = Stored::from_restored_state(&anew.founder, snapshot.index, snapshot.term, &state.to_bytes());
+    let new_cluster = NewCluster::draw(&config.node.name);
+    state.restart_with_founder(member_of(&config.node, new_cluster.founder.id), now_unix_ms());
+    let stored = Stored::from_restored_state(&new_cluster.founder, snapshot.index, snapshot.term, &state.to_bytes());
     let mut store = RedbStore::open(&config.data_dir)?;
     // The files go first: the directory counts as empty until its log is written.
     let is_empty = store.identity().is_none_or(|identity| identity.cluster_id.is_none());
     let restored = if is_empty { restore_files(&arguments.file, &state, &config.data_dir)? } else { BTreeSet::new() };
-    anew.write(&mut store, &stored).with_context(|| config.data_dir.display().to_string())?;
+    new_cluster.write(&mut store, &stored).with_context(|| config.data_dir.display().to_string())?;
     print_to_stderr(&format!(
         "{} holds the state that {} of cluster {} had at entry {}, with {} runs\n",
         config.data_dir.display(),
@@ -49,7 +49,7 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
             print_to_stderr(&format!("warning: scenario {}: {reason}\n", name.as_ref().unwrap_or(&bundle.name)));
         }
     }
-    print_to_stderr(&next_steps(&config, &anew));
+    print_to_stderr(&next_steps(&config, &new_cluster));
     Ok(())
 }
 
@@ -74,8 +74,9 @@ fn restore_files(file: &Path, state: &ClusterState, data_dir: &Path) -> anyhow::
     Ok(&expected - &missing)
 }
 
-fn next_steps(config: &MasterConfig, anew: &Anew) -> String {
-    let mut text = format!("It is cluster {} now, of {} alone. Start that master.\n", anew.cluster, config.node.name);
+fn next_steps(config: &MasterConfig, new_cluster: &NewCluster) -> String {
+    let mut text =
+        format!("It is cluster {} now, of {} alone. Start that master.\n", new_cluster.cluster, config.node.name);
     for other in config.nodes.iter().filter(|node| node.name != config.node.name) {
         text += &format!(
             "Then start {0} with an empty data directory, and run 'akrida cluster replace {0}'.\n",

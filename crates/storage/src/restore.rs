@@ -26,14 +26,14 @@ pub enum RestoreError {
 
 /// The new identities of a restored cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Anew {
+pub struct NewCluster {
     /// The new cluster.
     pub cluster: ClusterId,
     /// Its first master.
     pub founder: NamedMember,
 }
 
-impl Anew {
+impl NewCluster {
     /// Draws new identities: nothing that still runs of the lost cluster is taken for a part of this one.
     #[must_use]
     pub fn draw(name: &str) -> Self {

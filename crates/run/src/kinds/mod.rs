@@ -30,7 +30,7 @@ pub fn for_file(file: &Path) -> &'static dyn FileKind {
     }
 }
 
-/// Like [`for_file`], but for a worker, which may be configured to run the files that it is sent.
+/// The variant of [`for_file`] for a worker, which may be configured to run the files that it is sent.
 #[must_use]
 pub fn for_worker(file: &Path) -> &'static dyn FileKind {
     if akrida_locustfile::is_sent(file) { &LocustfileKind } else { for_file(file) }
