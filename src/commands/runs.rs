@@ -66,7 +66,8 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
                 None => None,
             };
             let trend = client.trend(scenario, run).await?;
-            ensure!(!trend.runs.is_empty(), "no run of {scenario:?} has ended; 'akrida runs list' shows the scenarios");
+            let has_runs = !trend.runs.is_empty() || !trend.evicted.is_empty();
+            ensure!(has_runs, "no run of {scenario:?} has ended; 'akrida runs list' shows the scenarios");
             print_all(if *json {
                 format!("{:#}\n", serde_json::to_value(&trend)?)
             } else {

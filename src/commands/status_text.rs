@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use akrida_api::{ClusterStatus, MasterRole, MemberStatus, WorkerStatus};
+use akrida_api::{ClusterStatus, MasterRole, MemberStatus, RetentionStatus, WorkerStatus};
 use akrida_report::fit::{Fit, Layout};
 
 use super::runs_text;
@@ -27,6 +27,7 @@ pub(super) fn status(status: &ClusterStatus, layout: Layout) -> String {
     }
     let _ =
         writeln!(text, "Log: applied {}, committed {} (as {} knows)", status.applied, status.committed, status.name);
+    text.extend(status.retention.map(describe_retention));
     let _ = writeln!(text, "\nMasters");
     text += &MASTERS_FIT.render_with_headers(
         &["NAME", "ROLE", "ADDRESS", "WEB", "PRIORITY", "BEHIND", "ID"],
@@ -56,6 +57,14 @@ pub(super) fn status(status: &ClusterStatus, layout: Layout) -> String {
         let _ = writeln!(text, "\nWarning: {}", warning.replace(char::is_control, "?"));
     }
     text
+}
+
+fn describe_retention(retention: RetentionStatus) -> String {
+    let RetentionStatus { runs, runs_max, bytes, bytes_max, trend_runs, trend_runs_max } = retention;
+    let [mib, mib_max] = [bytes, bytes_max].map(|bytes| bytes as f64 / f64::from(1 << 20));
+    format!(
+        "History: {runs} of {runs_max} runs, {mib:.1} of {mib_max:.1} MiB; longest trend {trend_runs} of {trend_runs_max} runs\n"
+    )
 }
 
 fn rows_of(members: &[MemberStatus]) -> Vec<Vec<String>> {
@@ -179,6 +188,7 @@ mod tests {
             elections: Vec::new(),
             drills_enabled: false,
             is_standalone: false,
+            retention: None,
             active_runs: Vec::new(),
             queue: Vec::new(),
         });

@@ -1,6 +1,6 @@
 //! Formats the trend of a scenario for people.
 
-use akrida_api::scenarios::{Trend, TrendRun};
+use akrida_api::trend::{Trend, TrendRun};
 use akrida_report::fit::{Fit, Layout};
 use akrida_state::provenance::short_version;
 
@@ -18,13 +18,16 @@ pub(super) fn table(trend: &Trend, layout: Layout) -> String {
         "ID", "STARTED", "VERSION", "USERS", "REQ/S", "FAILED", "P50", "P95", "P99", "MISSED", "VALIDITY", "VERDICT",
         "NOTE", "OWNER",
     ];
-    FIT.render_with_headers(&headers, &trend.runs.iter().map(row).collect::<Vec<_>>(), layout)
+    let (evicted, kept) = (trend.evicted.iter().map(|run| (run, true)), trend.runs.iter().map(|run| (run, false)));
+    let mut runs: Vec<_> = evicted.chain(kept).collect();
+    runs.sort_by_key(|(run, _)| run.listed.started_unix_ms);
+    FIT.render_with_headers(&headers, &runs.into_iter().map(row).collect::<Vec<_>>(), layout)
 }
 
-fn row(run: &TrendRun) -> Vec<String> {
+fn row((run, is_evicted): (&TrendRun, bool)) -> Vec<String> {
     let latency = |us: Option<u64>| us.map_or_else(|| "-".to_owned(), |us| format!("{:.1} ms", us as f64 / 1e3));
     let listed = &run.listed;
-    let notes = listed.is_baseline.then_some("baseline").into_iter().chain(listed.profile.as_deref());
+    let notes = [listed.is_baseline.then_some("baseline"), is_evicted.then_some("evicted"), listed.profile.as_deref()];
     vec![
         listed.id.clone(),
         utc(listed.started_unix_ms),
@@ -38,7 +41,7 @@ fn row(run: &TrendRun) -> Vec<String> {
         listed.thresholds_missed.to_string(),
         listed.validity.clone(),
         verdict(listed).to_owned(),
-        notes.collect::<Vec<_>>().join(", "),
+        notes.into_iter().flatten().collect::<Vec<_>>().join(", "),
         listed.owner.clone().unwrap_or_default(),
     ]
 }

@@ -91,10 +91,8 @@ def hang_up(*connections):
 
 class FirewallHandler(socketserver.BaseRequestHandler):
     def handle(self):
-        greeting = self.request.recv(65536)
-        self.is_worker = WORKER_PREFIX.encode() in greeting
-        if self.is_worker:
-            self.server.workers.append(self.request)
+        self.greeting = greeting = self.request.recv(65536)
+        self.server.handlers.append(self)
         if self.has_fault("close"):
             return
         with socket.create_connection(("127.0.0.1", self.server.server_address[1])) as master:
@@ -104,7 +102,7 @@ class FirewallHandler(socketserver.BaseRequestHandler):
             back.join()
 
     def has_fault(self, fault):
-        return self.is_worker and self.server.fault == fault
+        return self.server.fault == fault and self.server.victim.encode() in self.greeting
 
     def forward(self, source, sink, data=b""):
         with contextlib.suppress(OSError):
@@ -123,11 +121,10 @@ class Firewall(Server):
     HOST = "127.0.0.2"
 
     def __init__(self, port):
-        self.fault, self.workers = None, []
+        self.fault, self.victim, self.handlers = None, WORKER_PREFIX, []
         super().__init__((self.HOST, port), FirewallHandler)
 
-    def block_workers(self, fault):
+    def block_workers(self, fault, victim=WORKER_PREFIX):
         """`close` ends their connections. `drop` passes nothing on, not even the end of a connection."""
-        self.fault = fault
-        if fault == "close":
-            hang_up(*self.workers)
+        self.victim, self.fault = victim, fault
+        hang_up(*(handler.request for handler in self.handlers if handler.has_fault("close")))

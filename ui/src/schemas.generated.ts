@@ -60,6 +60,7 @@ export type ClusterStatus = {
   "name": string;
   "queue"?: Array<QueueEntry>;
   "ready"?: boolean;
+  "retention"?: RetentionStatus | null;
   "role": MasterRole;
   "run"?: RunListed | null;
   "term": number;
@@ -75,6 +76,14 @@ export type DescribeRun = {
 
 export type Done = {
   "done": boolean;
+};
+
+export type DrillCheckpoint = {
+  "checkpoint": string;
+};
+
+export type DrillVerdict = {
+  "reasons": Array<string>;
 };
 
 export type EditRun = {
@@ -109,6 +118,18 @@ export type Identity = {
   "may_sign_out": boolean;
   "name": string;
   "role": "viewer" | "tester" | "operator";
+};
+
+export type JudgeDrill = {
+  "attached_ms"?: number | null;
+  "before_fault": string;
+  "began_unix_ms": number;
+  "control": string;
+  "feed_gap_ms": number;
+  "leaderless_ms": number;
+  "name": string;
+  "node": string;
+  "observed_ms": number;
 };
 
 export type KeepScenario = {
@@ -229,6 +250,15 @@ export type RepeatRun = {
   "strict"?: boolean;
   "user"?: string | null;
   "wait_for_turn_ms"?: number | null;
+};
+
+export type RetentionStatus = {
+  "bytes": number;
+  "bytes_max": number;
+  "runs": number;
+  "runs_max": number;
+  "trend_runs": number;
+  "trend_runs_max": number;
 };
 
 export type RunListed = {
@@ -491,6 +521,7 @@ export type Transfer = {
 
 export type Trend = {
   "baseline"?: string | null;
+  "evicted"?: Array<TrendRun>;
   "runs": Array<TrendRun>;
   "scenario": string;
 };

@@ -17,7 +17,7 @@ export type NamedScenario = Api.ScenarioListed;
 
 export type TrendRun = RunListed & Sent<Omit<Api.TrendRun, keyof RunListed>>;
 
-export type Trend = Omit<Sent<Api.Trend>, "runs"> & { runs: TrendRun[] };
+export type Trend = Omit<Sent<Api.Trend>, "runs" | "evicted"> & { runs: TrendRun[]; evicted?: TrendRun[] };
 
 /** The cluster version that introduced all this, and series by endpoint and worker. */
 const SHARING_VERSION = 5;

@@ -1,5 +1,6 @@
 //! The cluster over HTTP.
 
+use akrida_state::ClusterState;
 use akrida_state::cluster_version::RELEASE_0_2;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -72,6 +73,38 @@ pub struct ClusterStatus {
     /// Whether this process runs the users itself, and accepts no workers.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_standalone: bool,
+    /// How much of the past the cluster keeps. Absent before release 0.4.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retention: Option<RetentionStatus>,
+}
+
+/// The limits of a cluster's history, and their use.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RetentionStatus {
+    /// Runs that are kept with their statistics.
+    pub runs: u64,
+    pub runs_max: u64,
+    /// The size of the past ones, without baselines and the latest.
+    pub bytes: u64,
+    pub bytes_max: u64,
+    /// Runs in the longest trend of a named scenario.
+    pub trend_runs: u64,
+    pub trend_runs_max: u64,
+}
+
+impl RetentionStatus {
+    #[must_use]
+    pub fn from_state(state: &ClusterState) -> Self {
+        let limits = state.retention();
+        Self {
+            runs: state.runs().count() as u64,
+            runs_max: limits.runs.into(),
+            bytes: state.history_bytes(),
+            bytes_max: limits.bytes,
+            trend_runs: state.trends().longest() as u64,
+            trend_runs_max: limits.trend_runs.into(),
+        }
+    }
 }
 
 impl ClusterStatus {

@@ -23,6 +23,7 @@ pub mod scenarios;
 pub mod schedules;
 pub mod series;
 mod start_run;
+pub mod trend;
 mod worker_policy;
 
 pub use access::{
@@ -31,7 +32,7 @@ pub use access::{
 pub use class_config::ClassConfig;
 pub use cluster::{
     AddMember, ClusterStatus, ElectionStatus, LeaderAddress, MasterRole, MemberStatus, NamedMember, NamedWorker,
-    StateDigest, Transfer, WorkerStatus,
+    RetentionStatus, StateDigest, Transfer, WorkerStatus,
 };
 pub use drills::{Drill, Fault, FaultBegins, FaultKind};
 pub use error::ApiError;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_model::document::Format;
 use akrida_model::ids::RunId;
-use akrida_results::view::trend::TrendPoint;
 use akrida_state::library::{NamedScenario, SavedScenario};
 use akrida_state::provenance::Source;
 use serde::{Deserialize, Serialize};
@@ -14,7 +13,7 @@ use utoipa::ToSchema;
 
 use crate::limits::SCENARIO_NAME_CHARS_MAX;
 use crate::openapi::of_core;
-use crate::{RunListed, RunParams, StartRun};
+use crate::{RunParams, StartRun};
 
 /// Stands for the baseline where a run is compared with another.
 pub const BASELINE: &str = "baseline";
@@ -181,67 +180,6 @@ pub struct ScenarioDetails {
     /// As `/api/v1/scenario` describes the masters' scenario; `load` is the saved one.
     #[schema(schema_with = of_core::anything)]
     pub outline: Value,
-}
-
-/// The ended runs of one scenario.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct Trend {
-    /// The name of the scenario or its file.
-    pub scenario: String,
-    /// The id of its baseline.
-    pub baseline: Option<String>,
-    /// Its runs, the oldest first.
-    pub runs: Vec<TrendRun>,
-}
-
-/// A run in a trend.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct TrendRun {
-    /// As in the list of runs.
-    #[serde(flatten)]
-    #[schema(inline)]
-    pub listed: RunListed,
-    /// The peak number of users in its plan.
-    pub users_max: u64,
-    /// The length of its statistics, in seconds.
-    pub elapsed_s: f64,
-    /// Requests per second.
-    pub rps: f64,
-    /// Failures per request.
-    pub fail_ratio: f64,
-    /// The median of all requests, in microseconds; `None` without requests.
-    pub p50_us: Option<u64>,
-    /// The 95th percentile of all latencies, in microseconds.
-    pub p95_us: Option<u64>,
-    /// The 99th percentile of all latencies, in microseconds.
-    pub p99_us: Option<u64>,
-}
-
-impl Trend {
-    /// The trend of these runs, the oldest first.
-    #[must_use]
-    pub fn new(scenario: String, points: impl Iterator<Item = TrendPoint>) -> Self {
-        let runs: Vec<_> = points.map(|point| TrendRun::from_point(&point)).collect();
-        let baseline = runs.iter().find(|run| run.listed.is_baseline).map(|run| run.listed.id.clone());
-        Self { scenario, baseline, runs }
-    }
-}
-
-impl TrendRun {
-    fn from_point(TrendPoint { line, elapsed_s, percentiles_us }: &TrendPoint) -> Self {
-        let ratio = |count: u64, whole: f64| if whole > 0.0 { count as f64 / whole } else { 0.0 };
-        let [p50_us, p95_us, p99_us] = *percentiles_us;
-        Self {
-            listed: RunListed::from_line(line),
-            users_max: line.run.users_max,
-            elapsed_s: *elapsed_s,
-            rps: ratio(line.requests, *elapsed_s),
-            fail_ratio: ratio(line.failures, line.requests as f64),
-            p50_us,
-            p95_us,
-            p99_us,
-        }
-    }
 }
 
 /// The start of a named scenario; `keys` replace those of its saved load.

@@ -1,7 +1,8 @@
 //! Requests about named scenarios, schedules, repeats, trends and baselines.
 
-use akrida_api::scenarios::{BASELINE, RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, Trend};
+use akrida_api::scenarios::{BASELINE, RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName};
 use akrida_api::schedules::{AddSchedule, ScheduleListed, ScheduleName};
+use akrida_api::trend::Trend;
 use akrida_api::{ApiError, Done, MSGPACK, Started, paths};
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;

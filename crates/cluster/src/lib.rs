@@ -24,6 +24,7 @@ pub mod limits;
 pub mod master;
 pub mod master_side;
 pub mod membership;
+pub mod peer_clocks;
 pub mod schedules;
 pub mod wiring;
 pub mod worker;

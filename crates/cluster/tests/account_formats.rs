@@ -9,6 +9,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::load_report::LoadReport;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::observed::Freshness;
 use akrida_model::stats::run::MergedIntervals;
@@ -16,7 +17,8 @@ use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::earlier_names::{EarlierNames, NameCounts};
 use akrida_state::gate::Gate;
-use akrida_state::worker::WorkerProfile;
+use akrida_state::worker::{LossReason, WorkerProfile};
+use akrida_wire::ToWorker;
 
 use crate::fixtures::{first_second, state_after};
 use crate::golden::compare;
@@ -102,6 +104,43 @@ fn they_keep_their_bytes() {
     let stored = ClusterState::from_bytes(&compare("accounts", &samples)[4].1).unwrap();
     assert_eq!(stored, state());
     assert!(stored.run().is_some_and(|run| run.keeps_accounts() && run.has_older_worker()));
+}
+
+pub(crate) fn flush() -> ToWorker {
+    ToWorker::Flush { run: RunId(7), last_seq: Seq(3), heartbeat_ms: 1_000, greeted_us: 9 }
+}
+
+#[test]
+fn what_a_timeout_leaves_keeps_its_bytes() {
+    let incarnation = Incarnation(1);
+    let register = |name: &str| Command::RegisterWorker {
+        worker: WorkerId(name.into()),
+        incarnation,
+        profile: Default::default(),
+    };
+    let report = |name: &str| {
+        let (worker, mut intervals) = (WorkerId(name.into()), MergedIntervals::default());
+        let mut interval = first_second(Measurements::default());
+        interval.load = Some(LoadReport::default());
+        intervals.add(&worker, &interval);
+        let part = DeltaPart { worker, incarnation, first: Seq(1), last: Seq(1), finished: false, exchanges_so_far: 0 };
+        Command::MergeDeltas(Box::new(DeltaBatch { run: RunId(7), parts: vec![part], intervals }))
+    };
+    let lose = Command::LoseWorker { worker: WorkerId("b".into()), incarnation, reason: LossReason::Silence };
+    let launch = Command::LaunchRun { run: RunId(7) };
+    let state = state_after([
+        Command::RaiseVersion(7),
+        register("a"),
+        register("b"),
+        start(),
+        launch,
+        lose,
+        report("a"),
+        report("b"),
+    ]);
+    let samples = compare("timeouts", &[("snapshot".to_owned(), state.to_bytes()), sample_of("flush", &flush())]);
+    assert_eq!(ClusterState::from_bytes(&samples[0].1).unwrap(), state);
+    assert!(state.run().is_some_and(|run| run.losses()[0].late.is_some()) && !flush().is_in_protocol(6));
 }
 
 #[test]

@@ -253,7 +253,7 @@ impl Draw {
     }
 }
 
-/// Fails to compile when there is a message that the draws above and `row_formats` do not have.
+/// Fails to compile when there is a message that the draws above and the other formats do not have.
 fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
     match to {
         ToWorker::Welcome { .. }
@@ -266,6 +266,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | ToWorker::Rows { .. }
         | ToWorker::RowReply { .. }
         | ToWorker::Leave { .. }
+        | ToWorker::Flush { .. }
         | ToWorker::Quit
         | ToWorker::Die
         | ToWorker::IntervalWidth { .. }
@@ -358,7 +359,11 @@ fn understand<T: Clone + Debug + PartialEq + Serialize + DeserializeOwned>(file:
 
 #[test]
 fn messages_of_an_earlier_build_are_understood() {
-    understand("to-worker", &a_draw().messages_to(), &[crate::row_formats::to_worker()]);
+    understand(
+        "to-worker",
+        &a_draw().messages_to(),
+        &[crate::row_formats::to_worker(), crate::account_formats::flush()],
+    );
     understand("from-worker", &a_draw().messages_of(), &[crate::row_formats::from_worker(), FromWorker::NoLeader]);
 }
 

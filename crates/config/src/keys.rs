@@ -25,7 +25,7 @@ sections! {
     SYNCHRONIZATION = "master_cluster.synchronization" ["enabled" "sync_interval" "conflict_resolution"];
     MASTER = "master" [
         "bind" "web" "workers" "load_distribution" "fault_tolerance" "resources" "data_dir" "cluster" "monitoring"
-        "logging" "drills" "webhooks"
+        "logging" "drills" "webhooks" "retention"
     ];
     BIND = "master.bind" ["host" "port"];
     WEB = "master.web" ["host" "port" "base_path" "auth_credentials" "auth_hash" "auth_users" "trusted_proxies" "tls"];
@@ -43,6 +43,7 @@ sections! {
     MONITORING = "master.monitoring" ["metrics_enabled" "metrics_port" "health_check_port"];
     LOGGING = "master.logging" ["level" "format" "file" "max_size" "backup_count"];
     DRILLS = "master.drills" ["enabled" "supervised"];
+    RETENTION = "master.retention" ["max_runs" "max_size" "trend_runs"];
     WEBHOOK = "master.webhooks[]" ["name" "url" "format" "secret" "events" "timeout" "max_attempts" "ca"];
     WORKER = "worker" [
         "master" "identity" "resources" "performance" "data_dir" "monitoring" "logging" "cluster" "drills"

@@ -34,3 +34,9 @@ pub const WEB_HOLD: Duration = Duration::from_secs(5);
 
 /// How long the head of a request to the web port may take to come.
 pub const WEB_HEAD_WAIT: Duration = Duration::from_secs(5);
+
+/// Runs that a cluster may be set to keep, and that a trend may be set to have.
+pub(crate) const RETAINED_RUNS_MAX: u32 = 10_000;
+
+/// Sizes that the history may be given. It is part of every snapshot, and those are limited to 2 GiB.
+pub(crate) const HISTORY_BYTES: std::ops::RangeInclusive<u64> = 1024 * 1024..=512 * 1024 * 1024;

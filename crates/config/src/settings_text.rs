@@ -62,6 +62,12 @@ impl MasterConfig {
                 yaml.plain("enabled", self.drills.is_enabled);
                 yaml.or("supervised", self.drills.is_supervised, "detected by each master");
             });
+            yaml.section("retention", |yaml| {
+                let unset = "as the cluster has it";
+                yaml.or("max_runs", self.retention.runs, unset);
+                yaml.or("max_size", self.retention.bytes.map(bytes_text), unset);
+                yaml.or("trend_runs", self.retention.trend_runs, unset);
+            });
             match &self.webhooks[..] {
                 [] => yaml.comment("webhooks: none"),
                 webhooks => yaml.section("webhooks", |yaml| webhooks.iter().for_each(|webhook| yaml.webhook(webhook))),

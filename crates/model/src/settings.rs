@@ -25,8 +25,11 @@ pub const SEGMENTED: Setting<bool> = crate::script_rules::STORED.setting();
 /// The large files of the bundle are encrypted. Earlier workers would take the ciphertext for data.
 pub const ENCRYPTED_FILES: Setting<bool> = Setting::new("encrypted data files");
 
+/// The capability of sending a run's remaining deltas after a timeout. It has no setting.
+const LATE_DELTAS: &str = "late deltas";
+
 /// What workers of this build can do.
-const SUPPORTED: &[&str] = &[SEED.name, OBSERVE.name, SEGMENTED.name, ENCRYPTED_FILES.name];
+const SUPPORTED: &[&str] = &[SEED.name, OBSERVE.name, SEGMENTED.name, ENCRYPTED_FILES.name, LATE_DELTAS];
 
 /// The name and the type of a setting. Neither changes once it is released.
 #[derive(Debug)]
@@ -79,6 +82,12 @@ impl Capabilities {
     #[must_use]
     pub fn own() -> Self {
         Self(SUPPORTED.iter().copied().map(Arc::from).collect())
+    }
+
+    /// Whether the worker can send a run's remaining deltas after a timeout.
+    #[must_use]
+    pub fn has_late_deltas(&self) -> bool {
+        self.0.contains(LATE_DELTAS)
     }
 }
 

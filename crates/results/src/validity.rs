@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::check::{Check, Status, join};
 
-/// The verdict, from good to bad.
+/// The verdict, from good to bad. Trends store it by its position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Verdict {
     /// Nothing disturbed the measurement.
@@ -16,6 +16,12 @@ pub enum Verdict {
 }
 
 impl Verdict {
+    /// The verdict that `as u8` has made this number of.
+    #[must_use]
+    pub fn from_position(position: u8) -> Self {
+        [Self::Valid, Self::Degraded].get(usize::from(position)).copied().unwrap_or(Self::Invalid)
+    }
+
     /// The word in reports.
     #[must_use]
     pub fn as_str(self) -> &'static str {

@@ -82,10 +82,12 @@ pub enum Bug {
     StaleContact,
     /// After a power cut, plan time continues where it was.
     EraseOutage,
+    /// A leader follows schedules without comparing its clock with the others.
+    TrustOwnClock,
 }
 
 impl Bug {
-    pub const ALL: [Self; 36] = [
+    pub const ALL: [Self; 37] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::MisattributeRequests,
@@ -122,6 +124,7 @@ impl Bug {
         Self::HideMissed,
         Self::StaleContact,
         Self::EraseOutage,
+        Self::TrustOwnClock,
     ];
 
     /// Its name on the command line.
@@ -164,6 +167,7 @@ impl Bug {
             Self::HideMissed => "hide-missed",
             Self::StaleContact => "stale-contact",
             Self::EraseOutage => "erase-outage",
+            Self::TrustOwnClock => "trust-own-clock",
         }
     }
 
@@ -195,7 +199,7 @@ impl Bug {
             Self::SharedBatch => &[Invariant::U],
             Self::ForgetDetach | Self::NarrowReservation => &[Invariant::V],
             Self::StayUnavailable => &[Invariant::W],
-            Self::RepeatOccurrence | Self::HideMissed => &[Invariant::X],
+            Self::RepeatOccurrence | Self::HideMissed | Self::TrustOwnClock => &[Invariant::X],
             Self::StaleContact => &[Invariant::Y],
             Self::EraseOutage => &[Invariant::Z],
         }

@@ -75,6 +75,8 @@ pub(crate) struct Faults {
     every_us: u64,
     /// Whether the workers go down together with all masters.
     has_power_cuts: bool,
+    /// Whether a worker that is cut off reaches no master, for longer than its timeout.
+    has_timeouts: bool,
     pub(crate) are_over: bool,
 }
 
@@ -88,7 +90,13 @@ impl Faults {
         }
         let every_us = random.u64(SECOND..4 * SECOND);
         // Not drawn by itself, so that the other seeds keep their course.
-        Self { kinds, every_us, has_power_cuts: every_us.is_multiple_of(3), are_over: false }
+        Self {
+            kinds,
+            every_us,
+            has_power_cuts: every_us.is_multiple_of(3),
+            has_timeouts: every_us % 2 == 1,
+            are_over: false,
+        }
     }
 }
 
@@ -219,12 +227,13 @@ impl World {
         let worker = Node::Worker(worker);
         let mut cut = Vec::new();
         for master in (0..self.masters.len()).map(Node::Master) {
-            if self.random.bool() {
+            if self.random.bool() || self.faults.has_timeouts {
                 cut.extend([(worker, master), (master, worker)]);
             }
         }
         self.network.cut(&cut);
-        self.end_fault_later(Fault::Cut(cut), 20 * SECOND);
+        let least_us = if self.faults.has_timeouts { 9 * SECOND } else { 200 * MS };
+        self.schedule.after(self.random.u64(least_us..20 * SECOND), Event::FaultOver(Fault::Cut(cut)));
     }
 
     fn end_fault_later(&mut self, fault: Fault, most_us: u64) {

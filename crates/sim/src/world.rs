@@ -106,7 +106,9 @@ impl World {
     pub(crate) fn new(seed: u64, bug: Option<Bug>, trace: TraceMode) -> Self {
         let mut random = Rng::with_seed(seed);
         let count = if random.u32(..3) == 0 { 5 } else { 3 };
-        let masters = some_masters(&mut random, count);
+        let mut masters = some_masters(&mut random, count);
+        let wrong_clock = find_wrong_clock(seed, count);
+        wrong_clock.into_iter().for_each(|(at, ahead_ms)| masters[at].clock.wall_ahead_ms += ahead_ms);
         let workers = some_workers(&mut random);
         let mut world = Self {
             features: Features::from_seed(seed, workers.len()),
@@ -209,6 +211,12 @@ impl World {
     pub(crate) fn trace_hash(&self) -> u64 {
         self.trace.hash()
     }
+}
+
+/// In every seventh seed, one master starts with a clock that is eight hours ahead or behind.
+fn find_wrong_clock(seed: u64, masters: usize) -> Option<(usize, i64)> {
+    let ahead_ms = if (seed / 7).is_multiple_of(4) { -8 * 3_600_000 } else { 8 * 3_600_000 };
+    (seed % 7 == 5).then(|| ((seed / 28 % masters as u64) as usize, ahead_ms))
 }
 
 fn some_clock(random: &mut Rng) -> Clock {

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use akrida_model::ids::RunId;
 
+use crate::ClusterState;
 use crate::cluster_version::RELEASE_0_2;
 use crate::command::Refusal;
 use crate::master_side::MasterSide;
 use crate::participant::ParticipantState;
 use crate::run::Run;
 use crate::worker::LossReason;
-use crate::{ClusterState, limits};
 
 impl Run {
     pub(super) fn is_archived(&self) -> bool {
@@ -51,12 +51,15 @@ impl ClusterState {
     }
 
     pub(super) fn delete_run(&mut self, id: RunId) -> Result<(), Refusal> {
-        self.spec_of(id).ok_or(Refusal::NoSuchRun)?;
+        if self.spec_of(id).is_none() {
+            return if self.trends.remove_run(id) { Ok(()) } else { Err(Refusal::NoSuchRun) };
+        }
         let run = self.find_run(id).filter(|run| run.is_judged()).ok_or(Refusal::RunIsNotOver)?;
         if run.is_baseline() {
             return Err(Refusal::RunIsBaseline);
         }
         let is_open = !run.is_archived();
+        self.trends.remove_run(id);
         self.is_last_alone_deleted |= self.last_alone() == Some(id);
         if self.run.take_if(|newest| newest.id == id).is_none() {
             self.history.retain(|run| run.id != id);
@@ -88,15 +91,15 @@ impl ClusterState {
 
     /// Forgets the runs that were archived first, so that every master has memory for the others. The last ones stay however
     /// large they are: the result of a long run must not be gone because another one starts.
-    fn forget_old_runs(&mut self) {
-        let is_protected = |run: &Run| !run.is_archived() || run.is_baseline();
+    pub(super) fn forget_old_runs(&mut self) {
+        let is_protected = |run: &Run| !run.is_archived() || run.is_baseline() || self.lacks_trend_record(run);
         let mut candidates: Vec<_> = self.history.iter().enumerate().filter(|(_, run)| !is_protected(run)).collect();
         candidates.sort_by_key(|(_, run)| Reverse(run.extension.archive_number));
-        let room = (limits::RUNS_KEPT_MAX - 1).saturating_sub(self.history.len() - candidates.len());
+        let room = (self.retention.runs as usize).saturating_sub(1 + self.history.len() - candidates.len());
         let mut bytes = 0;
         let fitting = candidates.iter().take(room).take_while(|(_, run)| {
             bytes += run.kept_bytes;
-            bytes <= limits::HISTORY_BYTES_MAX as u64
+            bytes <= self.retention.bytes
         });
         let last_number = self.last_archive_number().max(1);
         let last = candidates.iter().take_while(|(_, run)| run.extension.archive_number == last_number);

@@ -5,6 +5,7 @@
 
 use std::collections::VecDeque;
 
+use akrida_model::layout;
 use akrida_model::limits::INTERVAL;
 use akrida_model::plan::loads::{ClassLoad, IterationCount};
 use akrida_model::plan::slots::SLOTS_U64;
@@ -17,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::RunSpec;
 use crate::limits;
 use crate::run::Run;
+use crate::worker::LossReason;
 
 const SECOND_US: u64 = INTERVAL.as_micros() as u64;
 
@@ -30,7 +32,8 @@ const SAMPLES: u64 = 20;
 const ROUNDING_US: u64 = 1_000;
 
 /// The planned and the delivered load of a run. Amounts are in thousandths of a user-second, or of an arrival.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Delivery {
     /// From when on every interval had a load report. Release 0.1.0 sends none.
     pub measured_since_us: u64,
@@ -48,6 +51,23 @@ pub struct Delivery {
     pub gaps: Vec<Gap>,
     /// Since the start of the run: they are still missing after a reset.
     pub users_out_of_rows: UsersOutOfRows,
+    /// The spans of `gaps` that a worker may still fill, if it returns after a timeout. Oldest first.
+    #[serde(default)]
+    provisional: VecDeque<ComparedSpan>,
+}
+
+layout!(Delivery {
+    measured_since_us, reset_us, compared_until_us, pending, compared_us, planned_milli, gaps, users_out_of_rows
+} since 7 {
+    provisional
+});
+
+/// A span with the `amount_milli` and the `full_us` of its [`Demand`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct ComparedSpan {
+    span: LoadSpan,
+    amount_milli: u64,
+    full_us: u64,
 }
 
 /// Consecutive spans with less load than was planned.
@@ -61,6 +81,14 @@ pub struct Gap {
     pub suspended_milli: u64,
     /// How long more than half of the load was missing.
     pub outage_us: u64,
+}
+
+/// How the spans of a run are compared.
+#[derive(Clone, Copy)]
+struct Rules {
+    allowance: Allowance,
+    /// Gaps that begin before this instant are provisional.
+    provisional_until_us: u64,
 }
 
 /// When workers may follow a change of the plan a second late. Under a plan that keeps changing, that allowance would hide
@@ -109,15 +137,21 @@ impl Run {
 
     /// Compares the seconds that every worker of the run has reported.
     pub(super) fn compare_load(&mut self, complete_s: u64) {
-        let allowance = self.find_allowance();
+        let rules = self.find_rules();
         for (delivery, load, spec) in self.deliveries() {
-            delivery.compare_until(complete_s.saturating_mul(SECOND_US), u64::MAX, allowance, spec, load);
+            delivery.compare_until(complete_s.saturating_mul(SECOND_US), u64::MAX, rules, spec, load);
         }
     }
 
-    fn find_allowance(&self) -> Allowance {
+    fn find_rules(&self) -> Rules {
+        if !self.keeps_accounts() {
+            return Rules { allowance: Allowance::Always, provisional_until_us: 0 };
+        }
         let first_loss_us = self.losses.iter().map(|loss| loss.reported_until_us).fold(u64::MAX, u64::min);
-        if self.keeps_accounts() { Allowance::Until(first_loss_us) } else { Allowance::Always }
+        let timeouts = self.losses.iter().filter(|loss| loss.reason == LossReason::Silence);
+        let window_us = limits::LATE_LOAD_WINDOW.as_micros() as u64;
+        let provisional_until_us = timeouts.map(|loss| loss.reported_until_us.saturating_add(window_us)).max();
+        Rules { allowance: Allowance::Until(first_loss_us), provisional_until_us: provisional_until_us.unwrap_or(0) }
     }
 
     /// That of the run, and that of each load if it has several.
@@ -132,10 +166,11 @@ impl Run {
     pub(super) fn compare_last_load(&mut self) {
         let is_cut_short = self.stop_reason == Some(StopReason::WorkerLost);
         let end_us = self.spec.plan.ends_at_us().filter(|_| !is_cut_short).unwrap_or(self.stats.until_us);
-        let allowance = self.find_allowance();
+        let rules = self.find_rules();
         for (delivery, load, spec) in self.deliveries() {
             delivery.extend_to(end_us);
-            delivery.compare_until(u64::MAX, end_us, allowance, spec, load);
+            delivery.compare_until(u64::MAX, end_us, rules, spec, load);
+            delivery.provisional.clear();
         }
     }
 }
@@ -145,6 +180,7 @@ impl Delivery {
     pub(super) fn reset(&mut self, at_us: u64) {
         (self.reset_us, self.compared_us, self.planned_milli) = (at_us, 0, 0);
         self.gaps.clear();
+        self.provisional.clear();
     }
 
     fn add(&mut self, interval: &MergedInterval, spec: &RunSpec) {
@@ -175,6 +211,7 @@ impl Delivery {
         let usual_us = u64::from(interval.measurements.resolution.interval_s.max(1)) * SECOND_US;
         let parts = spans.iter().flat_map(|span| split_at_pause(*span, usual_us)).map(|span| cut_at_end(span, spec));
         for reported in parts.filter(|span| span.to_us > span.from_us) {
+            self.fill_gaps(&reported);
             self.extend_to(reported.to_us);
             if usual_us > SECOND_US && reported.to_us - reported.from_us <= usual_us {
                 self.join_spans(&reported);
@@ -183,6 +220,29 @@ impl Delivery {
             for span in self.pending.range_mut(first..).take_while(|span| span.from_us < reported.to_us) {
                 let shared_us = span.to_us.min(reported.to_us) - span.from_us.max(reported.from_us);
                 span.time += reported.time.share(shared_us, reported.to_us - reported.from_us);
+            }
+        }
+    }
+
+    /// Credits load that is reported after its spans were compared. Suspended load stays uncredited, and is still
+    /// attributed to the loss: by then, the worker's slots were no longer its own.
+    fn fill_gaps(&mut self, reported: &LoadSpan) {
+        let mut at = self.provisional.partition_point(|known| known.span.to_us <= reported.from_us);
+        while let Some(known) = self.provisional.get_mut(at).filter(|known| known.span.from_us < reported.to_us) {
+            let (before, span) = (known.to_gap(), &mut known.span);
+            let shared_us = span.to_us.min(reported.to_us) - span.from_us.max(reported.from_us);
+            let delivered_us = reported.time.share(shared_us, reported.to_us - reported.from_us).delivered_us;
+            span.time += LoadTime { delivered_us, suspended_us: 0 };
+            let after = (span.time.delivered_us.saturating_add(ROUNDING_US) < known.full_us).then(|| known.to_gap());
+            if let Some(gap) = self.gaps.iter_mut().rfind(|gap| gap.from_us <= before.from_us) {
+                gap.replace_part(&before, after);
+            }
+            match after {
+                Some(_) => at += 1,
+                None => {
+                    self.provisional.remove(at);
+                    self.gaps.retain(|gap| gap.from_us < gap.to_us);
+                }
             }
         }
     }
@@ -211,14 +271,7 @@ impl Delivery {
         }
     }
 
-    fn compare_until(
-        &mut self,
-        complete_us: u64,
-        end_us: u64,
-        allowance: Allowance,
-        spec: &RunSpec,
-        load: Option<&ClassLoad>,
-    ) {
+    fn compare_until(&mut self, complete_us: u64, end_us: u64, rules: Rules, spec: &RunSpec, load: Option<&ClassLoad>) {
         let ends = [spec.plan.ends_at_us(), load.and_then(|load| load.plan().ends_at_us())];
         let end_us = ends.into_iter().flatten().fold(end_us, u64::min);
         let start_us = load.map_or(0, |load| load.starts_at_us().unwrap_or(u64::MAX));
@@ -226,31 +279,30 @@ impl Delivery {
             self.compared_until_us = span.to_us;
             let span = LoadSpan { to_us: span.to_us.min(end_us), ..span };
             if span.from_us >= self.counted_from_us() && span.from_us.max(start_us) < span.to_us {
-                self.compare(span, &Demand::from_span(span, spec, load), allowance);
+                self.compare(span, &Demand::from_span(span, spec, load), rules);
             }
         }
     }
 
-    fn compare(&mut self, span: LoadSpan, demand: &Demand, allowance: Allowance) {
+    fn compare(&mut self, span: LoadSpan, demand: &Demand, rules: Rules) {
         let LoadSpan { from_us, to_us, time } = span;
         self.compared_us += to_us - from_us;
         self.planned_milli = self.planned_milli.saturating_add(demand.amount_milli);
-        let least_us = match allowance {
+        let least_us = match rules.allowance {
             Allowance::Until(until_us) if to_us > until_us || time.suspended_us > 0 => demand.full_us,
             Allowance::Until(_) | Allowance::Always => demand.least_us,
         };
         if time.delivered_us.saturating_add(ROUNDING_US) >= least_us {
             return;
         }
-        let missing_us = demand.full_us.saturating_sub(time.delivered_us);
-        let gap = Gap {
-            from_us,
-            to_us,
-            planned_milli: demand.amount_milli,
-            missing_milli: scale(demand.amount_milli, missing_us, demand.full_us),
-            suspended_milli: scale(demand.amount_milli, time.suspended_us.min(missing_us), demand.full_us),
-            outage_us: if missing_us > time.delivered_us { to_us - from_us } else { 0 },
-        };
+        let compared = ComparedSpan { span, amount_milli: demand.amount_milli, full_us: demand.full_us };
+        if from_us < rules.provisional_until_us {
+            if self.provisional.len() >= limits::LOAD_SPANS_PENDING_MAX {
+                self.provisional.pop_front();
+            }
+            self.provisional.push_back(compared);
+        }
+        let gap = compared.to_gap();
         let is_full = self.gaps.len() >= limits::INCIDENTS_KEPT_MAX;
         match self.gaps.last_mut() {
             Some(last) if last.to_us == from_us || is_full => last.extend(&gap),
@@ -259,7 +311,35 @@ impl Delivery {
     }
 }
 
+impl ComparedSpan {
+    fn to_gap(self) -> Gap {
+        let Self { span: LoadSpan { from_us, to_us, time }, amount_milli, full_us } = self;
+        let missing_us = full_us.saturating_sub(time.delivered_us);
+        Gap {
+            from_us,
+            to_us,
+            planned_milli: amount_milli,
+            missing_milli: scale(amount_milli, missing_us, full_us),
+            suspended_milli: scale(amount_milli, time.suspended_us.min(missing_us), full_us),
+            outage_us: if missing_us > time.delivered_us { to_us - from_us } else { 0 },
+        }
+    }
+}
+
 impl Gap {
+    /// One of its spans has less missing than `before`, or nothing. A gap begins later if its first span is filled.
+    fn replace_part(&mut self, before: &Self, after: Option<Self>) {
+        let replace =
+            |whole: u64, of: fn(&Self) -> u64| whole.saturating_sub(of(before)) + after.as_ref().map_or(0, of);
+        self.missing_milli = replace(self.missing_milli, |gap| gap.missing_milli);
+        self.suspended_milli = replace(self.suspended_milli, |gap| gap.suspended_milli);
+        self.outage_us = replace(self.outage_us, |gap| gap.outage_us);
+        if after.is_none() && self.from_us == before.from_us {
+            self.from_us = before.to_us;
+            self.planned_milli = self.planned_milli.saturating_sub(before.planned_milli);
+        }
+    }
+
     fn extend(&mut self, next: &Self) {
         self.to_us = next.to_us;
         self.planned_milli = self.planned_milli.saturating_add(next.planned_milli);

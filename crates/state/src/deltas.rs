@@ -1,19 +1,32 @@
 //! Merges the deltas of workers, each exactly once.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+
+use akrida_model::ids::{Incarnation, RunId, WorkerId};
 
 use crate::command::{DeltaBatch, DeltaPart, Refusal};
-use crate::participant::{Participant, ParticipantState};
+use crate::participant::ParticipantState;
 use crate::{ClusterState, Effect};
 
 impl ClusterState {
+    /// Whether a worker's incarnation has timed out in this run, and has not registered since.
+    #[must_use]
+    pub fn has_timed_out_in(&self, run: RunId, worker: &WorkerId, incarnation: Incarnation) -> bool {
+        self.worker(worker).is_some_and(|known| known.incarnation == incarnation && known.timed_out_in == Some(run))
+    }
+
     /// Merges a batch whole or not at all: only if every part continues the last delta of its worker, and every worker
-    /// takes part in the run in the same incarnation.
+    /// takes part in the run in the same incarnation, or has timed out in it.
     pub(super) fn merge(&mut self, batch: &DeltaBatch) -> Result<Vec<Effect>, Refusal> {
         let time_ms = self.clock_ms;
+        let is_late = |part: &DeltaPart| self.has_timed_out_in(batch.run, &part.worker, part.incarnation);
+        let late: Vec<bool> = batch.parts.iter().map(is_late).collect();
         let run = self.active_run(batch.run)?;
-        let position = |part: &DeltaPart| run.position_of(&part.worker, part.incarnation, Participant::is_live);
-        let positions = batch.parts.iter().map(position).collect::<Result<Vec<_>, _>>()?;
+        let mut positions = BTreeMap::new();
+        for (part, is_late) in batch.parts.iter().zip(&late) {
+            let position = run.position_of(&part.worker, part.incarnation, |known| *is_late || known.is_live())?;
+            positions.insert(&part.worker, position);
+        }
         let mut seen = BTreeSet::new();
         batch.parts.iter().try_for_each(|part| self.continues(part, seen.insert(&part.worker)))?;
         for part in &batch.parts {
@@ -27,10 +40,14 @@ impl ClusterState {
         let has_older_worker = workers.any(|worker| worker.profile.is_before_accounts());
         let run = self.active_run(batch.run)?;
         run.extension.has_older_worker |= has_older_worker && run.keeps_accounts();
+        run.add_iterations(&batch.intervals, &positions);
         effects.extend(run.merge(&batch.intervals, version));
-        for (position, part) in positions.into_iter().zip(&batch.parts) {
+        for (part, is_late) in batch.parts.iter().zip(late) {
+            let position = positions[&part.worker];
             run.participants[position].exchanges = part.exchanges_so_far;
-            if part.finished {
+            if is_late {
+                run.note_late_report(&part.worker, part.finished);
+            } else if part.finished {
                 run.participants[position].state = ParticipantState::Finished;
             }
         }

@@ -7,7 +7,7 @@ use akrida_model::limits::INTERVAL;
 use akrida_model::stop_reason::StopReason;
 
 use crate::command::{LossPolicy, Refusal};
-use crate::participant::{Participant, ParticipantState, WorkerLoss};
+use crate::participant::{LateReport, Participant, ParticipantState, WorkerLoss};
 use crate::run::{Run, RunPhase};
 use crate::worker::LossReason;
 use crate::{ClusterState, Effect, limits};
@@ -49,9 +49,11 @@ impl ClusterState {
         let mut effects = Vec::from_iter(self.add_spares(id, position));
         let run = self.active_run(id)?;
         let was_under_load = run.was_launched() && run.participants[position].is_live();
+        let takes_late_deltas = reason == LossReason::Silence && run.keeps_accounts();
         effects.extend(run.lose(position, reason, time_ms));
-        if was_under_load && reason != LossReason::Goodbye {
-            self.workers.entry(worker.clone()).and_modify(|known| known.losses = known.losses.saturating_add(1));
+        if let Some(known) = self.workers.get_mut(worker).filter(|_| was_under_load && reason != LossReason::Goodbye) {
+            known.losses = known.losses.saturating_add(1);
+            known.timed_out_in = takes_late_deltas.then_some(id);
         }
         self.honour_the_finished(id);
         Ok(effects)
@@ -98,6 +100,7 @@ impl Run {
                 at_us: self.stats.until_us,
                 reported_until_us: self.reported_until_us(&participant.worker),
                 reason,
+                late: None,
             };
             if self.losses.len() < limits::INCIDENTS_KEPT_MAX {
                 self.losses.push(loss);
@@ -106,7 +109,17 @@ impl Run {
         self.depart(position, ParticipantState::Lost(reason), time_ms)
     }
 
-    /// A participant goes: its users are gone, its deltas are no longer taken, its slots pass on.
+    /// Records that deltas of a lost worker were merged.
+    pub(super) fn note_late_report(&mut self, worker: &WorkerId, is_complete: bool) {
+        // It may be cut off again before it has reported that its users have stopped.
+        self.stats.forget_users_of(worker);
+        let until_us = self.reported_until_us(worker);
+        if let Some(loss) = self.losses.iter_mut().rfind(|loss| loss.worker == *worker) {
+            loss.late = Some(LateReport { until_us, is_complete });
+        }
+    }
+
+    /// A participant goes: its users are gone, and its slots pass on.
     fn depart(&mut self, position: usize, state: ParticipantState, time_ms: u64) -> Vec<Effect> {
         let participant = &mut self.participants[position];
         let was_live = participant.is_live();

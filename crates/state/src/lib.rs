@@ -56,6 +56,7 @@ mod registry;
 pub mod request;
 pub mod requirements;
 mod restore;
+pub mod retention;
 pub mod rows;
 pub mod run;
 mod run_course;
@@ -67,6 +68,7 @@ mod segments;
 pub mod slots;
 pub mod snapshot;
 mod spares;
+pub mod trends;
 pub mod unstarted;
 mod unsupported;
 pub mod warning;
@@ -150,6 +152,10 @@ pub struct ClusterState {
     /// Whether the last run that began alone was deleted.
     #[serde(default)]
     is_last_alone_deleted: bool,
+    #[serde(default)]
+    retention: retention::Retention,
+    #[serde(default)]
+    trends: trends::Trends,
 }
 
 layout!(ClusterState {
@@ -159,6 +165,8 @@ layout!(ClusterState {
     sharing, webhooks, library
 } since 6 {
     schedules, unstarted, is_last_alone_deleted
+} since 7 {
+    retention, trends
 });
 
 /// A command at its place in the log.

@@ -15,6 +15,8 @@ use crate::command::Refusal;
 use crate::owner::Owner;
 use crate::packed_size::packed_size;
 use crate::provenance::{Content, Version};
+use crate::retention::Retention;
+use crate::trends::TrendRecord;
 use crate::{ClusterState, cluster_version, limits};
 
 /// The stored scenarios.
@@ -57,7 +59,7 @@ pub enum LibraryChange {
         /// Its new version.
         scenario: SavedScenario,
     },
-    /// Deletes a named scenario and unpins its baseline. Its runs stay.
+    /// Deletes a named scenario with the records of its trend, and unpins its baseline. Its runs stay.
     Delete { name: Arc<str> },
     /// Pins a run as the baseline of its scenario, or unpins it.
     SetBaseline {
@@ -76,6 +78,10 @@ pub enum LibraryChange {
         /// The same content.
         bundle: Arc<Bundle>,
     },
+    /// Adds a run to the trend of its named scenario.
+    RecordRun(Box<TrendRecord>),
+    /// Changes the limits of the history, and evicts what exceeds them.
+    SetRetention(Retention),
 }
 
 impl Library {
@@ -175,6 +181,7 @@ impl ClusterState {
                     .scenarios
                     .remove(name)
                     .ok_or_else(|| Refusal::NoSuchScenario { name: name.to_string() })?;
+                self.trends.remove_scenario(name);
                 self.baseline_of(name).map_or(Ok(()), |run| self.set_baseline(run, false))
             }
             LibraryChange::Reencrypt { name, seen, bundle } => {
@@ -188,6 +195,14 @@ impl ClusterState {
                 Ok(())
             }
             LibraryChange::SetBaseline { run, is_baseline } => self.set_baseline(*run, *is_baseline),
+            LibraryChange::RecordRun(record) => {
+                self.add_trend_record(record);
+                Ok(())
+            }
+            LibraryChange::SetRetention(retention) => {
+                self.set_retention(*retention);
+                Ok(())
+            }
         }
     }
 

@@ -58,8 +58,14 @@ pub const REQUESTS_KEPT_MIN: usize = 1_000;
 /// Requests with an idempotency key that are remembered at most.
 pub const REQUESTS_KEPT_MAX: usize = 10_000;
 
-/// Runs of the past that are kept, if they are small: teams that share a cluster do dozens in a day.
-pub const RUNS_KEPT_MAX: usize = 500;
+/// Runs of the past that are kept by default, if they are small: teams that share a cluster do dozens in a day.
+pub const RUNS_KEPT_DEFAULT: u32 = 500;
+
+/// Runs that the trend of a named scenario has by default.
+pub const TREND_RUNS_DEFAULT: u32 = 1_000;
+
+/// Size of the reason in a record of a trend.
+pub const TREND_REASON_BYTES_MAX: usize = 120;
 
 /// Runs that are active at once.
 pub const ACTIVE_RUNS_MAX: usize = 32;
@@ -94,18 +100,18 @@ pub const PAST_CONTENTS_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Size of the large files that are kept for the same purpose.
 pub const PAST_CONTENTS_LARGE_BYTES_MAX: u64 = 256 * 1024 * 1024;
 
-/// Baselines, which are among the [`RUNS_KEPT_MAX`] runs.
+/// Baselines, which count among the runs that are kept.
 pub const BASELINES_MAX: usize = 200;
 
-/// Size of all baselines, which is not part of [`HISTORY_BYTES_MAX`].
+/// Size of all baselines, which is not part of [`HISTORY_BYTES_DEFAULT`].
 pub const BASELINES_BYTES_MAX: u64 = 32 * 1024 * 1024;
 
 /// Changes of the leader that are remembered.
 pub const ELECTIONS_KEPT_MAX: usize = 100;
 
-/// Size of the runs of the past that are kept, as they are written in a snapshot; the oldest go first, and the newest stays
+/// Default size of the past runs that are kept, as they are written in a snapshot. The oldest go first, and the newest stays
 /// even if it alone is larger. Every master has all of them in memory.
-pub const HISTORY_BYTES_MAX: usize = 32 * 1024 * 1024;
+pub const HISTORY_BYTES_DEFAULT: u64 = 32 * 1024 * 1024;
 
 /// Workers that are known, present or not. When one more registers, one that is gone is forgotten.
 pub const WORKERS_MAX: usize = 10_000;
@@ -118,6 +124,9 @@ pub const INCIDENTS_KEPT_MAX: usize = 500;
 
 /// Spans of plan time whose load is kept apart until every worker has reported it.
 pub const LOAD_SPANS_PENDING_MAX: usize = 1_000;
+
+/// For how long after its last report the load of a worker that has timed out can be credited later.
+pub const LATE_LOAD_WINDOW: Duration = Duration::from_secs(600);
 
 /// A run is degraded once as much load is missing as its plan has in this time, on average.
 pub const SHORTFALL_MIN: Duration = Duration::from_secs(1);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use akrida_model::ids::WorkerId;
 use akrida_model::limits::SLOTS;
 use akrida_model::plan::loads::{ClassLoad, IterationCount};
 use akrida_model::rows::iterations::{IterationPool, IterationProgress};
@@ -163,14 +164,13 @@ impl Run {
         Ok(effects)
     }
 
-    /// Notes what workers report of their iterations.
-    pub(super) fn add_iterations(&mut self, intervals: &MergedIntervals) {
+    /// Notes what the workers at these positions report of their iterations.
+    pub(super) fn add_iterations(&mut self, intervals: &MergedIntervals, positions: &BTreeMap<&WorkerId, usize>) {
         let reports = intervals.seconds.values().filter_map(|second| second.load.as_ref());
         for (worker, loads) in reports.flat_map(|reports| &reports.iterations) {
-            let is_it = |known: &Participant| known.worker == *worker && known.is_live();
-            let Some(position) = self.participants.iter().position(is_it) else { continue };
+            let Some(position) = positions.get(worker) else { continue };
             for (state, progress) in self.extension.loads.iter_mut().zip(loads) {
-                if let Some((account, progress)) = state.accounts.get_mut(&position).zip(*progress) {
+                if let Some((account, progress)) = state.accounts.get_mut(position).zip(*progress) {
                     account.progress = progress;
                 }
             }

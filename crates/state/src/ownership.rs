@@ -53,8 +53,11 @@ impl ClusterState {
             | Command::Dequeue { run, .. }
             | Command::EditRun { run, .. }
             | Command::ResetStatistics { run, .. }
-            | Command::Library(LibraryChange::DeleteRun { run })
             | Command::DescribeRun { run, .. } => [of_run(*run), None],
+            // The record of an evicted run belongs to its scenario.
+            Command::Library(LibraryChange::DeleteRun { run }) => {
+                [of_run(*run).or_else(|| of_name(self.trends.find_scenario(*run)?)), None]
+            }
             Command::Library(LibraryChange::Save { name, .. } | LibraryChange::Delete { name }) => {
                 [of_name(name), None]
             }

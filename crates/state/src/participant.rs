@@ -42,7 +42,7 @@ pub enum ParticipantState {
     Live,
     /// Its last delta is merged.
     Finished,
-    /// It was lost; deltas of it are no longer taken.
+    /// It was lost. Its deltas are taken only if it has timed out, and returns.
     Lost(LossReason),
     /// It was left out, and why.
     Excluded(Arc<str>),
@@ -84,13 +84,28 @@ impl Participant {
 }
 
 /// A worker that was lost in mid-run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct WorkerLoss {
     pub worker: WorkerId,
     /// Up to where the statistics of the run were when it was given up, in plan time.
     pub at_us: u64,
-    /// The plan time up to which the statistics include its measurements. What it did after that is unknown.
+    /// The plan time up to which the statistics included its measurements then.
     pub reported_until_us: u64,
     /// Why it was given up.
     pub reason: LossReason,
+    /// What it has reported since then.
+    #[serde(default)]
+    pub late: Option<LateReport>,
+}
+
+layout!(WorkerLoss { worker, at_us, reported_until_us, reason } since 7 { late });
+
+/// The deltas that a worker has sent after it timed out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LateReport {
+    /// Where they end, in plan time.
+    pub until_us: u64,
+    /// Whether its last one is among them.
+    pub is_complete: bool,
 }

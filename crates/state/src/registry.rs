@@ -32,8 +32,9 @@ impl ClusterState {
             }
             Some(_) | None => Seq::default(),
         };
+        let profile = profile.clone();
         let known =
-            Worker { incarnation, profile: profile.clone(), last_seq, is_present: true, losses, unavailability };
+            Worker { incarnation, profile, last_seq, is_present: true, losses, unavailability, timed_out_in: None };
         self.workers.insert(worker.clone(), known);
         // After that, so that it can be its own spare.
         if let Some((earlier, true)) = before.filter(|(earlier, _)| *earlier != incarnation) {

@@ -119,6 +119,9 @@ pub(super) struct Extension {
     /// If it keeps accounts.
     #[serde(default)]
     pub(super) earlier_names: EarlierNames,
+    /// Whether it was added to the trend of its named scenario.
+    #[serde(default)]
+    pub(super) has_trend_record: bool,
 }
 
 layout!(Extension {
@@ -128,7 +131,7 @@ layout!(Extension {
 } since 6 {
     row_sharing, is_concurrent, placed_workers
 } since 7 {
-    keeps_accounts, has_older_worker, earlier_names
+    keeps_accounts, has_older_worker, earlier_names, has_trend_record
 });
 
 impl Extension {

@@ -112,7 +112,6 @@ impl Run {
     pub(super) fn merge(&mut self, intervals: &MergedIntervals, version: u32) -> Vec<Effect> {
         self.exchanges_merged = self.exchanges_merged.saturating_add(intervals.exchanges());
         self.add_load(intervals);
-        self.add_iterations(intervals);
         self.stats.merge(intervals);
         if self.keeps_accounts() {
             let late = intervals.seconds.range(..(self.stats.segment, 0));

@@ -62,7 +62,7 @@ impl ClusterState {
         self.open_runs().filter(|run| !run.is_over())
     }
 
-    /// The runs that are kept, newest first; at most `limits::RUNS_KEPT_MAX`. A clone costs nothing and stays as it is.
+    /// The runs that are kept, newest first. A clone costs nothing and stays as it is.
     pub fn runs(&self) -> impl Iterator<Item = &Arc<Run>> {
         self.run.iter().chain(&self.history)
     }
@@ -89,10 +89,9 @@ impl ClusterState {
     pub(super) fn begin_run(&mut self, id: RunId, spec: RunSpec, participants: Vec<Participant>) -> Vec<Effect> {
         let occupancy = self.occupancy();
         let is_held: Vec<bool> = self.workers().map(|(id, worker)| occupancy.holder(id, worker).is_some()).collect();
-        // Workers of other runs go on numbering their deltas.
-        for (worker, _) in self.workers.values_mut().zip(is_held).filter(|(_, is_held)| !is_held) {
-            worker.last_seq = Seq::default();
-        }
+        // Workers of other runs go on numbering their deltas, also after a timeout.
+        let free = self.workers.values_mut().zip(is_held).filter(|(_, is_held)| !is_held).map(|(worker, _)| worker);
+        free.filter(|worker| worker.timed_out_in.is_none()).for_each(|worker| worker.last_seq = Seq::default());
         self.note_started(id);
         let positions = (0..participants.len()).collect();
         let mut run = Run::new(id, spec, participants, self.clock_ms);
@@ -112,6 +111,7 @@ impl ClusterState {
         let run = found.map(Arc::make_mut).ok_or(Refusal::NoSuchRun)?;
         if let Some(label) = &words.label {
             run.spec.profile = (!label.is_empty()).then(|| Arc::clone(label));
+            self.trends.set_label(id, run.spec.profile.as_deref());
         }
         if let Some(notes) = &words.notes {
             run.notes = Arc::clone(notes);

@@ -13,6 +13,7 @@ mod schedules;
 mod sharing;
 mod size;
 mod starting;
+mod trends;
 mod webhooks;
 
 use std::sync::Arc;

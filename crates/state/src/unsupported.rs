@@ -3,7 +3,7 @@
 use akrida_model::layout::Versioned;
 use akrida_model::stop_reason::StopReason;
 
-use crate::cluster_version::RELEASE_0_3;
+use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4};
 use crate::command::{Command, RunSpec};
 use crate::hooks::HookChange;
 use crate::library::{LibraryChange, SavedScenario};
@@ -36,6 +36,9 @@ impl Command {
             Self::Schedule { .. } => since(RELEASE_0_3, "schedules"),
             Self::Library(LibraryChange::DeleteRun { .. }) => since(RELEASE_0_3, "deleting runs"),
             Self::Library(LibraryChange::Reencrypt { .. }) => since(RELEASE_0_3, "encryption"),
+            Self::Library(LibraryChange::RecordRun(_) | LibraryChange::SetRetention(_)) => {
+                since(RELEASE_0_4, "retention")
+            }
             Self::Webhook(WebhookChange::Subscribe(wanted)) => {
                 wanted.iter().find_map(|one| since(one.event.first_version(), one.event.as_str()))
             }

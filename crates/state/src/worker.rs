@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use akrida_model::ids::{Incarnation, Seq, WorkerId};
+use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::layout;
 use serde::{Deserialize, Serialize};
 
@@ -24,9 +24,18 @@ pub struct Worker {
     /// Why it takes no further run for now.
     #[serde(default)]
     pub unavailability: Option<Unavailability>,
+    /// The run in which it has timed out. Until it registers again, that run takes the deltas after `last_seq`.
+    #[serde(default)]
+    pub timed_out_in: Option<RunId>,
 }
 
-layout!(Worker { incarnation, profile, last_seq, is_present, losses } since 6 { unavailability });
+layout!(Worker {
+    incarnation, profile, last_seq, is_present, losses
+} since 6 {
+    unavailability
+} since 7 {
+    timed_out_in
+});
 
 /// Why a worker takes no further run for now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use akrida_api::StartRun;
-use akrida_api::scenarios::{ScenarioListed, Trend};
+use akrida_api::scenarios::ScenarioListed;
 use akrida_api::schedules::ScheduleListed;
+use akrida_api::trend::Trend;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use akrida_state::audit::Author;

@@ -163,6 +163,16 @@ pub enum ToWorker {
         /// The order.
         width: IntervalWidth,
     },
+    /// Answers a worker that has timed out in a run: it stops its users at once, sends its remaining deltas, and forgets
+    /// the run when they are safe. Unlike [`Self::Welcome`], it renews no lease.
+    Flush {
+        run: RunId,
+        /// What may be dropped.
+        last_seq: Seq,
+        heartbeat_ms: u64,
+        /// Echoes the greeting.
+        greeted_us: u64,
+    },
 }
 
 /// How much plan time a delta covers.
@@ -290,7 +300,11 @@ impl ToWorker {
     /// Whether a worker of this protocol can read it. It skips unknown fields, but ends its link over an unknown message.
     #[must_use]
     pub fn is_in_protocol(&self, protocol: u8) -> bool {
-        protocol >= 6 || !matches!(self, Self::RowReply { .. })
+        match self {
+            Self::RowReply { .. } => protocol >= 6,
+            Self::Flush { .. } => protocol >= 7,
+            _ => true,
+        }
     }
 }
 

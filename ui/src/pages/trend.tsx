@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 
 import { linkTo } from "../address";
 import { count, dateTime, many, ms, NONE, percent, rate, shortVersion } from "../format";
@@ -36,11 +36,15 @@ const CHARTS = [
   { title: "Failures (%)", curves: [FAILURES], marked: FAILURES },
 ];
 
-const COLUMNS: Column<TrendRun>[] = [
+/** Of an evicted run, only this row is left. */
+type Row = TrendRun & { isEvicted: boolean };
+
+const COLUMNS: Column<Row>[] = [
   {
     key: "started",
     title: "Started",
-    show: (run) => <a href={linkTo("overview", { run: run.id })}>{dateTime(run.started_unix_ms)}</a>,
+    show: ({ id, started_unix_ms, isEvicted }) =>
+      isEvicted ? dateTime(started_unix_ms) : <a href={linkTo("overview", { run: id })}>{dateTime(started_unix_ms)}</a>,
     isText: true,
     isPrimary: true,
   },
@@ -54,6 +58,13 @@ const COLUMNS: Column<TrendRun>[] = [
     ),
     isText: true,
     isWide: true,
+  },
+  {
+    key: "verdict",
+    title: "Verdict",
+    show: ({ verdict }) =>
+      verdict ? <Badge word={verdict.passed ? "passed" : "failed"} tone={verdict.passed ? "good" : "bad"} /> : NONE,
+    isText: true,
   },
   { key: "version", title: "Version", show: (run) => <code>{shortVersion(run.version)}</code>, isText: true },
   { key: "users", title: "Users", show: (run) => count(run.users_max) },
@@ -73,6 +84,13 @@ interface Props {
   theme: string;
 }
 
+function toRows({ runs, evicted = [] }: Trend): Row[] {
+  const mark = (some: TrendRun[], isEvicted: boolean) => some.map((run) => ({ ...run, isEvicted }));
+  return [...mark(evicted, true), ...mark(runs, false)].sort(
+    (one, other) => one.started_unix_ms - other.started_unix_ms,
+  );
+}
+
 /** The ended runs of one scenario over time, against its baseline. */
 export function TrendPage({ scenario, of, runsKey, theme }: Props) {
   const [changes, setChanges] = useState(0);
@@ -80,23 +98,26 @@ export function TrendPage({ scenario, of, runsKey, theme }: Props) {
   const query = new URLSearchParams(of === null ? { scenario } : { scenario, run: of });
   const path = supportsSharing(cluster) ? `api/v1/trend?${query}` : null;
   const looked = useLook<Trend>(path, "until answered", `${runsKey} ${changes}`);
+  const runs = useMemo(() => (looked.value === null ? [] : toRows(looked.value)), [looked.value]);
   if (cluster !== null && path === null) {
     return <Notice kind="hint">Trends are {UPGRADE_NEEDED}</Notice>;
   }
   if (looked.value === null) {
     return <Waiting looked={looked} />;
   }
-  const { runs } = looked.value;
   const baseline = runs.find((run) => run.id === looked.value?.baseline);
-  const actions: Column<TrendRun> = {
+  const actions: Column<Row> = {
     key: "baseline",
     title: "Baseline",
-    show: (run) => (
-      <div class="buttons">
-        <BaselineButton run={run} changed={() => setChanges(changes + 1)} />
-        {baseline && baseline !== run && <a href={linkTo(`runs/${baseline.id},${run.id}`)}>Compare</a>}
-      </div>
-    ),
+    show: (run) =>
+      run.isEvicted ? (
+        <span class="muted">evicted</span>
+      ) : (
+        <div class="buttons">
+          <BaselineButton run={run} changed={() => setChanges(changes + 1)} />
+          {baseline && baseline !== run && <a href={linkTo(`runs/${baseline.id},${run.id}`)}>Compare</a>}
+        </div>
+      ),
     isText: true,
   };
   return (

@@ -6,6 +6,9 @@ import type { TrendRun } from "../sharing";
 import { type Curve, drawLimits, figureAxis, type Limit, shownOr, topOf } from "./chart";
 import { axisOf, colorOf, type Options, Plot } from "./plot";
 
+/** With more runs, their dots would hide the line. */
+const MARKED_RUNS_MAX = 100;
+
 interface Props {
   title: string;
   runs: TrendRun[];
@@ -38,7 +41,12 @@ export function TrendChart({ title, runs, curves, baseline, marked, theme }: Pro
       y: { range: (_, __, max) => [0, topOf(max, drawn.current.limits)] },
     },
     axes: [
-      { ...axisOf(element), space: 90, incrs: [1, 2, 5, 10, 20, 50, 100, 200], values: (_, at) => at.map(tick) },
+      {
+        ...axisOf(element),
+        space: 90,
+        incrs: [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 5_000],
+        values: (_, at) => at.map(tick),
+      },
       figureAxis(element),
     ],
     series: [
@@ -47,7 +55,11 @@ export function TrendChart({ title, runs, curves, baseline, marked, theme }: Pro
         label: curve.label,
         stroke: colorOf(element, curve.color),
         width: 2,
-        points: { show: true, size: 7, fill: colorOf(element, curve.color) },
+        points: {
+          show: () => drawn.current.runs.length <= MARKED_RUNS_MAX,
+          size: 7,
+          fill: colorOf(element, curve.color),
+        },
         value: (plot: uPlot, value: number | null, series: number, index: number | null) =>
           shownOr(index === null ? plot.data[series]?.at(-1) : value, curve.show),
       })),

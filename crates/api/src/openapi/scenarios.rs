@@ -2,8 +2,9 @@
 
 use super::of_core::bytes;
 use super::writer::Writer;
-use crate::scenarios::{RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, StartScenario, Trend};
+use crate::scenarios::{RepeatRun, SaveScenario, ScenarioDetails, ScenarioListed, ScenarioName, StartScenario};
 use crate::schedules::{AddSchedule, ScheduleListed, ScheduleName};
+use crate::trend::Trend;
 use crate::{BYTES, Done, Started, paths};
 
 pub(super) fn write(api: &mut Writer) {

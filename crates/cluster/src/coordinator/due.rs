@@ -16,6 +16,7 @@ use akrida_wire::PlanTime;
 use super::plan_clock::{Reading, StoredTimes};
 use super::{At, Coordinator, Output};
 use crate::limits;
+use crate::peer_clocks::TOLERANCE_MS;
 
 impl Coordinator {
     pub(super) fn tick(&mut self, at: At<'_>) -> Vec<Output> {
@@ -200,6 +201,7 @@ impl Coordinator {
         let run = at.run(id).filter(|run| run.was_launched())?;
         let plan_us = match self.runs.get(&id)?.clock.read(id, at.now.mono_us) {
             Reading::Confirmed(plan_us) => plan_us,
+            Reading::Estimated(_) if self.is_outage_unmeasurable(run, at) => return None,
             Reading::Estimated(least_us) => {
                 let by_wall_clock_us = at.now.unix_ms.saturating_sub(run.started_unix_ms()).saturating_mul(1_000);
                 let end_us = run.plan().ends_at_us().unwrap_or(u64::MAX);
@@ -208,6 +210,14 @@ impl Coordinator {
             Reading::Unknown => return None,
         };
         Some(PlanTime { run: id, plan_us })
+    }
+
+    /// Whether only the wall clock could measure an outage, and is behind what the run has measured before it.
+    pub(super) fn is_outage_unmeasurable(&self, run: &Run, at: At<'_>) -> bool {
+        let reading = self.runs.get(&run.id()).map(|control| control.clock.read(run.id(), at.now.mono_us));
+        let measured_until_ms = run.started_unix_ms().saturating_add(run.stats().until_us / 1_000);
+        matches!(reading, Some(Reading::Estimated(_)))
+            && at.now.unix_ms.saturating_add(TOLERANCE_MS) < measured_until_ms
     }
 
     /// Takes slots from workers that have reported releasing them.

@@ -4,6 +4,7 @@ use akrida_model::assignment::{Assignment, ProcessNumbers};
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::layout::Versioned;
 use akrida_model::samples::CaptureSettings;
+use akrida_model::stop_reason::StopReason;
 use akrida_state::command::{Command, Refusal};
 use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
@@ -19,12 +20,24 @@ impl Coordinator {
         if let Some(turned_away) = self.reject_duplicate(worker, incarnation, at) {
             return turned_away;
         }
-        if let Some(refused) = self.quarantine(worker, incarnation, at) {
+        let flush = self.request_flush(worker, &session, at);
+        if flush.is_none()
+            && let Some(refused) = self.quarantine(worker, incarnation, at)
+        {
             return refused;
         }
         self.sessions.insert(worker.clone(), session);
         self.report(worker, running, at);
-        self.welcome_or_register(worker, incarnation, at)
+        flush.map_or_else(|| self.welcome_or_register(worker, incarnation, at), |flush| vec![flush])
+    }
+
+    /// The answer to a worker that returns after a timeout, while its run goes on: its statistics come first.
+    pub(super) fn request_flush(&self, worker: &WorkerId, session: &Session, at: At<'_>) -> Option<Output> {
+        let run = at.run(session.running?.run)?.id();
+        let (last_seq, greeted_us) = (at.state.worker(worker)?.last_seq, session.greeted_us);
+        let heartbeat_ms = self.settings.heartbeat.as_millis() as u64;
+        (at.state.has_timed_out_in(run, worker, session.incarnation) && session.capabilities.has_late_deltas())
+            .then(|| to(worker, ToWorker::Flush { run, last_seq, heartbeat_ms, greeted_us }))
     }
 
     /// Registers a worker again whose profile an earlier cluster version could not hold.
@@ -133,6 +146,11 @@ impl Coordinator {
 
     /// Makes a worker generate load, unless it reports that it already does. Sends nothing while plan time is unknown.
     pub(super) fn launch(&mut self, worker: &WorkerId, run: &Run, at: At<'_>) -> Vec<Output> {
+        if run.phase() == RunPhase::Active && self.is_outage_unmeasurable(run, at) {
+            // Resuming would erase the outage from the result.
+            let (at_us, reason) = (run.stats().until_us, StopReason::WorkerLost);
+            return self.propose(Command::StopRun { run: run.id(), at_us, reason });
+        }
         let Some(launch) = self.launch_message(worker, run, at) else { return Vec::new() };
         self.send_values(worker, run, at).into_iter().chain([launch]).collect()
     }

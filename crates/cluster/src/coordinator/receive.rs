@@ -74,6 +74,9 @@ impl Coordinator {
                 if let Some(session) = self.sessions.get_mut(worker) {
                     (session.running, session.vitals) = (running, Some(vitals));
                 }
+                if let Some(flush) = self.sessions.get(worker).and_then(|known| self.request_flush(worker, known, at)) {
+                    return vec![flush];
+                }
                 let refused = self.quarantine(worker, incarnation, at);
                 refused.unwrap_or_else(|| self.welcome_or_register(worker, incarnation, at))
             }
@@ -184,8 +187,9 @@ impl Coordinator {
         let place = at.state.open_run(run).and_then(|known| known.participant(&worker, delta.incarnation));
         let known = at.state.worker(&worker).filter(|known| known.incarnation == delta.incarnation);
         let applied = known.map_or(Seq::default(), |known| known.last_seq);
+        let is_late = at.state.has_timed_out_in(run, &worker, delta.incarnation);
         match place.map(|(_, participant)| &participant.state) {
-            Some(ParticipantState::Live) if at.run(run).is_some() => {}
+            Some(state) if at.run(run).is_some() && (is_late || *state == ParticipantState::Live) => {}
             Some(ParticipantState::Finished) => {
                 self.work.repeated_deltas += 1;
                 // Once the run has ended, the worker's count may be that of another one.
@@ -193,7 +197,7 @@ impl Coordinator {
                 return vec![to(&worker, ToWorker::Acknowledge { run, seq })];
             }
             Some(ParticipantState::Joining) => return Vec::new(),
-            // Nothing is added to a final result, or taken of who was given up.
+            // Nothing is added to a final result.
             _ => return vec![to(&worker, ToWorker::Leave { run })],
         }
         let settings = self.settings;
@@ -209,8 +213,9 @@ impl Coordinator {
         match receipt {
             Receipt::Kept => self.propose_batch(run, at),
             Receipt::Safe => vec![to(&worker, ToWorker::Acknowledge { run, seq: applied })],
-            Receipt::Gap => self.welcome_again(&worker, at),
-            Receipt::UnderWay | Receipt::TurnedAway => Vec::new(),
+            Receipt::Gap if !is_late => self.welcome_again(&worker, at),
+            // A welcome would renew the lease of a lost worker. Its next heartbeat is answered with what is missing.
+            Receipt::Gap | Receipt::UnderWay | Receipt::TurnedAway => Vec::new(),
         }
     }
 
@@ -239,6 +244,8 @@ impl Coordinator {
 
     pub(super) fn resend_turned_away(&mut self, run: RunId, at: At<'_>) -> Vec<Output> {
         let settings = self.settings;
-        self.control(run, at).deltas.take_turned_away(&settings).iter().map(|worker| self.welcome(worker, at)).collect()
+        let workers = self.control(run, at).deltas.take_turned_away(&settings);
+        let present = workers.iter().filter(|worker| at.state.worker(worker).is_some_and(|known| known.is_present));
+        present.map(|worker| self.welcome(worker, at)).collect()
     }
 }

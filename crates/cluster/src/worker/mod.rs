@@ -267,6 +267,8 @@ impl WorkerCore {
             // Until the leader responds, its responses to an earlier greeting may still arrive. They would restart the
             // lease, and mark deltas of this run as safe that share their numbers with others.
             ToWorker::Welcome { .. } => Vec::new(),
+            ToWorker::Flush { greeted_us, .. } if greeted_us != self.session.greeted_us() => Vec::new(),
+            ToWorker::Flush { run, last_seq, heartbeat_ms, .. } => self.flush(run, last_seq, heartbeat_ms),
             ToWorker::Acknowledge { .. } if self.session.is_greeting() => Vec::new(),
             ToWorker::HeartbeatHeard { sent_us, plan } => {
                 let sent_us = self.session.heartbeat_heard(sent_us, now_us);
@@ -336,6 +338,16 @@ impl WorkerCore {
         run.acknowledge(last_seq, now_us);
         let outputs = run.announce_all();
         outputs.into_iter().chain(self.finish()).collect()
+    }
+
+    fn flush(&mut self, run: RunId, last_seq: Seq, heartbeat_ms: u64) -> Vec<Output> {
+        let now_us = self.now_us;
+        let Some(active) = self.run.as_mut().filter(|active| active.id == run && active.has_begun(now_us)) else {
+            return self.leave(run);
+        };
+        self.session.welcome(heartbeat_ms, now_us);
+        active.acknowledge(last_seq, now_us);
+        active.flush().into_iter().chain(self.finish()).collect()
     }
 
     fn begin(&mut self, assignment: Assignment) -> Vec<Output> {

@@ -335,6 +335,16 @@ impl ActiveRun {
         Some(Output::EndLoad { within_us: Some(limits::RETIRE_STOP_MAX.as_micros() as u64) })
     }
 
+    /// The worker has timed out, and others have its slots. Its users stop at once, and all that is not safe is resent.
+    pub(super) fn flush(&mut self) -> Option<Output> {
+        self.outbox.rewind();
+        let has_users = matches!(self.phase, Phase::Running | Phase::Draining | Phase::Drained | Phase::Stopping);
+        has_users.then(|| {
+            self.phase = Phase::Stopping;
+            Output::EndLoad { within_us: Some(0) }
+        })
+    }
+
     /// Nothing is left for users to do.
     pub(super) fn exhausted(&mut self, reason: StopReason, now_us: u64) -> Option<Output> {
         if self.exhausted.is_some() {

@@ -2,6 +2,7 @@
 
 pub mod defaults;
 pub mod resolve;
+pub mod retention;
 mod warnings;
 
 use std::path::PathBuf;
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 use akrida_state::command::{LossPolicy, Strategy};
 
+use self::retention::RetentionConfig;
 use crate::credentials::{TlsFiles, WebTlsFiles, WebUser};
 use crate::logging::LoggingConfig;
 use crate::monitoring::MonitoringConfig;
@@ -62,6 +64,7 @@ pub struct MasterConfig {
     pub monitoring: MonitoringConfig,
     /// Which drills may be asked for.
     pub drills: DrillsConfig,
+    pub retention: RetentionConfig,
     /// Who is notified of runs.
     pub webhooks: Vec<WebhookConfig>,
     /// What it logs.

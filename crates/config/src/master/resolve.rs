@@ -160,6 +160,7 @@ impl MasterFile {
                 is_enabled: self.drills_enabled.unwrap_or(false),
                 is_supervised: self.drills_supervised,
             },
+            retention: self.retention,
             webhooks: self.webhooks,
             logging: self.logging.with_defaults(overrides.logging),
             warnings: Vec::new(),

@@ -10,10 +10,13 @@ use super::{MasterFile, RawWeb, cluster, web_users, webhooks};
 use crate::base_path::base_path;
 use crate::credentials::WebTlsFiles;
 use crate::keys;
-use crate::limits::{CONFIGURED_CONNECTIONS_MAX, EXPECTED_WORKERS_MAX, TRUSTED_PROXIES_MAX};
+use crate::limits::{
+    CONFIGURED_CONNECTIONS_MAX, EXPECTED_WORKERS_MAX, HISTORY_BYTES, RETAINED_RUNS_MAX, TRUSTED_PROXIES_MAX,
+};
 use crate::master::defaults;
+use crate::master::retention::RetentionConfig;
 use crate::network::listen_host;
-use crate::quantity::{PERCENT, SIZE, bytes_of, percent_of, span_text};
+use crate::quantity::{PERCENT, SIZE, bytes_of, bytes_text, percent_of, span_text};
 
 const STRATEGIES: &[(&str, Strategy)] =
     &[("round_robin", Strategy::RoundRobin), ("least_loaded", Strategy::LeastLoaded), ("weighted", Strategy::Weighted)];
@@ -47,7 +50,20 @@ pub(super) fn decode(reader: &mut Reader<'_>, file: &Object<'_>) -> MasterFile {
         master.drills_enabled = reader.switch(&drills, "enabled");
         master.drills_supervised = reader.switch(&drills, "supervised");
     }
+    if let Some(retention) = reader.section(&object, "retention", &keys::RETENTION) {
+        master.retention = RetentionConfig {
+            runs: reader.whole_u32(&retention, "max_runs", 2, RETAINED_RUNS_MAX),
+            bytes: reader.parsed(&retention, "max_size", SIZE, parse_history_size),
+            trend_runs: reader.whole_u32(&retention, "trend_runs", 1, RETAINED_RUNS_MAX),
+        };
+    }
     master
+}
+
+fn parse_history_size(text: &str) -> Result<u64, String> {
+    let [least, most] = [*HISTORY_BYTES.start(), *HISTORY_BYTES.end()].map(bytes_text);
+    let bytes = Some(bytes_of(text)?).filter(|bytes| HISTORY_BYTES.contains(bytes));
+    bytes.ok_or_else(|| format!("it must be from {least} to {most}"))
 }
 
 fn decode_web(reader: &mut Reader<'_>, object: &Object<'_>) -> RawWeb {

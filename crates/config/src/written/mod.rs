@@ -72,6 +72,8 @@ pub struct MasterFile {
     pub monitoring: RawMonitoring,
     /// `master.logging`.
     pub logging: RawLogging,
+    /// `master.retention`.
+    pub retention: crate::master::retention::RetentionConfig,
     /// `master.drills.enabled`.
     pub drills_enabled: Option<bool>,
     /// `master.drills.supervised`.

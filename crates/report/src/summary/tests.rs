@@ -39,7 +39,13 @@ fn incidents_are_told_with_their_seconds() {
     let mut view = sample_view::small();
     view.incidents.leader_changes_s = vec![7_265.0];
     let worker = WorkerId("w".into());
-    let lost = LostWorkerView { worker, at_s: 3.5, reported_until_s: 3.0, reason: LossReason::Died };
+    let lost = LostWorkerView {
+        worker,
+        at_s: 3.5,
+        reported_until_s: 3.0,
+        reason: LossReason::Died,
+        has_complete_statistics: false,
+    };
     view.incidents.lost_workers = vec![lost];
     let lost = LostHostView { host: "a".into(), at_s: 4.5, successor: None, taken_over_at_s: None };
     let replaced = LostHostView { successor: Some("b".into()), taken_over_at_s: Some(5.5), ..lost.clone() };

@@ -307,3 +307,48 @@ fn a_changing_plan_does_not_hide_a_lost_worker() {
     };
     assert_eq!([missing(6), missing(7)], [0.0, 60.0]);
 }
+
+/// Worker b has reported 5 s and times out at 20 s. Worker a then takes all users, and reports up to 30 s.
+fn with_timeout(spec: RunSpec, share: u64) -> Log {
+    let mut log = Log::with_workers(&["a", "b"]);
+    log.apply(Command::RaiseVersion(7)).expect("rises");
+    log.start(spec).expect("starts");
+    log.apply(Command::LaunchRun { run: RUN }).expect("launches");
+    log.report("a", 0..20, &load(share, 0));
+    log.report("b", 0..5, &load(share, 0));
+    log.lose("b", akrida_state::worker::LossReason::Silence);
+    log.report("a", 20..30, &load(2 * share, 0));
+    log
+}
+
+#[test]
+fn load_that_a_worker_reports_after_its_timeout_is_no_longer_missing() {
+    assert_eq!(with_timeout(closed(30), 10).final_gaps(), [(5.0, 20.0, 150.0)]);
+    for (spec, share, missing) in [(closed(30), 10, 50.0), (poisson(30), SLOTS_U64 / 2, 125.0)] {
+        let mut log = with_timeout(spec, share);
+        log.report("b", 5..15, &load(share, 0));
+        log.report("b", 15..28, &load(0, share));
+        let view = RunView::from_run(log.run());
+        assert_eq!((view.http_exchanges, view.incidents.lost_workers[0].reported_until_s), (58, 28.0));
+        assert_eq!(log.run().delivery().expect("measured").gaps[0].suspended_milli, 0, "the loss is still the cause");
+        assert_eq!(log.final_gaps(), [(15.0, 20.0, missing)]);
+    }
+}
+
+#[test]
+fn late_deltas_count_once_and_only_until_the_worker_registers_again() {
+    let mut spec = closed(30);
+    spec.distribution.workers = Some(2);
+    let mut log = with_timeout(spec, 10);
+    log.report("b", 5..8, &load(10, 0));
+    // One of them is a spare for the first run.
+    log.register("c", 1);
+    log.register("d", 1);
+    let mut other = closed(5);
+    other.distribution.workers = Some(1);
+    log.apply(Command::StartRun { run: akrida_model::ids::RunId(99), spec: Box::new(other) }).expect("starts");
+    assert!(log.apply(batch(vec![part("b", 8, 9)])).is_err() && log.apply(batch(vec![part("b", 1, 1)])).is_err());
+    log.apply(batch(vec![part("b", 9, 9)])).expect("continues");
+    log.register("b", 1);
+    assert!(log.apply(batch(vec![part("b", 10, 10)])).is_err() && log.apply(batch(vec![part("b", 1, 1)])).is_err());
+}

@@ -165,8 +165,9 @@ pub(crate) fn incidents(run: &Run) -> Incidents {
     let lost = run.losses().iter().map(|loss| LostWorkerView {
         worker: loss.worker.clone(),
         at_s: seconds(loss.at_us),
-        reported_until_s: seconds(loss.reported_until_us),
+        reported_until_s: seconds(loss.late.map_or(loss.reported_until_us, |late| late.until_us)),
         reason: loss.reason,
+        has_complete_statistics: loss.late.is_some_and(|late| late.is_complete),
     });
     Incidents {
         lost_workers: lost.collect(),

@@ -230,6 +230,9 @@ pub struct LostWorkerView {
     pub reported_until_s: f64,
     /// Why it was given up.
     pub reason: LossReason,
+    /// Whether it has returned, and sent all of its statistics.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_complete_statistics: bool,
 }
 
 /// How a run was started.

@@ -206,7 +206,7 @@ impl Ledger {
     /// A delta that a leader acknowledges as safe must have been accepted.
     pub(crate) fn acknowledges(&self, worker: &WorkerId, message: &ToWorker) -> CheckResult {
         let (run, seq) = match message {
-            ToWorker::Acknowledge { run, seq } => (Some(*run), *seq),
+            ToWorker::Acknowledge { run, seq } | ToWorker::Flush { run, last_seq: seq, .. } => (Some(*run), *seq),
             ToWorker::Welcome { last_seq, .. } => (None, *last_seq),
             _ => return Ok(()),
         };

@@ -110,8 +110,15 @@ impl Oracle {
         self.check(outcome);
         match (&done.command, &done.applied.reply) {
             (Command::MergeDeltas(batch), Ok(_)) => {
-                let merged = self.ledger.merged(batch, &places_of(batch, state), &mut self.counts);
+                let places = places_of(batch, state);
+                let merged = self.ledger.merged(batch, &places, &mut self.counts);
                 self.check(merged);
+                let is_late = |part: &&DeltaPart| state.has_timed_out_in(batch.run, &part.worker, part.incarnation);
+                for part in batch.parts.iter().filter(is_late).filter(|part| part.finished) {
+                    self.counts.flushes += 1;
+                    let whole = places.get(&part.worker).map_or(Ok(()), |at| self.ledger.is_whole(batch.run, *at));
+                    self.check(whole);
+                }
             }
             (Command::MergeDeltas(_), Err(_)) => self.counts.refused_batches += 1,
             (

@@ -101,6 +101,8 @@ pub struct Counts {
     pub drains: u64,
     /// Workers that were lost in mid-run.
     pub losses: u64,
+    /// Workers that returned after a timeout, and sent all of their deltas.
+    pub flushes: u64,
     /// Runs that were started.
     pub runs: u64,
     /// Actions acknowledged to clients.
@@ -157,6 +159,7 @@ impl Counts {
             moves,
             drains,
             losses,
+            flushes,
             runs,
             actions,
             repeats,
@@ -188,6 +191,7 @@ impl Counts {
         self.moves += moves;
         self.drains += drains;
         self.losses += losses;
+        self.flushes += flushes;
         self.runs += runs;
         self.actions += actions;
         self.repeats += repeats;

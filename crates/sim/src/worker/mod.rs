@@ -286,7 +286,7 @@ impl World {
     fn check_confirmed(&mut self, at: usize, input: &Input) {
         let Input::Message(message) = input else { return };
         let (of, seq) = match message {
-            ToWorker::Acknowledge { run, seq } => (Some(*run), *seq),
+            ToWorker::Acknowledge { run, seq } | ToWorker::Flush { run, last_seq: seq, .. } => (Some(*run), *seq),
             ToWorker::Welcome { last_seq, .. } => (None, *last_seq),
             _ => return,
         };

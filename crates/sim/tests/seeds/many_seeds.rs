@@ -22,6 +22,7 @@ fn hold(part: u64) {
     assert!(counts.host_actions > 0 && counts.takeovers > 0, "no host acts or takes over: {counts:?}");
     assert!(counts.rounded > 0 && counts.widened > 0, "no leader is overloaded: {counts:?}");
     assert!(counts.hooks > 0, "no run has a setup: {counts:?}");
+    assert!(counts.flushes > 0, "no worker returns after a timeout: {counts:?}");
     assert!(counts.large_shortfalls > 0, "no run lacks much of its load: {counts:?}");
     assert!(counts.iterations > 0 && counts.exact_loads > 0, "no load runs all its iterations: {counts:?}");
     let shared = [counts.concurrent_starts, counts.queued_starts, counts.expiries];
@@ -112,6 +113,11 @@ fn users_that_go_on_after_a_pause_without_a_lease_are_caught() {
 #[test]
 fn a_power_cut_that_plan_time_leaves_out_is_caught() {
     is_caught(Bug::EraseOutage);
+}
+
+#[test]
+fn a_leader_that_trusts_its_wrong_clock_is_caught() {
+    is_caught(Bug::TrustOwnClock);
 }
 
 #[test]

@@ -3,7 +3,7 @@ use akrida_model::document::Format;
 
 use super::*;
 use crate::command::RunDescription;
-use crate::limits::{ELECTIONS_KEPT_MAX, HISTORY_BYTES_MAX, RUNS_KEPT_MAX};
+use crate::limits::{ELECTIONS_KEPT_MAX, HISTORY_BYTES_DEFAULT, RUNS_KEPT_DEFAULT};
 
 fn run_through(log: &mut Log, id: u64, spec: RunSpec) {
     let run = RunId(id);
@@ -18,10 +18,10 @@ fn run_through(log: &mut Log, id: u64, spec: RunSpec) {
 fn runs_are_kept_newest_first_and_only_so_many() {
     let mut log = Log::with_workers(&["a"]);
     log.has_twin = false;
-    let count = RUNS_KEPT_MAX as u64 + 3;
+    let count = RUNS_KEPT_DEFAULT as u64 + 3;
     (1..=count).for_each(|id| run_through(&mut log, id, spec(LossPolicy::Replace)));
     let ids: Vec<u64> = log.state.runs().map(|run| run.id().0).collect();
-    assert_eq!(ids.len(), RUNS_KEPT_MAX);
+    assert_eq!(ids.len(), RUNS_KEPT_DEFAULT as usize);
     assert_eq!((ids[0], ids[1], ids.last()), (count, count - 1, Some(&4)));
     let old = log.state.find_run(RunId(4)).expect("kept");
     assert_eq!(old.stats().total.total().requests(), 1, "its totals stay");
@@ -35,7 +35,7 @@ fn the_run_before_the_last_is_kept_however_large_it_is() {
     let mut log = Log::with_workers(&["a"]);
     log.has_twin = false;
     run_through(&mut log, 1, spec(LossPolicy::Replace));
-    let large = "x".repeat(HISTORY_BYTES_MAX).into();
+    let large = "x".repeat(HISTORY_BYTES_DEFAULT as usize).into();
     run_through(&mut log, 2, RunSpec { scenario: large, ..spec(LossPolicy::Replace) });
     run_through(&mut log, 3, spec(LossPolicy::Replace));
     let ids: Vec<u64> = log.state.runs().map(|run| run.id().0).collect();

@@ -198,13 +198,13 @@ mod extended {
                 log.end(run);
             }
         };
-        short_runs(&mut log, 1_000..1_010 + limits::RUNS_KEPT_MAX as u64);
+        short_runs(&mut log, 1_000..1_010 + limits::RUNS_KEPT_DEFAULT as u64);
         // A run ends no earlier than its launch, which is shortly after its entry.
         log.time_ms += 1_000;
         log.end(RUN.0);
         assert_eq!(log.run().id(), RUN, "it ended last");
         short_runs(&mut log, 5_000..5_010);
-        assert_eq!((log.state.runs().count(), log.state.open_runs().count()), (limits::RUNS_KEPT_MAX, 1));
+        assert_eq!((log.state.runs().count(), log.state.open_runs().count()), (limits::RUNS_KEPT_DEFAULT as usize, 1));
         assert!(log.state.find_run(RUN).is_some());
     }
 }

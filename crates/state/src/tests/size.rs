@@ -6,7 +6,7 @@ use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::EndpointMeasurements;
 
 use super::*;
-use crate::limits::{FRAME_BYTES_MAX, HISTORY_BYTES_MAX};
+use crate::limits::{FRAME_BYTES_MAX, HISTORY_BYTES_DEFAULT};
 
 /// Latencies as of a real target: most near the median, a long tail; the same with each call.
 fn latencies(digits: u8, count: usize, seed: u64) -> Histogram {
@@ -116,7 +116,7 @@ mod extended {
         let seconds_kept = (CURRENT_WINDOW + WATERMARK_WAIT).as_secs();
         (2..seconds_kept + 5).for_each(|seq| merge_second(&mut log, 1, seq, second.clone()));
         let bytes = log.state.to_bytes().len();
-        assert!(bytes < FRAME_BYTES_MAX - HISTORY_BYTES_MAX, "{bytes} bytes");
+        assert!(bytes < FRAME_BYTES_MAX - HISTORY_BYTES_DEFAULT as usize, "{bytes} bytes");
         assert!(bytes > FRAME_BYTES_MAX / 5, "{bytes} bytes: the test measures something else than it says");
     }
 }

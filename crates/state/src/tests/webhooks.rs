@@ -75,7 +75,7 @@ fn a_delivery_is_abandoned_when_retention_drops_its_run() {
     subscribe(&mut log, &[("ci", RunEnded)]);
     end_a_run(&mut log, 0);
     record(&mut log, "ci", AttemptOutcome::Failed);
-    (1..=limits::RUNS_KEPT_MAX as u64).for_each(|id| end_a_run(&mut log, id));
+    (1..=limits::RUNS_KEPT_DEFAULT as u64).for_each(|id| end_a_run(&mut log, id));
     record(&mut log, "ci", AttemptOutcome::Delivered);
     assert_eq!(log.state.webhook_statuses()["ci"].counts, DeliveryCounts { delivered: 1, retried: 1, abandoned: 1 });
 }

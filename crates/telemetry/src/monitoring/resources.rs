@@ -129,7 +129,7 @@ fn percent_of(cpu: Duration, elapsed: Duration, cores: f64) -> f64 {
 }
 
 /// CPU time of this process so far.
-fn process_cpu() -> Duration {
+pub(super) fn process_cpu() -> Duration {
     clock_gettime(ClockId::CLOCK_PROCESS_CPUTIME_ID).map_or(Duration::ZERO, Duration::from)
 }
 

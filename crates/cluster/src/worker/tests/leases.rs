@@ -186,3 +186,21 @@ fn a_worker_with_a_run_that_has_not_begun_gives_up_when_its_lease_has_ended() {
     let ended = rig.give(Input::Unreachable { reason: "none".into() });
     assert!(ended.contains(&Output::Rejected { reason: "none".into() }), "{ended:?}");
 }
+
+#[test]
+fn a_worker_that_has_timed_out_sends_its_deltas_and_starts_no_user() {
+    let mut rig = leased(2, 100.0);
+    rig.pass(30 * SECOND, false);
+    rig.give(Input::LeaderFound);
+    rig.take_deltas();
+    rig.starts.clear();
+    let flush = |greeted_us| ToWorker::Flush { run: RUN, last_seq: Seq(4), heartbeat_ms: 1_000, greeted_us };
+    assert_eq!(rig.hear(flush(0)), [], "it answers an earlier greeting");
+    rig.hear(flush(rig.now_us));
+    let deltas = rig.take_deltas();
+    let sent: BTreeSet<_> = deltas.iter().map(|delta| (delta.seq.0, delta.last)).collect();
+    assert_eq!(sent, (5..=31).map(|seq| (seq, seq == 31)).collect());
+    rig.pass(2 * SECOND, true);
+    rig.hear(acknowledge(31));
+    assert!(rig.starts.is_empty() && rig.worker.is_idle() && rig.outputs.contains(&Output::Finished(RUN)));
+}

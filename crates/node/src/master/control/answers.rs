@@ -36,6 +36,7 @@ use tokio::task::spawn_blocking;
 
 use super::{Control, STUCK_AFTER, Since};
 use crate::master::coordinator_client::{answered, control_error};
+use crate::master::duties::history::warn_of_retention;
 use crate::master::status;
 
 impl MasterControl for Control {
@@ -120,6 +121,9 @@ impl MasterControl for Control {
             }
             status.warnings.extend(self.resource_usage.warnings());
             status.warnings.extend(self.data_in_place.warning());
+            status
+                .warnings
+                .extend(status.retention.and_then(|limits| warn_of_retention(&self.node.name, self.retention, limits)));
             status.warnings.extend(self.compare_clocks().to_warning(&self.node.name));
             status.warnings.extend(self.certificates.warnings(&self.node.name, (now_unix_ms() / 1_000).cast_signed()));
             if self.is_draining.load(Ordering::Relaxed) {

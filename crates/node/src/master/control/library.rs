@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use akrida_api::StartRun;
-use akrida_api::scenarios::{ScenarioListed, Trend};
+use akrida_api::scenarios::ScenarioListed;
 use akrida_api::schedules::ScheduleListed;
+use akrida_api::trend::Trend;
 use akrida_cluster::schedules::find_next;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
@@ -125,10 +126,14 @@ impl LibraryControl for Control {
                     .map(|one| one.spec());
                 let runs = namesakes()
                     .filter(|one| one.is_over() && chosen.is_some_and(|spec| one.spec().is_comparable_to(spec)));
-                runs.cloned().collect::<Vec<_>>()
+                (runs.cloned().collect::<Vec<_>>(), snapshot.state.trends().get(&wanted).cloned())
             });
-            let runs = runs.await?;
-            apart(move || Trend::new(scenario, runs.iter().rev().map(|run| TrendPoint::from_run(run)))).await
+            let (runs, records) = runs.await?;
+            apart(move || {
+                let points: Vec<_> = runs.iter().rev().map(|run| TrendPoint::from_run(run)).collect();
+                Trend::new(scenario, &points, records.as_deref().into_iter().flatten())
+            })
+            .await
         })
     }
 

@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 
 use actix::Addr;
 use akrida_cluster::membership::roster;
+use akrida_cluster::peer_clocks::{Agreement, PeerClocks};
+use akrida_config::master::retention::RetentionConfig;
 use akrida_config::{MasterConfig, NodeConfig};
 use akrida_coordinator::master_side::HostLink;
 use akrida_coordinator::messages::{CoordinatorSnapshot, Dismiss, Inspect, Propose};
@@ -39,7 +41,6 @@ use super::host_router::HostRouter;
 use super::membership::changes::Changes;
 use super::membership::members;
 use super::status::data_in_place::DataInPlace;
-use super::status::peer_clocks::{Agreement, PeerClocks};
 use super::status::quorum::{self, QuorumWatch};
 use super::status::resource_usage::ResourceUsage;
 use super::status::steady_clock::SteadyClock;
@@ -96,6 +97,7 @@ pub(crate) struct Control {
     /// The names of the configured accounts.
     pub(crate) accounts: Vec<String>,
     pub(crate) keys: Keyring,
+    pub(crate) retention: RetentionConfig,
     /// Whether the log is on a disk.
     keeps_data: bool,
     /// Whether its only worker is in this process.
@@ -164,6 +166,7 @@ impl Control {
             brought,
             called: Mutex::default(),
             keys: Keyring::default(),
+            retention: config.retention,
             keeps_data: false,
             is_standalone: false,
             accounts: config.web.users.iter().map(|user| user.name.clone()).collect(),

@@ -1,8 +1,9 @@
 //! Exchanges wall clock readings with the other masters.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::{Arc, LazyLock, PoisonError};
 use std::time::{Duration, Instant};
 
+use akrida_cluster::peer_clocks::Agreement;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::cluster_version::RELEASE_0_4;
 use akrida_transport::peers::PeerFrameKind;
@@ -10,9 +11,14 @@ use akrida_wire::body::pack;
 use tokio::time::sleep;
 
 use crate::master::control::Control;
-use crate::master::status::peer_clocks::Agreement;
 
 const SEND_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The clock by which readings age.
+pub(crate) fn read_monotonic_clock() -> Duration {
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    START.elapsed()
+}
 
 /// Sends this master's clock, and logs when the others begin to contradict it.
 pub(super) async fn exchange(control: Arc<Control>) {
@@ -38,6 +44,6 @@ impl Control {
         let others = voters.filter_map(|member| member.name.clone()).filter(|name| *name != raft.name);
         let others: Vec<_> = others.map(|name| (Arc::clone(&name), !is_older(&name))).collect();
         let clocks = self.peer_status().clocks.lock().unwrap_or_else(PoisonError::into_inner);
-        clocks.compare(&others, Instant::now(), now_unix_ms())
+        clocks.compare(&others, read_monotonic_clock(), now_unix_ms())
     }
 }

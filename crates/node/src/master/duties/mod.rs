@@ -5,6 +5,7 @@ pub(crate) mod clocks;
 mod elections;
 pub(crate) mod event_log;
 pub(crate) mod files_reconciler;
+pub(crate) mod history;
 mod otlp;
 pub(crate) mod reconciler;
 mod schedules;

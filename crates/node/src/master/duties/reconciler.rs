@@ -13,7 +13,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::event_log::EventLog;
-use super::{clocks, otlp, schedules};
+use super::{clocks, history, otlp, schedules};
 use crate::master::control::Control;
 
 /// How often the reconciler runs when nothing changes.
@@ -21,7 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Runs a master's periodic tasks until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Reconciler([JoinHandle<()>; 6]);
+pub(crate) struct Reconciler([JoinHandle<()>; 7]);
 
 impl Reconciler {
     /// Starts on the calling thread's runtime.
@@ -32,7 +32,16 @@ impl Reconciler {
         let exporting = actix_rt::spawn(otlp::export(otlp, Arc::clone(&control)));
         let encrypting = actix_rt::spawn(Arc::clone(&control).keep_encrypted());
         let comparing = actix_rt::spawn(clocks::exchange(Arc::clone(&control)));
-        Self([actix_rt::spawn(reconcile(control, own)), watching, scheduling, exporting, encrypting, comparing])
+        let recording = actix_rt::spawn(history::maintain(Arc::clone(&control)));
+        Self([
+            actix_rt::spawn(reconcile(control, own)),
+            watching,
+            scheduling,
+            exporting,
+            encrypting,
+            comparing,
+            recording,
+        ])
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use actix_rt::task::spawn_blocking;
 use akrida_api::schedules::{check_end, start_of};
+use akrida_cluster::peer_clocks::Agreement;
 use akrida_cluster::schedules::{Due, find_due};
 use akrida_model::ids::RunId;
 use akrida_model::one_line::one_line;
@@ -15,7 +16,6 @@ use akrida_web::{BuildSpec, ControlError, LibraryControl, MasterControl};
 use tokio::time::sleep;
 
 use crate::master::control::Control;
-use crate::master::status::peer_clocks::Agreement;
 
 const POLL: Duration = Duration::from_millis(500);
 

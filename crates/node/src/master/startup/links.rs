@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use std::time::Instant;
 
+use akrida_cluster::peer_clocks::PeerClocks;
 use akrida_config::NodeConfig;
 use akrida_model::ids::{Incarnation, RaftId};
 use akrida_state::cluster_version;
@@ -17,9 +17,9 @@ use akrida_wire::handshake::PeerHello;
 use bytes::Bytes;
 use tokio::sync::watch;
 
+use crate::master::duties::clocks::read_monotonic_clock;
 use crate::master::files::Files;
 use crate::master::host_router::HostRouter;
-use crate::master::status::peer_clocks::PeerClocks;
 
 /// This master's hello. It has the identity from the data directory before any peer receives it: a link established
 /// without that would carry messages of another cluster. `command` is a hash of the run that the master is to
@@ -84,7 +84,7 @@ impl PeerInbox for RaftInbound {
                 let mut clocks = self.clocks.lock().unwrap_or_else(PoisonError::into_inner);
                 return unpack(&body)
                     .into_iter()
-                    .for_each(|unix_ms| clocks.record(&peer.name, unix_ms, Instant::now()));
+                    .for_each(|unix_ms| clocks.record(&peer.name, unix_ms, read_monotonic_clock()));
             }
         };
         if let Some(raft) = self.raft.get() {

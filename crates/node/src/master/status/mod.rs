@@ -3,7 +3,6 @@
 pub(crate) mod certificates;
 pub(crate) mod data_in_place;
 pub(crate) mod disk;
-pub(crate) mod peer_clocks;
 pub(crate) mod quorum;
 pub(crate) mod resource_usage;
 pub(crate) mod steady_clock;
@@ -13,7 +12,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_api::{
-    ClusterStatus, ElectionStatus, LeaderAddress, MasterRole, MemberStatus, QueueEntry, RunListed, WorkerStatus,
+    ClusterStatus, ElectionStatus, LeaderAddress, MasterRole, MemberStatus, QueueEntry, RetentionStatus, RunListed,
+    WorkerStatus,
 };
 use akrida_cluster::coordinator::Now;
 use akrida_config::NodeConfig;
@@ -44,6 +44,7 @@ pub(crate) struct Observation {
     pub(crate) excluded: Vec<(WorkerId, Arc<str>)>,
     pub(crate) contested: Vec<WorkerId>,
     elections: Vec<ElectionStatus>,
+    retention: RetentionStatus,
     pub(crate) warnings: Vec<String>,
 }
 
@@ -91,6 +92,7 @@ impl Observation {
                 .collect(),
             queue: QueueEntry::all(snapshot.state),
             elections: snapshot.state.elections().map(election_status).collect(),
+            retention: RetentionStatus::from_state(snapshot.state),
         }
     }
 }
@@ -200,6 +202,7 @@ pub(crate) fn cluster_status(
         elections: seen.elections,
         drills_enabled: configured.drills_enabled,
         is_standalone: configured.is_standalone,
+        retention: Some(seen.retention),
     }
 }
 

@@ -28,7 +28,9 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     let incomplete = |text: String| Check::new(Code::SegmentIncomplete, Status::Invalid, text).with_counts(all, ended);
     let lost = run.losses().iter().filter(|loss| !run.has_ended_segment(&loss.worker)).map(|loss| {
         let (from_s, worker) = (loss.reported_until_us / 1_000_000, &loss.worker);
-        incomplete(format!("1 of {all} segments of the load is missing from {from_s} s on: that of worker {worker}"))
+        let when =
+            if loss.late.is_some() { "ended early".to_owned() } else { format!("is missing from {from_s} s on") };
+        incomplete(format!("1 of {all} segments of the load {when}: that of worker {worker}"))
     });
     let failed = total.script.exits.get(&SEGMENT_FAILED).filter(|reason| !reason.is_empty());
     let mut checks: Vec<_> = lost.chain(failed.map(|reason| incomplete(reason.to_string()))).collect();

@@ -62,9 +62,12 @@ fn check_incidents(
 }
 
 fn describe_loss(lost: &LostWorkerView) -> String {
-    let LostWorkerView { worker, at_s, reported_until_s, reason } = lost;
+    let LostWorkerView { worker, at_s, reported_until_s, reason, has_complete_statistics } = lost;
     match reason {
         LossReason::Goodbye => format!("worker {worker} left at {at_s:.1} s"),
+        LossReason::Silence if *has_complete_statistics => {
+            format!("worker {worker} timed out at {at_s:.1} s; it returned later, and its statistics are complete")
+        }
         LossReason::Silence => {
             format!("worker {worker} timed out at {at_s:.1} s; its statistics end at {reported_until_s:.1} s")
         }
@@ -82,8 +85,13 @@ mod tests {
 
     #[test]
     fn what_a_scenario_accepts_is_a_note() {
-        let lost =
-            LostWorkerView { worker: WorkerId("w".into()), at_s: 9.0, reported_until_s: 8.0, reason: LossReason::Died };
+        let lost = LostWorkerView {
+            worker: WorkerId("w".into()),
+            at_s: 9.0,
+            reported_until_s: 8.0,
+            reason: LossReason::Died,
+            has_complete_statistics: false,
+        };
         let incidents = Incidents { leader_changes_s: vec![5.0], lost_workers: vec![lost], ..Incidents::default() };
         let statuses =
             |accepted| Vec::from_iter(check_incidents(&incidents, 1, accepted, None).iter().map(|one| one.status));

@@ -47,6 +47,13 @@ pub(super) fn text(figures: Option<&NodeMetrics>) -> Vec<u8> {
     }
     let mut families = metric_set.families;
     families.extend(prometheus::gather());
+    // The library counts whole seconds, whose rate is a square wave.
+    let cpu = families.iter_mut().filter(|family| family.name() == "process_cpu_seconds_total");
+    for metric in cpu.flat_map(|family| family.mut_metric()) {
+        let mut counter = prometheus::proto::Counter::default();
+        counter.set_value(super::resources::process_cpu().as_secs_f64());
+        metric.set_counter(counter);
+    }
     let mut text = Vec::new();
     if let Err(error) = TextEncoder::new().encode(&families, &mut text) {
         tracing::error!(%error, "the metrics cannot be written");
@@ -116,7 +123,13 @@ mod tests {
         };
         let workers = vec![worker("a", "running", true), worker("b\"\n", "ready", true), worker("c", "missing", false)];
         let mut run = RunView::before_the_first();
-        let lost = |reason| LostWorkerView { worker: WorkerId("c".into()), at_s: 2.0, reported_until_s: 1.0, reason };
+        let lost = |reason| LostWorkerView {
+            worker: WorkerId("c".into()),
+            at_s: 2.0,
+            reported_until_s: 1.0,
+            reason,
+            has_complete_statistics: false,
+        };
         run.incidents.lost_workers = [LossReason::Died, LossReason::Silence, LossReason::Died].map(lost).to_vec();
         let peer = |name: &str| PeerObservation { name: name.to_owned(), ..PeerObservation::default() };
         let (match_index, lag, time_since_contact) = (Some(1_490), Some(8), Some(Duration::from_millis(250)));

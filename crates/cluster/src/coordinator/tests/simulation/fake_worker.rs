@@ -224,9 +224,11 @@ impl FakeWorker {
                 self.is_gone = true;
                 Vec::new()
             }
-            ToWorker::Rows { .. } | ToWorker::RowReply { .. } | ToWorker::Hook(_) | ToWorker::IntervalWidth { .. } => {
-                Vec::new()
-            }
+            ToWorker::Rows { .. }
+            | ToWorker::RowReply { .. }
+            | ToWorker::Hook(_)
+            | ToWorker::Flush { .. }
+            | ToWorker::IntervalWidth { .. } => Vec::new(),
         }
     }
 

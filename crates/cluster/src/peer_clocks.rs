@@ -2,21 +2,22 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Clocks that differ by no more agree.
-const TOLERANCE_MS: u64 = 10_000;
+pub(crate) const TOLERANCE_MS: u64 = 10_000;
 
 /// An older reading is from a master that is gone.
 const READING_AGE_MAX: Duration = Duration::from_secs(5);
 
-/// The last reading of each other master's clock, in milliseconds since the Unix epoch, and when it arrived.
+/// The last reading of each other master's clock, in milliseconds since the Unix epoch, and when it arrived by
+/// this master's monotonic clock.
 #[derive(Debug, Default)]
-pub(crate) struct PeerClocks(BTreeMap<Arc<str>, (u64, Instant)>);
+pub struct PeerClocks(BTreeMap<Arc<str>, (u64, Duration)>);
 
 /// What the other masters' clocks show of this one.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Agreement {
+pub enum Agreement {
     /// A majority of the voters, this master included, has the same time.
     Confirmed,
     /// Too few have reported.
@@ -26,16 +27,17 @@ pub(crate) enum Agreement {
 }
 
 impl PeerClocks {
-    pub(crate) fn record(&mut self, master: &Arc<str>, unix_ms: u64, now: Instant) {
+    pub fn record(&mut self, master: &Arc<str>, unix_ms: u64, now: Duration) {
         self.0.insert(Arc::clone(master), (unix_ms, now));
     }
 
     /// `others` are the other voters, each with whether its release reports its clock. One that cannot is taken to
     /// agree, so that schedules run during an upgrade.
-    pub(crate) fn compare(&self, others: &[(Arc<str>, bool)], now: Instant, unix_ms: u64) -> Agreement {
+    #[must_use]
+    pub fn compare(&self, others: &[(Arc<str>, bool)], now: Duration, unix_ms: u64) -> Agreement {
         let (mut agreeing, mut agreement) = (1, Agreement::Unknown);
         for (name, reports) in others {
-            let reading = self.0.get(name).map(|(read_ms, at)| (*read_ms, now.saturating_duration_since(*at)));
+            let reading = self.0.get(name).map(|(read_ms, at)| (*read_ms, now.saturating_sub(*at)));
             let fresh = reading.filter(|(_, age)| *age <= READING_AGE_MAX);
             match fresh.map(|(read_ms, age)| read_ms.saturating_add(age.as_millis() as u64)) {
                 Some(other_ms) if other_ms.abs_diff(unix_ms) > TOLERANCE_MS => {
@@ -51,7 +53,8 @@ impl PeerClocks {
 }
 
 impl Agreement {
-    pub(crate) fn to_warning(&self, own: &str) -> Option<String> {
+    #[must_use]
+    pub fn to_warning(&self, own: &str) -> Option<String> {
         let Self::Contradicted(other, ahead_s) = self else { return None };
         let (seconds, relation) = (ahead_s.unsigned_abs(), if *ahead_s > 0 { "behind" } else { "ahead of" });
         Some(format!(
@@ -69,7 +72,7 @@ mod tests {
 
     /// Each other master has a clock that is so many seconds ahead, or sends none.
     fn compare(ahead_s: &[Option<i64>], reports: bool, age_s: u64) -> Agreement {
-        let (start, mut clocks) = (Instant::now(), PeerClocks::default());
+        let (start, mut clocks) = (Duration::from_secs(7), PeerClocks::default());
         let others: Vec<_> = (0..ahead_s.len()).map(|at| (Arc::from(format!("m{at}")), reports)).collect();
         for ((name, _), ahead_s) in others.iter().zip(ahead_s) {
             ahead_s
