@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-test-tools.sh [--full | --wheel PLATFORM | --release PLATFORM...]
 #
-# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda actionlint and a Kubernetes control plane
+# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda actionlint, OpenSearch and a Kubernetes control plane
 # --wheel, --release  only what scripts/package-wheel.sh or scripts/release.sh needs for these platforms
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -31,6 +31,7 @@ readonly VERDICT_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 h2==4.4.1 wspr
 readonly COMPARISON_TEST_PACKAGES=(cmarkgfm==2025.10.22 jsonschema==4.26.0 pyyaml==6.0.5)
 readonly CREDENTIAL_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 botocore==1.45.8 cryptography==51.0.1 oauthlib==4.0.1 pyjwt==2.15.1)
 readonly K6_VERSION=1.2.3
+readonly OPENSEARCH_VERSION=3.5.0
 readonly ACTIONLINT_VERSION=1.7.12
 readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
@@ -254,5 +255,6 @@ if "$is_full"; then
   install_python kubernetes-tests "${KUBERNETES_TEST_PACKAGES[@]}"
   install_conda kubernetes "${CONTROL_PLANE_PACKAGES[@]}"
   install_conda k6 "k6==$K6_VERSION"
+  install_conda opensearch "opensearch==$OPENSEARCH_VERSION"
   install_conda actionlint "actionlint==$ACTIONLINT_VERSION"
 fi

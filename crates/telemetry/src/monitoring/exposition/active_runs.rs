@@ -25,6 +25,13 @@ impl MetricSet {
             by_result.map(|(result, count)| ([run, scenario, ("result", result)], count))
         });
         self.counters("locust_run_requests_total", "Requests of each active run.", requests);
+        // A counter moves to another instance with the leadership, which spoils its rate for a while.
+        let rates = runs().flat_map(|(run, scenario, view)| {
+            let (all, failed) = (view.total.current_rps, view.total.current_failures_per_s);
+            [("ok", all - failed), ("failed", failed)].map(|(result, rate)| ([run, scenario, ("result", result)], rate))
+        });
+        let help = "Requests per second of each active run over the last 10 s.";
+        self.gauges("locust_run_current_requests_per_second", help, rates);
         let latencies = runs().flat_map(|(run, scenario, view)| {
             PERCENTILES.into_iter().filter_map(move |(percentile, quantile)| {
                 let latency_us = view.total.current_latency.quantile_us(quantile)?;
