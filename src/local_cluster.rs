@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::fs::{self, File};
+use std::fs::{self, File, Permissions};
 use std::net::TcpListener;
-use std::path::Path;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -14,11 +15,9 @@ use akrida_api::MasterUrl;
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_scenario::Format;
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
-
-const MASTERS: usize = 3;
 
 /// How long the cluster may take to come up.
 const START_WAIT: Duration = Duration::from_secs(30);
@@ -38,8 +37,10 @@ const LOG_LINES_SHOWN: usize = 5;
 /// What differs between clusters.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Layout {
-    /// How many workers there are.
+    pub(crate) masters: usize,
     pub(crate) workers: usize,
+    /// Whether the masters have an account, with a random password.
+    pub(crate) has_login: bool,
     /// More settings of the masters: lines of YAML below `master`.
     pub(crate) master: &'static str,
     /// The same of the workers, below `worker`.
@@ -51,14 +52,18 @@ pub(crate) struct Layout {
 pub(crate) struct LocalCluster {
     masters: Vec<Process>,
     workers: Vec<Process>,
+    web_ports: Vec<u16>,
+    /// As `user:password`.
+    login: Option<String>,
     directory: TempDir,
 }
 
 /// A process that ends with this.
 #[derive(Debug)]
-struct Process {
+pub(crate) struct Process {
     name: String,
-    web_port: u16,
+    program: PathBuf,
+    directory: PathBuf,
     arguments: Vec<String>,
     child: Mutex<Child>,
 }
@@ -79,40 +84,64 @@ pub(crate) fn scenario_for(name: &str, text: &str, target: &str) -> Bundle {
 impl LocalCluster {
     /// Starts all of it, and waits until a leader knows the workers.
     pub(crate) async fn start(layout: Layout) -> anyhow::Result<Self> {
-        let directory =
-            tempfile::Builder::new().prefix("akrida-").tempdir().context("cannot create a temporary directory")?;
-        let ports = free_ports(2 * MASTERS)?;
-        let (links, webs) = ports.split_at(MASTERS);
-        fs::write(directory.path().join("masters.yml"), masters_file(links, webs) + layout.master)?;
+        Self::configure(layout)?.launch(layout).await
+    }
+
+    /// The same after `akrida cluster restore` has filled the data directory of the first master.
+    pub(crate) async fn restore(layout: Layout, backup: &Path) -> anyhow::Result<Self> {
+        let cluster = Self::configure(layout)?;
+        let arguments =
+            ["cluster", "restore", &backup.to_string_lossy(), "--config", "masters.yml", "--node", "master-1"];
+        let restore = Process::start(own_program()?, cluster.directory(), "restore", &arguments)?;
+        while !restore.has_ended() {
+            sleep(POLL_INTERVAL).await;
+        }
+        ensure!(restore.child().wait()?.success(), "{}", restore.read_log_tail().trim_end());
+        cluster.launch(layout).await
+    }
+
+    fn configure(layout: Layout) -> anyhow::Result<Self> {
+        let mut builder = tempfile::Builder::new();
+        let directory = builder.prefix("akrida-").permissions(Permissions::from_mode(0o700)).tempdir();
+        let directory = directory.context("cannot create a temporary directory")?;
+        let ports = free_ports(2 * layout.masters)?;
+        let (links, webs) = ports.split_at(layout.masters);
+        let login = layout.has_login.then(|| format!("drill:{:032x}", fastrand::u128(..)));
+        fs::write(directory.path().join("masters.yml"), masters_file(links, webs, login.as_deref()) + layout.master)?;
         fs::write(directory.path().join("worker.yml"), worker_file(links) + layout.worker)?;
-        let names = (1..=MASTERS).map(|number| format!("master-{number}"));
-        let masters = names
-            .zip(webs)
-            .map(|(name, port)| Process::start(&directory, &name, *port, &["--config", "masters.yml", "--node", &name]))
-            .collect::<anyhow::Result<_>>()?;
-        let workers = (1..=layout.workers)
-            .map(|number| format!("worker-{number}"))
-            .map(|name| {
-                let arguments = ["--config", "worker.yml", "--node-id", &name, "--processes", "1"];
-                Process::start(&directory, &name, 0, &arguments)
-            })
-            .collect::<anyhow::Result<_>>()?;
-        let cluster = Self { masters, workers, directory };
-        cluster.await_workers().await?;
-        Ok(cluster)
+        Ok(Self { masters: Vec::new(), workers: Vec::new(), web_ports: webs.to_vec(), login, directory })
+    }
+
+    async fn launch(mut self, layout: Layout) -> anyhow::Result<Self> {
+        for name in (1..=layout.masters).map(|number| format!("master-{number}")) {
+            let arguments = ["--config", "masters.yml", "--node", &name];
+            self.masters.push(Process::start(own_program()?, self.directory.path(), &name, &arguments)?);
+        }
+        for name in (1..=layout.workers).map(|number| format!("worker-{number}")) {
+            let arguments = ["--config", "worker.yml", "--node-id", &name, "--processes", "1"];
+            self.workers.push(Process::start(own_program()?, self.directory.path(), &name, &arguments)?);
+        }
+        self.await_workers().await?;
+        Ok(self)
+    }
+
+    pub(crate) fn directory(&self) -> &Path {
+        self.directory.path()
     }
 
     /// The web ports of the masters.
     pub(crate) fn masters(&self) -> Vec<MasterUrl> {
-        let addresses = self.masters.iter().map(|master| format!("127.0.0.1:{}", master.web_port));
-        addresses.filter_map(|address| address.parse().ok()).collect()
+        let login = self.login.as_ref().map(|login| format!("{login}@")).unwrap_or_default();
+        self.web_ports.iter().filter_map(|port| format!("{login}127.0.0.1:{port}").parse().ok()).collect()
     }
 
     /// A master that leads, other than this one, if there is one now.
     pub(crate) async fn leader(&self, other_than: Option<&str>) -> Option<String> {
         let client = awc::Client::builder().timeout(Duration::from_millis(500)).finish();
-        for master in self.masters.iter().filter(|master| Some(master.name.as_str()) != other_than) {
-            let asked = client.get(format!("http://127.0.0.1:{}/leader", master.web_port)).send().await;
+        for (master, port) in
+            self.masters.iter().zip(&self.web_ports).filter(|(one, _)| Some(one.name.as_str()) != other_than)
+        {
+            let asked = client.get(format!("http://127.0.0.1:{port}/leader")).send().await;
             if asked.is_ok_and(|answer| answer.status().is_success()) {
                 return Some(master.name.clone());
             }
@@ -124,8 +153,8 @@ impl LocalCluster {
     pub(crate) async fn pages(&self) -> Option<(String, String)> {
         let leader = self.leader(None).await?;
         // The last in the list has the lowest priority: leadership is not given back to it meanwhile.
-        let follower = self.masters.iter().rev().find(|master| master.name != leader)?;
-        Some((follower.name.clone(), format!("http://127.0.0.1:{}/", follower.web_port)))
+        let (follower, port) = self.masters.iter().zip(&self.web_ports).rfind(|(master, _)| master.name != leader)?;
+        Some((follower.name.clone(), format!("http://127.0.0.1:{port}/")))
     }
 
     /// Restarts each process that has exited, as a supervisor does, until the cluster is dropped.
@@ -135,7 +164,7 @@ impl LocalCluster {
             while let Some(cluster) = cluster.upgrade() {
                 for process in cluster.masters.iter().chain(&cluster.workers).filter(|process| process.has_ended()) {
                     sleep(RESTART_PAUSE).await;
-                    if let Err(error) = process.start_again(&cluster.directory) {
+                    if let Err(error) = process.start_again() {
                         tracing::error!("{error:#}");
                     }
                 }
@@ -156,7 +185,9 @@ impl LocalCluster {
         let since = Instant::now();
         while since.elapsed() < START_WAIT {
             let are_there = self.leader(None).await.is_some()
-                && client.status().await.is_ok_and(|status| status.workers.len() == self.workers.len());
+                && client.status().await.is_ok_and(|status| {
+                    status.workers.iter().filter(|worker| worker.is_present()).count() == self.workers.len()
+                });
             if are_there {
                 return Ok(());
             }
@@ -167,31 +198,31 @@ impl LocalCluster {
 
     /// The last lines that each process has logged.
     pub(crate) fn read_log_tails(&self) -> String {
-        let mut words = String::new();
-        for master in self.masters.iter().chain(&self.workers) {
-            let log = fs::read_to_string(log_file(self.directory.path(), &master.name)).unwrap_or_default();
-            let lines: Vec<&str> = log.lines().collect();
-            let shown = &lines[lines.len().saturating_sub(LOG_LINES_SHOWN)..];
-            // Writing to a text does not fail.
-            let _ = writeln!(words, "{}:\n  {}", master.name, shown.join("\n  "));
-        }
-        words
+        self.masters.iter().chain(&self.workers).map(Process::read_log_tail).collect()
     }
 }
 
 impl Process {
-    fn start(directory: &TempDir, name: &str, web_port: u16, arguments: &[&str]) -> anyhow::Result<Self> {
+    /// Starts a program, which logs to a file of its name in the directory.
+    pub(crate) fn start(program: PathBuf, directory: &Path, name: &str, arguments: &[&str]) -> anyhow::Result<Self> {
         let arguments: Vec<String> = arguments.iter().map(|argument| (*argument).to_owned()).collect();
-        let child = Mutex::new(spawn(directory, name, &arguments)?);
-        Ok(Self { name: name.to_owned(), web_port, arguments, child })
+        let child = Mutex::new(spawn(&program, directory, name, &arguments)?);
+        Ok(Self { name: name.to_owned(), program, directory: directory.to_owned(), arguments, child })
     }
 
-    fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         matches!(self.child().try_wait(), Ok(Some(_)))
     }
 
-    fn start_again(&self, directory: &TempDir) -> anyhow::Result<()> {
-        *self.child() = spawn(directory, &self.name, &self.arguments)?;
+    /// Its name, and the last lines that it has logged.
+    pub(crate) fn read_log_tail(&self) -> String {
+        let log = fs::read_to_string(log_file(&self.directory, &self.name)).unwrap_or_default();
+        let lines: Vec<&str> = log.lines().collect();
+        format!("{}:\n  {}\n", self.name, lines[lines.len().saturating_sub(LOG_LINES_SHOWN)..].join("\n  "))
+    }
+
+    fn start_again(&self) -> anyhow::Result<()> {
+        *self.child() = spawn(&self.program, &self.directory, &self.name, &self.arguments)?;
         Ok(())
     }
 
@@ -212,15 +243,18 @@ impl Drop for Process {
     }
 }
 
-fn spawn(directory: &TempDir, name: &str, arguments: &[String]) -> anyhow::Result<Child> {
-    let program = std::env::current_exe().context("cannot find the path of this executable")?;
-    let log = File::options().create(true).append(true).open(log_file(directory.path(), name))?;
-    let mut command = command(&program, directory.path(), arguments);
+fn own_program() -> anyhow::Result<PathBuf> {
+    std::env::current_exe().context("cannot find the path of this executable")
+}
+
+fn spawn(program: &Path, directory: &Path, name: &str, arguments: &[String]) -> anyhow::Result<Child> {
+    let log = File::options().create(true).append(true).open(log_file(directory, name))?;
+    let mut command = command(program, directory, arguments);
     let child = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn();
     child.with_context(|| format!("{name} does not start"))
 }
 
-/// This program in a directory of its own, without the variables and files of the user who started the first one.
+/// A program in a directory of its own, without the variables and files of the user who started the first one.
 fn command(program: &Path, directory: &Path, arguments: &[String]) -> Command {
     let mut command = Command::new(program);
     // Without HOME, the home directory is that of the user whose process it is, with the user's `.locust.conf`.
@@ -231,12 +265,12 @@ fn command(program: &Path, directory: &Path, arguments: &[String]) -> Command {
     command
 }
 
-fn log_file(directory: &Path, name: &str) -> std::path::PathBuf {
+fn log_file(directory: &Path, name: &str) -> PathBuf {
     directory.join(format!("{name}.log"))
 }
 
 /// Finds unused ports. All are bound before the first is released, so that they are distinct.
-fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
+pub(crate) fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     // Below those that the system gives to connections, which this program makes meanwhile.
     let free = || (0..PORTS_TRIED).find_map(|_| TcpListener::bind(("127.0.0.1", fastrand::u16(10_000..32_000))).ok());
     let listeners = (0..count).map(|_| free()).collect::<Option<Vec<_>>>();
@@ -244,7 +278,7 @@ fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     listeners.iter().map(|listener| Ok(listener.local_addr()?.port())).collect()
 }
 
-fn masters_file(links: &[u16], webs: &[u16]) -> String {
+fn masters_file(links: &[u16], webs: &[u16], login: Option<&str>) -> String {
     let mut text = String::from("master_cluster:\n  nodes:\n");
     for (number, (port, web_port)) in (1..).zip(links.iter().zip(webs)) {
         let priority = 100 - 10 * number;
@@ -254,7 +288,8 @@ fn masters_file(links: &[u16], webs: &[u16]) -> String {
             "    - {{ name: master-{number}, host: 127.0.0.1, port: {port}, web_port: {web_port}, priority: {priority} }}"
         );
     }
-    text + "master:\n  bind: { host: 127.0.0.1 }\n  web: { host: 127.0.0.1 }\n  data_dir: data\n"
+    let login = login.map(|login| format!(", auth_credentials: \"{login}\"")).unwrap_or_default();
+    format!("{text}master:\n  bind: {{ host: 127.0.0.1 }}\n  web: {{ host: 127.0.0.1{login} }}\n  data_dir: data\n")
 }
 
 fn worker_file(links: &[u16]) -> String {

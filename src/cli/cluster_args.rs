@@ -47,7 +47,16 @@ impl MastersArgs {
             (None, None) => return Ok(None),
         };
         let masters = parse_list(&text).map_err(|message| format!("{place}: {message}"))?;
-        self.signed_in(self.trusted(masters, environment)?, environment).map(Some)
+        self.complete(masters, environment).map(Some)
+    }
+
+    /// Adds the certificates to trust, and what to authenticate with.
+    pub(super) fn complete(
+        &self,
+        masters: Vec<MasterUrl>,
+        environment: &Environment,
+    ) -> Result<Vec<MasterUrl>, String> {
+        self.signed_in(self.trusted(masters, environment)?, environment)
     }
 
     /// The masters with the certificates that those may have that speak HTTPS.

@@ -4,16 +4,18 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use akrida_api::{Drill, MasterUrl, run_id};
+use akrida_drill::Goals;
 use akrida_model::ids::RunId;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 
-use super::cluster_args::share;
+use super::cluster_args::{MastersArgs, share};
 use super::{Environment, duration};
+use crate::drill::shipped_balancer::BalancerKind;
 
 /// What `akrida drill` takes beside the masters.
 #[derive(clap::Args, Clone, Debug, PartialEq)]
 pub(crate) struct DrillArgs {
-    /// Drills to run [default: all, with --local]
+    /// Drills to run [default with --local: all but quorum-loss and restore]
     #[arg(value_name = "DRILL", value_parser = drills())]
     drills: Vec<Drill>,
     /// Use a temporary local cluster: three masters, four workers and a counting target
@@ -22,12 +24,24 @@ pub(crate) struct DrillArgs {
     /// The run to measure, whose worker kill-worker takes [default: the only active run]
     #[arg(long, value_name = "ID", conflicts_with = "local", value_parser = parse_run)]
     run: Option<RunId>,
+    /// Also measure through this load balancer; with --local, nginx or haproxy, which is started
+    #[arg(long, value_name = "URL")]
+    balancer: Option<String>,
+    /// The backup that the restore drill restores [default: a new one]
+    #[arg(long, value_name = "FILE")]
+    backup: Option<PathBuf>,
     /// Number of rounds
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     rounds: u32,
     /// Write the results as JSON
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
+    /// Write a report with a timeline of each drill
+    #[arg(long, value_name = "FILE")]
+    html: Option<PathBuf>,
+    /// Write the results as JUnit XML
+    #[arg(long, value_name = "FILE")]
+    junit: Option<PathBuf>,
     /// Longest acceptable time without a leader
     #[arg(long, value_name = "SPAN", default_value = "2s", value_parser = duration::parse_positive)]
     leader_within: Duration,
@@ -50,36 +64,89 @@ fn drills() -> impl TypedValueParser<Value = Drill> {
 pub struct DrillCommand {
     /// What to do, in this order; at least one.
     pub drills: Vec<Drill>,
-    /// To which cluster: its masters; one on this machine alone if `None`.
-    pub masters: Option<Vec<MasterUrl>>,
+    /// Where.
+    pub site: DrillSite,
     /// The run to measure; the only active one if `None`.
     pub run: Option<RunId>,
+    /// What the restore drill restores; a new backup if `None`.
+    pub backup: Option<PathBuf>,
     /// Number of rounds.
     pub rounds: u32,
     /// Where the results go as JSON.
     pub json: Option<PathBuf>,
-    /// Longest acceptable time without a leader.
-    pub leader_within: Duration,
-    /// Least load that is good enough, as a share of the plan.
-    pub load_at_least: f64,
+    /// Where the report goes.
+    pub html: Option<PathBuf>,
+    /// Where the results go as JUnit XML.
+    pub junit: Option<PathBuf>,
+    /// What passes.
+    pub goals: Goals,
+}
+
+/// The cluster that is drilled, and its load balancer.
+#[derive(Clone, Debug, PartialEq)]
+pub enum DrillSite {
+    /// Both are started on this machine.
+    Local(Option<BalancerKind>),
+    /// Both are run by others.
+    Cluster {
+        /// Each master's own address.
+        masters: Vec<MasterUrl>,
+        /// The address of the load balancer to measure through.
+        balancer: Option<MasterUrl>,
+    },
+}
+
+impl DrillCommand {
+    /// Whether any drill injects a fault.
+    #[must_use]
+    pub fn has_faults(&self) -> bool {
+        self.drills.iter().any(|drill| *drill != Drill::Restore)
+    }
 }
 
 impl DrillArgs {
     /// What was asked for; without `--local` the masters are those that were named, or that of this machine.
-    pub(crate) fn command(
-        self,
-        masters: &super::cluster_args::MastersArgs,
-        environment: &Environment,
-    ) -> Result<DrillCommand, String> {
-        let Self { mut drills, local, run, rounds, json, leader_within, load_at_least } = self;
+    pub(crate) fn command(self, masters: &MastersArgs, environment: &Environment) -> Result<DrillCommand, String> {
+        let Self { mut drills, local, run, balancer, backup, rounds, json, html, junit, leader_within, load_at_least } =
+            self;
         if drills.is_empty() {
             if !local {
                 let names: Vec<_> = Drill::ALL.iter().map(|drill| drill.as_str()).collect();
                 return Err(format!("specify a drill, or --local; allowed: {}", names.join(", ")));
             }
-            drills = Drill::ALL.to_vec();
+            drills = Drill::ALL.into_iter().filter(|drill| !Drill::OPTIONAL.contains(drill)).collect();
         }
-        let masters = if local { None } else { Some(masters.named_or_local(environment)?) };
-        Ok(DrillCommand { drills, masters, run, rounds, json, leader_within, load_at_least })
+        if backup.is_some() && !drills.contains(&Drill::Restore) {
+            return Err("--backup needs the drill restore".to_owned());
+        }
+        let site = if local {
+            DrillSite::Local(balancer.as_deref().map(parse_local_balancer).transpose()?)
+        } else {
+            let balancer = balancer.as_deref().map(|url| parse_balancer(url, masters, environment)).transpose()?;
+            DrillSite::Cluster { masters: masters.named_or_local(environment)?, balancer }
+        };
+        let goals = Goals { leader_within, load_at_least };
+        let command = DrillCommand { drills, site, run, backup, rounds, json, html, junit, goals };
+        match (command.has_faults(), balancer.is_some(), run.is_some()) {
+            (false, true, _) => Err("--balancer has no effect on the drill restore".to_owned()),
+            (false, _, true) => Err("--run has no effect on the drill restore".to_owned()),
+            _ => Ok(command),
+        }
     }
+}
+
+fn parse_local_balancer(name: &str) -> Result<BalancerKind, String> {
+    let kind = [BalancerKind::Nginx, BalancerKind::Haproxy].into_iter().find(|kind| kind.as_str() == name);
+    kind.ok_or_else(|| "invalid --balancer; allowed with --local: nginx, haproxy".to_owned())
+}
+
+fn parse_balancer(url: &str, masters: &MastersArgs, environment: &Environment) -> Result<MasterUrl, String> {
+    if !url.contains("://") {
+        return Err(
+            "invalid --balancer; allowed: a URL such as https://akrida.example, or with --local nginx or haproxy"
+                .to_owned(),
+        );
+    }
+    let url = url.parse().map_err(|message| format!("--balancer: {message}"))?;
+    Ok(masters.complete(vec![url], environment)?.swap_remove(0))
 }

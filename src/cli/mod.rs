@@ -51,7 +51,7 @@ use clap::builder::NonEmptyStringValueParser;
 pub use cluster_args::{ClusterCommand, DoctorArgs, ExportTo, FollowArgs, MASTERS_VARIABLE, RestoreArgs, RunsCommand};
 pub use cluster_run::ClusterRun;
 pub use compare_args::{CompareArgs, RuleArgs};
-pub use drill_args::DrillCommand;
+pub use drill_args::{DrillCommand, DrillSite};
 pub use environment::Environment;
 pub use error::CliError;
 use flags::CommandLine;

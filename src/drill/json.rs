@@ -2,30 +2,63 @@
 
 use std::time::Duration;
 
+use akrida_api::Drill;
+use akrida_drill::DrillOutcome;
+use akrida_drill::restore::RestoreOutcome;
 use serde_json::{Value, json};
 
-use super::outcome::DrillOutcome;
-use super::verdict::Goals;
+use super::report::{DrillReport, Outcome};
 
 /// The version of the form; it changes when a key changes its meaning or goes.
 const SCHEMA_VERSION: u32 = 1;
 
-/// All outcomes, and whether all of them were good enough. `error` is why the drills after them were not done.
+/// All outcomes, and whether all of them were good enough.
 #[must_use]
-pub fn report(outcomes: &[DrillOutcome], goals: &Goals, error: Option<&str>) -> Value {
-    let passed = error.is_none() && outcomes.iter().all(|outcome| goals.missed_by(outcome).is_empty());
+pub fn report(report: &DrillReport) -> Value {
+    let goals = &report.goals;
+    let drill = |outcome: &Outcome| {
+        let mut entry = match outcome {
+            Outcome::Fault(outcome) => describe_fault(outcome),
+            Outcome::Restore(outcome) => describe_restore(outcome),
+        };
+        let reasons = outcome.reasons(goals);
+        entry["passed"] = reasons.is_empty().into();
+        entry["reasons"] = reasons.into();
+        entry
+    };
     json!({
         "schema_version": SCHEMA_VERSION,
         "akrida_version": env!("CARGO_PKG_VERSION"),
-        "passed": passed,
-        "error": error,
+        "passed": report.has_passed(),
+        "error": report.error,
         "goals": {"leader_within_ms": ms(goals.leader_within), "load_at_least": goals.load_at_least},
-        "drills": outcomes.iter().map(|outcome| drill(outcome, goals)).collect::<Vec<_>>(),
+        "drills": Vec::from_iter(report.outcomes.iter().map(drill)),
     })
 }
 
-fn drill(outcome: &DrillOutcome, goals: &Goals) -> Value {
-    let missed = goals.missed_by(outcome);
+fn describe_restore(outcome: &RestoreOutcome) -> Value {
+    let count = |[runs, scenarios, schedules]: [usize; 3]| json!({"runs": runs, "scenarios": scenarios, "schedules": schedules});
+    json!({
+        "drill": Drill::Restore.as_str(),
+        "round": outcome.round,
+        "began_unix_ms": outcome.began_unix_ms,
+        "backup_unix_ms": outcome.backup_unix_ms,
+        "serving_after_ms": outcome.duration.map(ms),
+        "restored": outcome.restored.map(count),
+        "newer_in_source": outcome.newer.map(count),
+    })
+}
+
+fn describe_fault(outcome: &DrillOutcome) -> Value {
+    let balancer = outcome.balancer.as_ref().map(|balancer| {
+        json!({
+            "requests": balancer.attempts.len(),
+            "failed": balancer.failures().count(),
+            "longest_wait_ms": ms(balancer.longest_wait()),
+            "feed_gap_ms": ms(balancer.feed_gap),
+            "login": balancer.login.as_str(),
+        })
+    });
     let load = outcome.load.as_ref().map(|load| {
         json!({
             "before_per_s": load.before_per_s,
@@ -44,7 +77,7 @@ fn drill(outcome: &DrillOutcome, goals: &Goals) -> Value {
         "began_unix_ms": outcome.began_unix_ms,
         "leader_before": outcome.leaders[0],
         "leader_after": outcome.leaders[1],
-        "leaderless_ms": ms(outcome.leaderless),
+        "leaderless_ms": ms(outcome.time_without_leader()),
         "workers_attached_ms": outcome.attached.map(ms),
         "load": load,
         "feed_gap_ms": {"before": ms(outcome.feed_gap[0]), "during": ms(outcome.feed_gap[1])},
@@ -53,8 +86,7 @@ fn drill(outcome: &DrillOutcome, goals: &Goals) -> Value {
             "doubled": outcome.counted.doubled,
             "received_by_target": outcome.counted.received,
         },
-        "passed": missed.is_empty(),
-        "reasons": missed,
+        "balancer": balancer,
     })
 }
 

@@ -1,12 +1,8 @@
-//! The outcome of a drill on a cluster: metrics, a verdict, a table and JSON. Plain functions; the command does the
+//! The outputs of `akrida drill`, and the load balancers of its local cluster. Plain functions; the command does the
 //! measuring.
 
+pub mod html;
 pub mod json;
-pub mod load;
-pub mod outcome;
+pub mod report;
+pub mod shipped_balancer;
 pub mod table;
-pub mod verdict;
-
-pub use load::Load;
-pub use outcome::{DrillOutcome, RequestCounts};
-pub use verdict::Goals;

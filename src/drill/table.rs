@@ -5,10 +5,11 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use akrida_api::Drill;
+use akrida_drill::{DrillOutcome, Goals, Load};
+use akrida_model::one_line::one_line;
 use akrida_report::table::{self, Column};
 
-use super::outcome::DrillOutcome;
-use super::verdict::Goals;
+use super::report::{DrillReport, Outcome, describe_balancer, format_seconds as seconds};
 
 /// Rows are printed as they come, so each column has room for its usual cells.
 const COLUMNS: [Column; 11] = [
@@ -47,45 +48,60 @@ pub fn head() -> String {
 
 /// The line of an outcome, and below it what was not good enough.
 #[must_use]
-pub fn row(outcome: &DrillOutcome, goals: &Goals) -> String {
-    let DrillOutcome { drill, node, leaderless, attached, load, feed_gap, counted, .. } = outcome;
-    let missed = goals.missed_by(outcome);
+pub fn row(outcome: &Outcome, goals: &Goals) -> String {
+    let reasons = outcome.reasons(goals);
+    let verdict = if reasons.is_empty() { "passed" } else { "FAILED" };
+    let (first, details): (_, Vec<_>) = match outcome {
+        Outcome::Fault(fault) => {
+            let balancer = describe_balancer(fault).map(|text| format!("through the load balancer: {text}"));
+            (fault_line(fault, verdict), balancer.into_iter().collect())
+        }
+        Outcome::Restore(_) => {
+            let facts = outcome.facts().into_iter().map(|(label, value)| format!("{label:16} {value}"));
+            (format!("{:16} {verdict}\n", Drill::Restore), facts.collect())
+        }
+    };
+    let lines = details.iter().chain(&reasons).flat_map(|text| text.lines());
+    lines.fold(first, |text, line| format!("{text}    {}\n", one_line(line)))
+}
+
+fn fault_line(outcome: &DrillOutcome, verdict: &str) -> String {
+    let DrillOutcome { drill, node, attached, load, feed_gap, counted, .. } = outcome;
     let none = || "-".to_owned();
-    let rates = |load: &super::Load| {
+    let rates = |load: &Load| {
         format!("{:.0}/s -> {:.0}/s {:5.1} %", load.before_per_s, load.during_per_s, 100.0 * load.share())
     };
     let lag = |us: Option<u64>| us.map_or_else(none, |us| format!("{:.1}", us as f64 / 1e3));
     let load = load.as_ref();
-    let mut text = line([
+    line([
         drill.as_str(),
         node,
-        &seconds(*leaderless),
+        &seconds(outcome.time_without_leader()),
         &attached.map_or_else(|| "never".to_owned(), seconds),
         &load.map_or_else(none, rates),
-        &load.and_then(super::Load::worst_share).map_or_else(none, |share| format!("{:.0} %", 100.0 * share)),
+        &load.and_then(Load::worst_share).map_or_else(none, |share| format!("{:.0} %", 100.0 * share)),
         &load.map_or_else(none, |load| format!("{} -> {}", lag(load.lag_p99_us[0]), lag(load.lag_p99_us[1]))),
         &seconds(feed_gap[1]),
         &lost(outcome.lost()),
         &counted.doubled.to_string(),
-        if missed.is_empty() { "passed" } else { "FAILED" },
-    ]);
-    for reason in missed {
-        // Writing to a text does not fail.
-        let _ = writeln!(text, "    {reason}");
-    }
-    text
+        verdict,
+    ])
 }
 
 /// What all rounds came to: a line for each drill that was done more than once, and the verdict.
 #[must_use]
-pub fn summary(outcomes: &[DrillOutcome], goals: &Goals) -> String {
+pub fn summary(report: &DrillReport) -> String {
     let mut text = String::from("\n");
     let mut by_drill: BTreeMap<Drill, Vec<&DrillOutcome>> = BTreeMap::new();
-    outcomes.iter().for_each(|outcome| by_drill.entry(outcome.drill).or_default().push(outcome));
+    for outcome in &report.outcomes {
+        if let Outcome::Fault(outcome) = outcome {
+            by_drill.entry(outcome.drill).or_default().push(outcome);
+        }
+    }
     for (drill, of_it) in by_drill.iter().filter(|(_, of_it)| of_it.len() > 1) {
-        let mut leaderless: Vec<Duration> = of_it.iter().map(|outcome| outcome.leaderless).collect();
+        let mut leaderless: Vec<Duration> = of_it.iter().map(|outcome| outcome.time_without_leader()).collect();
         leaderless.sort_unstable();
-        let shares = of_it.iter().filter_map(|outcome| outcome.load.as_ref()).map(super::Load::share);
+        let shares = of_it.iter().filter_map(|outcome| outcome.load.as_ref()).map(Load::share);
         let least = shares.fold(f64::INFINITY, f64::min);
         let least = if least.is_finite() { format!(", load at least {:.1} %", 100.0 * least) } else { String::new() };
         let doubled = of_it.iter().map(|outcome| outcome.counted.doubled).sum::<u64>();
@@ -99,18 +115,11 @@ pub fn summary(outcomes: &[DrillOutcome], goals: &Goals) -> String {
             lost(of_it.iter().map(|outcome| outcome.lost()).sum()),
         );
     }
-    let passed = outcomes.iter().filter(|outcome| goals.missed_by(outcome).is_empty()).count();
-    let verdict = if passed == outcomes.len() { "PASSED" } else { "FAILED" };
-    let _ = writeln!(text, "{verdict}: {passed} of {} drills", outcomes.len());
-    text
+    text + &report.headline() + "\n"
 }
 
 fn lost(samples: Option<u64>) -> String {
     samples.map_or_else(|| "?".to_owned(), |samples| samples.to_string())
-}
-
-fn seconds(span: Duration) -> String {
-    format!("{:.2} s", span.as_secs_f64())
 }
 
 fn line(cells: [&str; COLUMNS.len()]) -> String {
@@ -119,30 +128,33 @@ fn line(cells: [&str; COLUMNS.len()]) -> String {
 
 #[cfg(test)]
 pub(super) mod tests {
-    use super::super::{Load, RequestCounts};
+    use akrida_drill::RequestCounts;
+
     use super::*;
 
     pub(in crate::drill) fn outcome(drill: Drill) -> DrillOutcome {
         DrillOutcome {
-            drill,
-            round: 1,
-            node: "master-1".to_owned(),
-            began_unix_ms: 0,
-            leaders: ["master-1".to_owned(), "master-2".to_owned()],
-            leaderless: Duration::from_millis(110),
+            leaderless: Duration::ZERO..Duration::from_millis(110),
             attached: Some(Duration::from_millis(152)),
-            run: None,
-            has_ended_run: false,
             load: Some(Load {
                 delivered: Some(0.998),
-                chance_per_s: Some(40.0),
                 before_per_s: 300.0,
                 during_per_s: 299.4,
                 worst_per_s: 288.0,
                 lag_p99_us: [Some(1_240), Some(2_020)],
+                ..Load::default()
             }),
             feed_gap: [Duration::from_secs(1), Duration::from_millis(1_210)],
             counted: RequestCounts { received: Some(3_000), ..RequestCounts::default() },
+            ..DrillOutcome::new(drill, "master-1".to_owned(), 0)
+        }
+    }
+
+    pub(in crate::drill) fn report(outcomes: Vec<DrillOutcome>) -> DrillReport {
+        DrillReport {
+            goals: GOALS,
+            outcomes: outcomes.into_iter().map(Box::new).map(Outcome::Fault).collect(),
+            error: None,
         }
     }
 
@@ -150,8 +162,13 @@ pub(super) mod tests {
 
     #[test]
     fn a_drill_is_a_line_below_the_heads() {
-        let slow = DrillOutcome { leaderless: Duration::from_secs(3), load: None, ..outcome(Drill::PartitionLeader) };
-        let shown = head() + &row(&outcome(Drill::KillLeader), &GOALS) + &row(&slow, &GOALS);
+        let slow = DrillOutcome {
+            leaderless: Duration::ZERO..Duration::from_secs(3),
+            load: None,
+            ..outcome(Drill::PartitionLeader)
+        };
+        let outcomes = report(vec![outcome(Drill::KillLeader), slow]).outcomes;
+        let shown = head() + &row(&outcomes[0], &GOALS) + &row(&outcomes[1], &GOALS);
         let expected = "
                                WITHOUT  WORKERS                       LOAD   WORST        LAG P99    FEED
 DRILL            NODE           LEADER     BACK    BEFORE -> DURING, SHARE  SECOND             MS     GAP  LOST  DOUBLED  VERDICT
@@ -164,8 +181,8 @@ partition-leader master-1       3.00 s   0.15 s                          -      
 
     #[test]
     fn rounds_are_summed_up() {
-        let slow = DrillOutcome { leaderless: Duration::from_secs(3), ..outcome(Drill::KillLeader) };
-        let shown = summary(&[outcome(Drill::KillLeader), slow, outcome(Drill::Transfer)], &GOALS);
+        let slow = DrillOutcome { leaderless: Duration::ZERO..Duration::from_secs(3), ..outcome(Drill::KillLeader) };
+        let shown = summary(&report(vec![outcome(Drill::KillLeader), slow, outcome(Drill::Transfer)]));
         let expected = "
 kill-leader      2 times: without a leader 3.00 s (median), 3.00 s (worst), load at least 99.8 %, 0 lost, 0 doubled
 FAILED: 2 of 3 drills

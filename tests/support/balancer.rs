@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
+use akrida::drill::shipped_balancer::{BalancerKind, without_haproxy_user, write_nginx_main};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
@@ -13,9 +14,6 @@ use super::cluster::free_ports;
 use super::nginx::{is_root, user_line};
 use super::tls_http::TlsClient;
 use super::waiting::{ATTEMPTS, eventually, listens};
-
-/// The masters as they stand in the shipped files.
-const SHIPPED_MASTERS: [&str; 3] = ["10.0.1.10:8089", "10.0.1.11:8089", "10.0.1.12:8089"];
 
 /// Which balancer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,51 +110,34 @@ impl Drop for Balancer {
 }
 
 impl Kind {
-    /// The shipped file.
-    pub fn shipped(self) -> &'static str {
+    fn of_product(self) -> BalancerKind {
         match self {
-            Self::Nginx => include_str!("../../nginx/locust-lb.conf"),
-            Self::Haproxy => include_str!("../../haproxy/haproxy.cfg"),
+            Self::Nginx => BalancerKind::Nginx,
+            Self::Haproxy => BalancerKind::Haproxy,
         }
     }
 
+    /// The shipped file.
+    pub fn shipped(self) -> &'static str {
+        self.of_product().shipped()
+    }
+
     /// Writes the shipped file for these masters and ports into a directory with certificates.
-    pub fn configure(self, directory: &Path, masters: &[String; 3], [plain, tls, stats]: [u16; 3]) {
-        let root = directory.display();
-        let mut elsewhere: Vec<_> =
-            SHIPPED_MASTERS.iter().zip(masters).map(|(shipped, own)| ((*shipped).to_owned(), own.clone())).collect();
-        let mut replace = |shipped: &str, own: String| elsewhere.push((shipped.to_owned(), own));
-        match self {
-            Self::Nginx => {
-                replace("listen 80;", format!("listen 127.0.0.1:{plain};"));
-                replace("listen 443 ssl http2;", format!("listen 127.0.0.1:{tls} ssl http2;"));
-                replace("listen 127.0.0.1:8404;", format!("listen 127.0.0.1:{stats};"));
-                replace("/etc/ssl/certs/locust.crt", format!("{root}/server.pem"));
-                replace("/etc/ssl/private/locust.key", format!("{root}/server.key"));
-            }
-            Self::Haproxy => {
-                replace("bind :80\n", format!("bind 127.0.0.1:{plain}\n"));
-                replace("bind :443 ", format!("bind 127.0.0.1:{tls} "));
-                replace("/etc/ssl/private/locust.pem", format!("{root}/both.pem"));
-                replace("bind 127.0.0.1:8404", format!("bind 127.0.0.1:{stats}"));
-                replace("/run/haproxy/admin.sock", format!("{root}/admin.sock"));
-                if !is_root(directory) {
-                    replace("    user haproxy\n    group haproxy\n", String::new());
-                }
-            }
-        }
-        let text = elsewhere.iter().fold(self.shipped().to_owned(), |text, (shipped, own)| {
-            assert_eq!(text.matches(shipped).count(), 1, "{shipped} does not stand in the file once");
-            text.replace(shipped, own)
-        });
+    pub fn configure(self, directory: &Path, masters: &[String; 3], ports: [u16; 3]) {
+        let text = self.of_product().adapt(directory, masters, ports);
+        let write = |name: &str, text: &[u8]| fs::write(directory.join(name), text).expect("a file");
         let both = ["server.pem", "server.key"].map(|file| fs::read(directory.join(file)).expect("a certificate"));
-        fs::write(directory.join("both.pem"), both.concat()).expect("a file");
+        write("both.pem", &both.concat());
         match self {
             Self::Nginx => {
-                fs::write(directory.join("locust-lb.conf"), text).expect("a file");
-                fs::write(directory.join("main.conf"), nginx_main(directory)).expect("a file");
+                write("locust-lb.conf", text.as_bytes());
+                write(
+                    "main.conf",
+                    write_nginx_main(&format!("{}\nworker_processes 2;", user_line(directory))).as_bytes(),
+                );
             }
-            Self::Haproxy => fs::write(directory.join("haproxy.cfg"), text).expect("a file"),
+            Self::Haproxy if is_root(directory) => write("haproxy.cfg", text.as_bytes()),
+            Self::Haproxy => write("haproxy.cfg", without_haproxy_user(&text).as_bytes()),
         }
     }
 
@@ -204,27 +185,4 @@ pub fn program(name: &str) -> PathBuf {
 /// What a program said.
 pub fn text_of(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
-}
-
-/// What Debian's nginx.conf has around the shipped file, with everything in one directory.
-fn nginx_main(directory: &Path) -> String {
-    let root = directory.display();
-    let user = user_line(directory);
-    format!(
-        "{user}
-daemon off;
-worker_processes 2;
-pid {root}/nginx.pid;
-events {{ worker_connections 1024; }}
-http {{
-    access_log {root}/access.log;
-    client_body_temp_path {root}/body;
-    proxy_temp_path {root}/proxy;
-    fastcgi_temp_path {root}/fastcgi;
-    uwsgi_temp_path {root}/uwsgi;
-    scgi_temp_path {root}/scgi;
-    include {root}/locust-lb.conf;
-}}
-"
-    )
 }

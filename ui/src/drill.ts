@@ -4,7 +4,7 @@
 import { act, actOnce, look } from "./api";
 import type { FeedState } from "./feed";
 import { isPresent } from "./presence";
-import type { Cluster, DrillNote, Point } from "./types";
+import type { Cluster } from "./types";
 
 /** What can be done, by the names of `akrida drill`. */
 export const DRILLS = {
@@ -15,8 +15,6 @@ export const DRILLS = {
 };
 
 export type DrillName = keyof typeof DRILLS;
-
-type Figures = Omit<DrillNote, "name" | "node" | "began_unix_ms" | "passed">;
 
 /** How long a leader is away: longer than it takes to elect another one. */
 const ABSENCE_MS = 4_000;
@@ -34,24 +32,22 @@ const FEED_LOOK_MS = 50;
 /** All workers are attached again within this time. */
 const ATTACHED_WITHIN_MS = 15_000;
 
-/** What `akrida drill` holds its own drills to. */
-const LEADERLESS_MAX_MS = 2_000;
-const LOAD_MIN_PERMILLE = 980;
+/** What a drill has cost. `reasons` is null without a run, which leaves nothing to judge. */
+interface Impact {
+  node: string;
+  leaderless_ms: number;
+  attached_ms: number | null;
+  reasons: string[] | null;
+}
 
-/** Runs a drill and returns its impact. `now` returns the current state of the feed. */
-export async function drill(name: DrillName, now: () => FeedState): Promise<DrillNote> {
+/** Runs a drill, and has the leader judge it. `now` returns the current state of the feed. */
+export async function drill(name: DrillName, now: () => FeedState): Promise<Impact> {
   const { kind, toLeader } = DRILLS[name];
+  const shown = now().run?.run;
+  const drills = shown === undefined || shown.status === "stopped" ? null : `api/v1/runs/${shown.id}/drills`;
+  const checkpoints = drills === null ? null : await watchControl(drills);
   const before = await look<Cluster>("api/v1/cluster");
-  const node = before.members.find((member) => (member.role === "leader") === toLeader)?.name;
-  if (node === undefined || before.members.length < 3) {
-    throw new Error(`a drill needs at least 3 masters, and this cluster has ${before.members.length}`);
-  }
-  const away = before.members.filter((member) => member.role !== "leader" && member.is_reachable !== true);
-  if (away.length > 0) {
-    const names = away.map((member) => member.name).join(" and ");
-    throw new Error(`cannot run a drill while a master is unreachable: ${names}`);
-  }
-  const started = audit(now());
+  const node = chooseMaster(before, toLeader);
   const begins = await actOnce<{ in_ms: number; at_unix_ms: number }>("api/v1/faults", {
     node,
     kind,
@@ -63,29 +59,38 @@ export async function drill(name: DrillName, now: () => FeedState): Promise<Dril
   const attached_ms = await attachedMs(before, began);
   await pause(began + WINDOW_MS + SETTLED_MS - Date.now());
   const after = await look<Cluster>("api/v1/cluster");
-  const ended = audit(now());
+  const observed_ms = Date.now() - began;
   // With late elections, the leader may not have been replaced: then there was no leader for its whole absence.
-  const awayMs = kind === "die" ? Date.now() - began : ABSENCE_MS;
-  const figures = {
-    leaderless_ms: untilElectionMs(after, begins.at_unix_ms) ?? (toLeader ? awayMs : 0),
-    attached_ms,
-    ...load(now().series, begins.at_unix_ms),
-    lost: Math.max(0, ended.lost - started.lost),
-    doubled: Math.max(0, ended.doubled - started.doubled),
-    feed_gap_ms: await feedGap,
-    // The feed reports the lag only for the whole run.
-    lag_p99_us: null,
-  };
-  const note = { name, node, began_unix_ms: begins.at_unix_ms, ...figures, passed: isGood(figures) };
-  const run = now().run?.run;
-  if (run !== undefined && run.status !== "stopped") {
-    await act(`api/v1/runs/${run.id}/drills`, note);
+  const awayMs = kind === "die" ? observed_ms : ABSENCE_MS;
+  const leaderless_ms = untilElectionMs(after, begins.at_unix_ms) ?? (toLeader ? awayMs : 0);
+  const times = { node, leaderless_ms, attached_ms };
+  if (checkpoints === null) {
+    return { ...times, reasons: null };
   }
-  return note;
+  const measured = { name, began_unix_ms: begins.at_unix_ms, observed_ms, feed_gap_ms: await feedGap };
+  const verdict = await act(`${drills}/judge`, { ...measured, ...times, ...checkpoints });
+  return { ...times, ...(verdict as { reasons: string[] }) };
 }
 
-function audit({ run }: FeedState) {
-  return run?.incidents.audit ?? { lost: 0, doubled: 0 };
+/** Takes a checkpoint of the run at both ends of the control window. */
+async function watchControl(drills: string) {
+  const take = async () => (await look<{ checkpoint: string }>(`${drills}/checkpoint`)).checkpoint;
+  const control = await take();
+  await pause(CONTROL_MS);
+  return { control, before_fault: await take() };
+}
+
+function chooseMaster({ members }: Cluster, isLeader: boolean): string {
+  const node = members.find((member) => (member.role === "leader") === isLeader)?.name;
+  if (node === undefined || members.length < 3) {
+    throw new Error(`a drill needs at least 3 masters, and this cluster has ${members.length}`);
+  }
+  const away = members.filter((member) => member.role !== "leader" && member.is_reachable !== true);
+  if (away.length > 0) {
+    const names = away.map((member) => member.name).join(" and ");
+    throw new Error(`cannot run a drill while a master is unreachable: ${names}`);
+  }
+  return node;
 }
 
 /** The time until a leader has had contact with all workers again, as measured in the browser. */
@@ -108,25 +113,6 @@ function untilElectionMs({ elections }: Cluster, fault: number): number | null {
   return next === undefined ? null : next.at_unix_ms - fault;
 }
 
-/** The load from a fault on and its worst second, in thousandths of the load before; null if there was none. */
-function load(series: Point[], fault: number): Pick<Figures, "load_permille" | "worst_second_permille"> {
-  const endOf = (point: Point) => point.unix_ms + point.width_s * 1_000;
-  const before = rate(series.filter((point) => point.unix_ms >= fault - CONTROL_MS - 1_000 && endOf(point) <= fault));
-  // The second in which it began is often the worst.
-  const points = series.filter((point) => endOf(point) > fault && endOf(point) <= fault + WINDOW_MS);
-  if (before === 0) {
-    return { load_permille: null, worst_second_permille: null };
-  }
-  const permille = (value: number) => Math.round((value / before) * 1_000);
-  const worst = points.length === 0 ? 0 : Math.min(...points.map((point) => rate([point])));
-  return { load_permille: permille(rate(points)), worst_second_permille: permille(worst) };
-}
-
-function rate(points: Point[]): number {
-  const width = points.reduce((sum, point) => sum + point.width_s, 0);
-  return width === 0 ? 0 : points.reduce((sum, point) => sum + point.requests, 0) / width;
-}
-
 /** The longest time without news from the feed, from now until then. */
 async function feedGapMs(now: () => FeedState, until: number): Promise<number> {
   let [index, heard, longest] = [now().index, Date.now(), 0];
@@ -138,11 +124,6 @@ async function feedGapMs(now: () => FeedState, until: number): Promise<number> {
     }
   }
   return longest;
-}
-
-function isGood({ leaderless_ms, attached_ms, load_permille, lost, doubled }: Figures) {
-  const isLed = leaderless_ms <= LEADERLESS_MAX_MS && attached_ms !== null;
-  return isLed && (load_permille ?? 1_000) >= LOAD_MIN_PERMILLE && lost + doubled === 0;
 }
 
 function pause(ms: number): Promise<void> {

@@ -57,22 +57,6 @@ export type ClassLoad = NonNullable<RunHead["loads"]>[number];
 export type Arrivals = NonNullable<Summary["arrivals"]>;
 
 /** What a drill has cost, as it is noted in a run. */
-export interface DrillNote {
-  name: string;
-  node: string;
-  began_unix_ms: number;
-  leaderless_ms: number;
-  attached_ms: number | null;
-  load_permille: number | null;
-  lost: number;
-  doubled: number;
-  passed: boolean;
-  feed_gap_ms: number | null;
-  lag_p99_us: number | null;
-  worst_second_permille: number | null;
-}
-
-/** The same in a summary. */
 export type DrillDone = Summary["drills"][number];
 
 /** A setup or a teardown. */

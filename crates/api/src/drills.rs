@@ -23,11 +23,18 @@ pub enum Drill {
     KillWorker,
     /// All masters are restarted, one after the other, the leader last.
     RollingRestart,
+    /// Nothing reaches or leaves a majority of the masters for a while.
+    QuorumLoss,
+    /// A backup is restored into a scratch cluster.
+    Restore,
 }
 
 impl Drill {
-    /// All of them, the mildest first.
-    pub const ALL: [Self; 7] = [
+    /// Those that run only if they are named.
+    pub const OPTIONAL: [Self; 2] = [Self::QuorumLoss, Self::Restore];
+
+    /// All of them.
+    pub const ALL: [Self; 9] = [
         Self::Transfer,
         Self::KillLeader,
         Self::PauseLeader,
@@ -35,6 +42,8 @@ impl Drill {
         Self::KillFollower,
         Self::KillWorker,
         Self::RollingRestart,
+        Self::QuorumLoss,
+        Self::Restore,
     ];
 
     /// Its name on the command line and in results.
@@ -48,6 +57,8 @@ impl Drill {
             Self::KillFollower => "kill-follower",
             Self::KillWorker => "kill-worker",
             Self::RollingRestart => "rolling-restart",
+            Self::QuorumLoss => "quorum-loss",
+            Self::Restore => "restore",
         }
     }
 }
@@ -105,4 +116,38 @@ pub struct FaultBegins {
     pub in_ms: u64,
     /// When that is, milliseconds since the Unix epoch, by the clock of the master that answers.
     pub at_unix_ms: u64,
+}
+
+/// The statistics of a run at one moment of a drill.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DrillCheckpoint {
+    /// Opaque, and valid only in the release that has made it.
+    pub checkpoint: String,
+}
+
+/// What a client has measured of a drill. The leader adds the load and the samples of the run, and judges it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct JudgeDrill {
+    /// Such as `kill-leader`.
+    pub name: String,
+    /// The master that it was done to.
+    pub node: String,
+    pub began_unix_ms: u64,
+    /// The time from the fault to this request.
+    pub observed_ms: u64,
+    pub leaderless_ms: u64,
+    /// When all workers were attached again; null if they never were.
+    pub attached_ms: Option<u64>,
+    pub feed_gap_ms: u64,
+    /// The checkpoint from 5 s before the fault.
+    pub control: String,
+    /// The checkpoint from right before the fault.
+    pub before_fault: String,
+}
+
+/// The verdict of a drill.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DrillVerdict {
+    /// Why it has failed; empty if it has passed.
+    pub reasons: Vec<String>,
 }

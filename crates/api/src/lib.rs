@@ -34,7 +34,7 @@ pub use cluster::{
     AddMember, ClusterStatus, ElectionStatus, LeaderAddress, MasterRole, MemberStatus, NamedMember, NamedWorker,
     RetentionStatus, StateDigest, Transfer, WorkerStatus,
 };
-pub use drills::{Drill, Fault, FaultBegins, FaultKind};
+pub use drills::{Drill, DrillCheckpoint, DrillVerdict, Fault, FaultBegins, FaultKind, JudgeDrill};
 pub use error::ApiError;
 pub use masters::MasterUrl;
 pub use queue::{QueueEntry, QueueStatus};

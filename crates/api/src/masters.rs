@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use rustls::ClientConfig;
 
-use crate::{WEB_PORT, limits};
+use crate::{Login, WEB_PORT, limits};
 
 /// The URL of a master's web port, with the certificates to trust and the login to use there.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,6 +88,13 @@ impl Authorization {
             }
             _ => Err("invalid credentials, expected `user:password`".to_owned()),
         }
+    }
+
+    /// The name and the password; `None` for a token.
+    #[must_use]
+    pub fn to_login(&self) -> Option<Login> {
+        let text = String::from_utf8(BASE64_STANDARD.decode(self.0.strip_prefix("Basic ")?).ok()?).ok()?;
+        text.split_once(':').map(|(user, password)| Login { user: user.to_owned(), password: password.to_owned() })
     }
 
     /// The value of the header.

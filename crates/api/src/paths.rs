@@ -26,6 +26,12 @@ pub const RUN_HOST: &str = "/api/v1/runs/{id}/host";
 /// Notes in a run what a drill has cost it.
 pub const RUN_DRILLS: &str = "/api/v1/runs/{id}/drills";
 
+/// The statistics of a run that a drill is later compared with.
+pub const RUN_DRILLS_CHECKPOINT: &str = "/api/v1/runs/{id}/drills/checkpoint";
+
+/// Judges a drill, and notes it in the run.
+pub const RUN_DRILLS_JUDGE: &str = "/api/v1/runs/{id}/drills/judge";
+
 /// The runs that wait for workers.
 pub const QUEUE: &str = "/api/v1/queue";
 

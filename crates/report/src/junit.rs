@@ -55,6 +55,24 @@ pub fn of_comparison(comparison: &Comparison, has_failed: bool) -> String {
     document(SUITE, [tests.len(), failures], r#"time="0""#, &cases, &escaped(&headline))
 }
 
+/// A test case, which has passed unless it has a failure.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Case {
+    pub name: String,
+    pub seconds: f64,
+    pub failure: Option<String>,
+}
+
+/// A suite of these cases, with these lines as its output.
+#[must_use]
+pub fn of_cases(suite: &str, cases: &[Case], output: &[String]) -> String {
+    let (suite, seconds) = (escaped(suite), cases.iter().map(|one| one.seconds).sum::<f64>());
+    let text: String = cases.iter().map(|one| case(&suite, &one.name, one.seconds, one.failure.as_deref())).collect();
+    let failures = cases.iter().filter(|one| one.failure.is_some()).count();
+    let output = Vec::from_iter(output.iter().map(|line| escaped(line))).join("\n");
+    document(&suite, [cases.len(), failures], &format!(r#"time="{seconds:.3}""#), &text, &output)
+}
+
 fn document(suite: &str, [tests, failures]: [usize; 2], times: &str, cases: &str, output: &str) -> String {
     let counts = format!(r#"tests="{tests}" failures="{failures}" errors="0" skipped="0""#);
     format!(

@@ -1,19 +1,24 @@
 //! Drills: faults that masters and workers do to themselves, and what they have cost.
 
+use std::time::Duration;
+
 use actix_web::http::StatusCode;
 use actix_web::web::{Data, Path, Payload};
 use actix_web::{HttpRequest, HttpResponse};
-use akrida_api::{Done, Fault, run_id};
+use akrida_api::{Done, DrillCheckpoint, DrillVerdict, Fault, JudgeDrill, run_id};
 use akrida_config::limits::WEB_HOLD;
+use akrida_drill::{Checkpoint, DrillOutcome, Goals};
 use akrida_model::limits::NODE_NAME_BYTES_MAX;
 use akrida_state::drill::DrillNote;
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 
 use crate::app_state::AppState;
 use crate::cluster_handle::{ControlError, Role, WebAddress};
 use crate::failure::Failure;
 use crate::relayed::Relayed;
 use crate::to_leader::Local;
-use crate::{forward, limits};
+use crate::{forward, limits, runs};
 
 type Answer = Result<HttpResponse, Failure>;
 
@@ -56,12 +61,63 @@ pub(super) async fn note(request: HttpRequest, payload: Payload, id: Path<String
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let drill: DrillNote = relayed.parsed()?;
-    if drill.name.len().max(drill.node.len()) > NODE_NAME_BYTES_MAX {
-        return Err(Failure::bad_request("the name of a drill or of a node is too long"));
-    }
+    check_names(&drill.name, &drill.node)?;
     let local = async || {
         app.cluster().note_drill(run, drill.clone(), relayed.request_key()).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
     };
     app.at_leader(&relayed, WEB_HOLD, local).await
+}
+
+pub(super) async fn checkpoint(request: HttpRequest, id: Path<String>, app: Data<AppState>) -> Answer {
+    runs::show(request, &id, &app, |view| {
+        let bytes = rmp_serde::to_vec(&Checkpoint::from_view(view)).expect("writing to memory does not fail");
+        Ok(HttpResponse::Ok().json(DrillCheckpoint { checkpoint: BASE64_STANDARD.encode(bytes) }))
+    })
+    .await
+}
+
+/// Judges a drill of the web UI as `akrida drill` would, and notes it in the run.
+pub(super) async fn judge(request: HttpRequest, payload: Payload, id: Path<String>, app: Data<AppState>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
+    let measured: JudgeDrill = relayed.parsed()?;
+    check_names(&measured.name, &measured.node)?;
+    let checkpoints = [decode_checkpoint(&measured.control)?, decode_checkpoint(&measured.before_fault)?];
+    let outcome = DrillOutcome {
+        observed: Duration::from_millis(measured.observed_ms),
+        leaderless: Duration::ZERO..Duration::from_millis(measured.leaderless_ms),
+        attached: measured.attached_ms.map(Duration::from_millis),
+        feed_gap: [Duration::ZERO, Duration::from_millis(measured.feed_gap_ms)],
+        ..DrillOutcome::new(
+            measured.name.parse().map_err(|reason: String| Failure::bad_request(reason))?,
+            measured.node,
+            measured.began_unix_ms,
+        )
+    };
+    let local = async || {
+        app.cluster().read_barrier().await?;
+        let (view, mut outcome) =
+            (app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?, outcome.clone());
+        outcome.measure_run(&checkpoints, &view);
+        let reasons = Goals::default().missed_by(&outcome);
+        // The result of a run that has ended meanwhile is final.
+        if view.run.ended_unix_ms.is_none() {
+            app.cluster().note_drill(run, outcome.note(reasons.is_empty()), relayed.request_key()).await?;
+        }
+        Ok(HttpResponse::Ok().json(DrillVerdict { reasons }))
+    };
+    app.at_leader(&relayed, WEB_HOLD, local).await
+}
+
+fn decode_checkpoint(text: &str) -> Result<Checkpoint, Failure> {
+    let decoded = BASE64_STANDARD.decode(text).ok().and_then(|bytes| rmp_serde::from_slice(&bytes).ok());
+    decoded.ok_or_else(|| Failure::bad_request("invalid checkpoint: expected one that this release has made"))
+}
+
+fn check_names(drill: &str, node: &str) -> Result<(), Failure> {
+    if drill.len().max(node.len()) > NODE_NAME_BYTES_MAX {
+        return Err(Failure::bad_request("the name of a drill or of a node is too long"));
+    }
+    Ok(())
 }

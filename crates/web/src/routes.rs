@@ -80,6 +80,8 @@ fn of_runs(config: &mut ServiceConfig) {
         .service(at(paths::RUN_RESET).route(web::post().to(runs::reset)))
         .service(at(paths::RUN_HOST).route(web::get().to(host_socket::open)))
         .service(at(paths::RUN_DRILLS).route(web::post().to(drills::note)))
+        .service(at(paths::RUN_DRILLS_CHECKPOINT).route(web::get().to(drills::checkpoint)))
+        .service(at(paths::RUN_DRILLS_JUDGE).route(web::post().to(drills::judge)))
         .service(at(paths::FAULTS).route(web::post().to(drills::suffer)))
         .service(at(paths::RUN_DESCRIBE).route(web::post().to(runs::describe)))
         .service(at(paths::RUN_OBSERVED).route(web::get().to(crate::series::observed)))

@@ -146,7 +146,12 @@ pub(super) async fn view(
     show(request, &id, &app, render).await
 }
 
-async fn show(request: HttpRequest, id: &str, app: &AppState, render: impl Fn(&RunView) -> Answer) -> Answer {
+pub(super) async fn show(
+    request: HttpRequest,
+    id: &str,
+    app: &AppState,
+    render: impl Fn(&RunView) -> Answer,
+) -> Answer {
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::reading(&request);
     let local = async || {

@@ -50,7 +50,7 @@ pub(super) fn run() -> anyhow::Result<Exit> {
     logging::start(&options.log, LogLines)?;
     actix_rt::System::new().block_on(async {
         let target = start(TargetOptions { latency: LATENCY.parse()?, workers: 1, ..TargetOptions::default() })?;
-        let layout = Layout { workers: 2, master: "", worker: "" };
+        let layout = Layout { masters: 3, workers: 2, master: "", worker: "", has_login: false };
         let cluster = Rc::new(unless_interrupted(LocalCluster::start(layout)).await?);
         print_to_stderr(&format!(
             "{USERS} users on two workers against the built-in target at {} for {RUN_TIME}; three masters, of which the \

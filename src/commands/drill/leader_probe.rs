@@ -2,6 +2,7 @@
 //! is silent hides nothing.
 
 use std::cell::RefCell;
+use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -82,15 +83,13 @@ impl LeaderProbe {
         Self { looking: masters.iter().enumerate().map(look).collect(), seen: Rc::clone(&seen) }
     }
 
-    /// The longest interval after `since` between two polls that found a leader.
-    pub(super) fn leaderless_since(&self, since: Instant) -> Duration {
-        let mut led_at = since;
-        let mut longest = Duration::ZERO;
-        for Lead { at, .. } in self.leaders_since(since) {
-            longest = longest.max(at - led_at);
-            led_at = at;
-        }
-        longest.max(led_at.elapsed().saturating_sub(SILENT_AFTER))
+    /// The longest interval between two polls that found a leader, counted from `since`.
+    pub(super) fn leaderless_since(&self, since: Instant) -> Range<Duration> {
+        let led_at = self.leaders_since(since).into_iter().map(|lead| lead.at - since);
+        let instants: Vec<_> =
+            [Duration::ZERO].into_iter().chain(led_at).chain([since.elapsed().saturating_sub(SILENT_AFTER)]).collect();
+        let gaps = instants.windows(2).map(|pair| pair[0]..pair[1]);
+        gaps.max_by_key(|gap| gap.end.saturating_sub(gap.start)).unwrap_or_default()
     }
 
     /// When at least these workers were attached to a leader, and stayed with it, after an instant; `None` while some lack.

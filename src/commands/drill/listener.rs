@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use akrida_api::{MasterUrl, limits, paths};
 use akrida_client::http_client;
+use awc::http::header::COOKIE;
 use awc::ws::{Frame, Message};
 use bytes::Bytes;
 use futures_util::{SinkExt, StreamExt};
@@ -27,12 +28,11 @@ pub(super) struct Listener {
 }
 
 impl Listener {
-    /// Listens to these masters, first to the one at this place. Without a run there is no news, so heartbeats count.
-    pub(super) fn start(masters: &[MasterUrl], first: usize, has_run: bool) -> Self {
+    /// Listens to these masters in turn, in a session if there is a cookie. Without a run there is no news, so heartbeats
+    /// count.
+    pub(super) fn start(masters: Vec<MasterUrl>, cookie: Option<String>, has_run: bool) -> Self {
         let heard = Rc::new(RefCell::new(Vec::new()));
-        let mut masters = masters.to_vec();
-        masters.rotate_left(first);
-        let listening = actix_rt::spawn(listen(masters, has_run, Rc::clone(&heard)));
+        let listening = actix_rt::spawn(listen(masters, cookie, has_run, Rc::clone(&heard)));
         Self { heard, listening }
     }
 
@@ -53,11 +53,11 @@ impl Drop for Listener {
     }
 }
 
-async fn listen(masters: Vec<MasterUrl>, has_run: bool, heard: Rc<RefCell<Vec<Instant>>>) {
+async fn listen(masters: Vec<MasterUrl>, cookie: Option<String>, has_run: bool, heard: Rc<RefCell<Vec<Instant>>>) {
     let mut after = None;
     for master in masters.iter().cycle() {
         // Why it ended is no matter: another master is asked.
-        let _ = follow(master, has_run, &mut after, &heard).await;
+        let _ = follow(master, cookie.as_deref(), has_run, &mut after, &heard).await;
         sleep(RETRY).await;
     }
 }
@@ -65,19 +65,26 @@ async fn listen(masters: Vec<MasterUrl>, has_run: bool, heard: Rc<RefCell<Vec<In
 /// Follows one master until it ends the connection, or falls silent.
 async fn follow(
     master: &MasterUrl,
+    cookie: Option<&str>,
     has_run: bool,
     after: &mut Option<u64>,
     heard: &RefCell<Vec<Instant>>,
 ) -> Option<()> {
     let place = after.map(|after| format!("?after={after}")).unwrap_or_default();
-    let client = http_client(master.trust(), master.authorization(), Some(limits::CLIENT_CONNECT_WAIT));
+    let client = http_client(
+        master.trust(),
+        master.authorization().filter(|_| cookie.is_none()),
+        Some(limits::CLIENT_CONNECT_WAIT),
+    );
     let url = master.url(&format!("{}{place}", paths::FEED));
     let opening = client.ws(url).max_frame_size(limits::WEB_ANSWER_BYTES_MAX);
+    let opening = cookie.into_iter().fold(opening, |opening, cookie| opening.header(COOKIE, cookie));
     let (_, mut connection) = timeout(SILENCE, opening.connect()).await.ok()?.ok()?;
     loop {
         match timeout(SILENCE, connection.next()).await.ok()??.ok()? {
             Frame::Text(text) => {
-                let index = news(&text);
+                // A new connection begins with the state that is already known.
+                let index = news(&text).filter(|index| Some(*index) > *after);
                 *after = index.or(*after);
                 if index.is_some() || !has_run {
                     heard.borrow_mut().push(Instant::now());

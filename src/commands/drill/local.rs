@@ -4,8 +4,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_api::StartRun;
+use akrida_api::{Drill, StartRun};
 use akrida_client::{ClusterClient, Detail, RetryPolicy};
+use akrida_drill::restore::RestoreOutcome;
+use akrida_drill::{DrillOutcome, Goals, RequestCounts};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_results::view::{RunView, Status};
@@ -13,10 +15,13 @@ use akrida_target_server::{Target, TargetOptions, start};
 use anyhow::{Context, bail};
 use tokio::time::{Instant, sleep};
 
+use super::local_balancer::{LocalBalancer, find_program};
 use super::runner::DrillRunner;
-use super::{record, turns};
+use super::{record, restore, turns};
 use crate::cli::DrillCommand;
-use crate::drill::{DrillOutcome, Goals, RequestCounts, table};
+use crate::drill::report::{DrillReport, Outcome};
+use crate::drill::shipped_balancer::BalancerKind;
+use crate::drill::table;
 use crate::local_cluster::{Layout, LocalCluster, scenario_for};
 
 /// An even load, so that every request that is missing shows.
@@ -27,7 +32,9 @@ const LATENCY: &str = "normal 10ms 2ms";
 
 /// Workers fail here again and again, and none of them is to be left out for it.
 const LAYOUT: Layout = Layout {
+    masters: 3,
     workers: 4,
+    has_login: false,
     master: "  drills: { enabled: true, supervised: true }\n  fault_tolerance: { max_retries: 1000000 }\n  workers: { \
              heartbeat_interval: 500ms, heartbeat_liveness: 4 }\n",
     worker: "  drills: { supervised: true }\n",
@@ -42,22 +49,28 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Does the drills, each with a run of its own, whose result is held against the count of the target.
 pub(super) async fn drill(
     command: &DrillCommand,
-    goals: &Goals,
-    outcomes: &mut Vec<DrillOutcome>,
+    balancer: Option<BalancerKind>,
+    report: &mut DrillReport,
 ) -> anyhow::Result<()> {
-    let target = start(TargetOptions { latency: LATENCY.parse()?, workers: 1, ..TargetOptions::default() })?;
-    print_to_stderr("starting three masters, four workers and a target on this machine\n\n");
-    let cluster = Rc::new(LocalCluster::start(LAYOUT).await?);
-    cluster.supervise();
-    let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
-    let drills = turns(command).map(|(_, drill)| drill);
-    let runner = DrillRunner::prepare(Rc::clone(&client), cluster.masters(), drills, None).await?;
-    let site = LocalSetup { client, runner, target };
-    print_all(table::head())?;
+    // A given backup is not that of the local cluster, and needs none.
+    let site = if command.has_faults() || command.backup.is_none() {
+        Some(LocalSetup::start(command, balancer).await?)
+    } else {
+        None
+    };
+    if command.has_faults() {
+        print_all(table::head())?;
+    }
     for (round, drill) in turns(command) {
-        let done = site.drill(drill, round, goals).await;
-        let outcome = done.with_context(|| format!("{drill}, round {round}\n{}", cluster.read_log_tails()))?;
-        record(outcome, goals, outcomes)?;
+        let outcome = match &site {
+            Some(site) if drill != Drill::Restore => {
+                site.drill(drill, round, &report.goals).await.map(Box::new).map(Outcome::Fault)
+            }
+            Some(site) if command.backup.is_none() => site.drill_restore(round).await.map(Outcome::Restore),
+            _ => restore::drill(command.backup.as_deref(), None, round).await.map(Outcome::Restore),
+        };
+        let logs = || site.as_ref().map(|site| site.cluster.read_log_tails()).unwrap_or_default();
+        record(outcome.with_context(|| format!("{drill}, round {round}\n{}", logs()))?, report)?;
     }
     Ok(())
 }
@@ -66,22 +79,55 @@ struct LocalSetup {
     client: Rc<ClusterClient>,
     runner: DrillRunner,
     target: Target,
+    _balancer: Option<LocalBalancer>,
+    cluster: Rc<LocalCluster>,
 }
 
 impl LocalSetup {
-    async fn drill(&self, drill: akrida_api::Drill, round: u32, goals: &Goals) -> anyhow::Result<DrillOutcome> {
+    async fn start(command: &DrillCommand, balancer: Option<BalancerKind>) -> anyhow::Result<Self> {
+        balancer.map(find_program).transpose()?;
+        let target = start(TargetOptions { latency: LATENCY.parse()?, workers: 1, ..TargetOptions::default() })?;
+        print_to_stderr("starting three masters, four workers and a target on this machine\n\n");
+        let cluster = Rc::new(LocalCluster::start(Layout { has_login: balancer.is_some(), ..LAYOUT }).await?);
+        cluster.supervise();
+        let balancer = match balancer {
+            Some(kind) => Some(LocalBalancer::start(kind, &cluster).await?),
+            None => None,
+        };
+        let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
+        let faults = turns(command).map(|(_, drill)| drill).filter(|drill| *drill != Drill::Restore);
+        let url = balancer.as_ref().map(|balancer| balancer.url.clone());
+        let runner = DrillRunner::prepare(Rc::clone(&client), cluster.masters(), url, faults, None).await?;
+        Ok(Self { client, runner, target, _balancer: balancer, cluster })
+    }
+
+    /// Gives the cluster a run to lose, and restores a backup of it.
+    async fn drill_restore(&self, round: u32) -> anyhow::Result<RestoreOutcome> {
+        self.stop_run(self.start_run().await?).await?;
+        restore::drill(None, Some(&self.client), round).await
+    }
+
+    async fn drill(&self, drill: Drill, round: u32, goals: &Goals) -> anyhow::Result<DrillOutcome> {
         let received_before = (self.target.counter())();
+        let run = self.start_run().await?;
+        let mut outcome = self.runner.drill(drill, round, Some(run)).await?;
+        self.client.note_drill(run, &outcome.note(goals.missed_by(&outcome).is_empty())).await?;
+        let view = self.stop_run(run).await?;
+        outcome.counted = counted(&view, (self.target.counter())() - received_before);
+        Ok(outcome)
+    }
+
+    async fn start_run(&self) -> anyhow::Result<RunId> {
         let bundle = scenario_for("drill.yml", SCENARIO, &self.target.url());
         let start = StartRun { bundle: Some(Arc::new(bundle)), ..StartRun::default() };
         let run = self.client.start(&start).await?;
         self.await_view(run, |view| view.status == Status::Running && view.total.requests > 0).await?;
-        let mut outcome = self.runner.drill(drill, round, Some(run)).await?;
-        self.client.note_drill(run, &outcome.note(goals.missed_by(&outcome).is_empty())).await?;
+        Ok(run)
+    }
+
+    async fn stop_run(&self, run: RunId) -> anyhow::Result<RunView> {
         self.client.stop(run).await?;
-        let view = self.await_view(run, |view| view.status == Status::Stopped).await?;
-        let received = (self.target.counter())() - received_before;
-        outcome.counted = counted(&view, received);
-        Ok(outcome)
+        self.await_view(run, |view| view.status == Status::Stopped).await
     }
 
     async fn await_view(&self, run: RunId, is_so: impl Fn(&RunView) -> bool) -> anyhow::Result<RunView> {

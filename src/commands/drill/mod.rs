@@ -3,18 +3,24 @@
 //!
 //! - `runner`: one drill: a control window, the fault, and the time until the cluster has recovered
 //! - `leader_probe`: continuously polls which master is leader and which workers are attached
+//! - `balancer_probe`: sends requests through a load balancer
 //! - `listener`: follows the live feed as the web UI does
-//! - `local`: a local cluster, target and run for the drill
+//! - `local`: a local cluster, target and run for the drill; `local_balancer` stands in front of it
 //! - `plan`: which nodes a drill takes down
+//! - `restore`: the drill that restores a backup
 //! - `roster`: which master is at which address
 
+mod balancer_probe;
 mod leader_probe;
 mod listener;
 mod local;
+mod local_balancer;
 mod plan;
+mod restore;
 mod roster;
 mod runner;
 
+use std::path::Path;
 use std::rc::Rc;
 
 use akrida_api::{Drill, MasterUrl};
@@ -28,60 +34,79 @@ use akrida_report::file::{check_writable, replace};
 use anyhow::Context;
 
 use self::runner::DrillRunner;
-use crate::cli::DrillCommand;
-use crate::drill::{DrillOutcome, Goals, json, table};
+use crate::cli::{DrillCommand, DrillSite};
+use crate::drill::report::{DrillReport, Outcome};
+use crate::drill::{html, json, table};
 
 /// Does the drills, prints a line for each, and judges them.
 pub(super) fn run(command: DrillCommand) -> anyhow::Result<Exit> {
     logging::start(&Log::default(), std::io::stderr())?;
-    let goals = Goals { leader_within: command.leader_within, load_at_least: command.load_at_least };
-    if let Some(file) = &command.json {
-        check_writable(file).context("--json")?;
+    for (flag, file) in [("--json", &command.json), ("--html", &command.html), ("--junit", &command.junit)] {
+        file.as_deref().map_or(Ok(()), check_writable).context(flag)?;
     }
-    let mut outcomes = Vec::new();
-    let done = actix_rt::System::new().block_on(unless_interrupted(async {
-        match &command.masters {
-            Some(masters) => on_cluster(masters.clone(), &command, &goals, &mut outcomes).await,
-            None => local::drill(&command, &goals, &mut outcomes).await,
+    let mut report = DrillReport { goals: command.goals, outcomes: Vec::new(), error: None };
+    let done = actix_rt::System::new().block_on(async {
+        match &command.site {
+            DrillSite::Local(balancer) => unless_interrupted(local::drill(&command, *balancer, &mut report)).await,
+            DrillSite::Cluster { masters, balancer } => {
+                let mut runner = None;
+                let drills = drill_cluster(masters, balancer.clone(), &command, &mut runner, &mut report);
+                let done = unless_interrupted(drills).await;
+                let Some(runner) = runner else { return done };
+                done.and(unless_interrupted(runner.clean_up()).await)
+            }
         }
-    }));
-    let error = done.err().map(|error| format!("{error:#}"));
-    let printed = match &error {
-        None => print_all(table::summary(&outcomes, &goals)),
+    });
+    report.error = done.err().map(|error| format!("{error:#}"));
+    let printed = match &report.error {
+        None => print_all(table::summary(&report)),
         Some(error) => {
             print_to_stderr(&format!("akrida: {error}\n"));
             Ok(())
         }
     };
-    if let Some(file) = &command.json {
-        let report = format!("{:#}\n", json::report(&outcomes, &goals, error.as_deref()));
-        replace(file, report.as_bytes()).with_context(|| format!("{} was not written", file.display()))?;
-    }
-    printed?;
-    let passed = error.is_none() && outcomes.iter().all(|outcome| goals.missed_by(outcome).is_empty());
-    Ok(if passed { Exit::Passed } else { Exit::Failed { code: 1 } })
+    let written = [
+        write(command.json.as_deref(), || Ok(format!("{:#}\n", json::report(&report)))),
+        write(command.junit.as_deref(), || Ok(report.to_junit())),
+        write(command.html.as_deref(), || Ok(html::render(&report)?)),
+    ];
+    written.into_iter().chain([printed]).collect::<anyhow::Result<()>>()?;
+    Ok(if report.has_passed() { Exit::Passed } else { Exit::Failed { code: 1 } })
 }
 
-/// Drills on a cluster that others run. What they cost is noted in the run that goes on, if there is one.
-async fn on_cluster(
-    masters: Vec<MasterUrl>,
+fn write(file: Option<&Path>, render: impl FnOnce() -> anyhow::Result<String>) -> anyhow::Result<()> {
+    let Some(file) = file else { return Ok(()) };
+    replace(file, render()?.as_bytes()).with_context(|| format!("{} was not written", file.display()))
+}
+
+/// Drills on a cluster that others run. What they cost is noted in the run that goes on, if there is one. The runner is
+/// the caller's, which cleans up after an interrupt too.
+async fn drill_cluster(
+    masters: &[MasterUrl],
+    balancer: Option<MasterUrl>,
     command: &DrillCommand,
-    goals: &Goals,
-    outcomes: &mut Vec<DrillOutcome>,
+    runner: &mut Option<DrillRunner>,
+    report: &mut DrillReport,
 ) -> anyhow::Result<()> {
-    let client = Rc::new(ClusterClient::new(masters.clone(), RetryPolicy::default()));
-    let run = plan::choose_run(&client.status().await?, command.run)?;
-    let drills = turns(command).map(|(_, drill)| drill);
-    let runner = DrillRunner::prepare(Rc::clone(&client), masters, drills, run).await?;
-    print_all(table::head())?;
+    let client = Rc::new(ClusterClient::new(masters.to_vec(), RetryPolicy::default()));
+    let mut run = None;
+    if command.has_faults() {
+        run = plan::choose_run(&client.status().await?, command.run)?;
+        let faults = turns(command).map(|(_, drill)| drill).filter(|drill| *drill != Drill::Restore);
+        *runner = Some(DrillRunner::prepare(Rc::clone(&client), masters.to_vec(), balancer, faults, run).await?);
+        print_all(table::head())?;
+    }
     for (round, drill) in turns(command) {
         let context = || format!("{drill}, round {round}");
-        if run.is_some() {
-            plan::choose_run(&client.status().await?, run).with_context(context)?;
-        }
+        let Some(runner) = runner.as_ref().filter(|_| drill != Drill::Restore) else {
+            let outcome =
+                restore::drill(command.backup.as_deref(), Some(&client), round).await.with_context(context)?;
+            record(Outcome::Restore(outcome), report)?;
+            continue;
+        };
         let outcome = runner.drill(drill, round, run).await.with_context(context)?;
-        let note = outcome.note(goals.missed_by(&outcome).is_empty());
-        record(outcome, goals, outcomes)?;
+        let note = outcome.note(report.goals.missed_by(&outcome).is_empty());
+        record(Outcome::Fault(Box::new(outcome)), report)?;
         if let Some(run) = run
             && let Err(error) = client.note_drill(run, &note).await
         {
@@ -92,9 +117,9 @@ async fn on_cluster(
 }
 
 /// Keeps a finished drill, whatever becomes of the later ones, and prints its line.
-fn record(outcome: DrillOutcome, goals: &Goals, outcomes: &mut Vec<DrillOutcome>) -> anyhow::Result<()> {
-    let row = table::row(&outcome, goals);
-    outcomes.push(outcome);
+fn record(outcome: Outcome, report: &mut DrillReport) -> anyhow::Result<()> {
+    let row = table::row(&outcome, &report.goals);
+    report.outcomes.push(outcome);
     print_all(row)
 }
 

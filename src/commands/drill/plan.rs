@@ -1,6 +1,6 @@
 //! Decides whom a drill takes away, and which masters must be watched to measure it.
 
-use akrida_api::{ClusterStatus, Drill, FaultKind, MemberStatus, run_id};
+use akrida_api::{ClusterStatus, Drill, FaultKind, MasterRole, MemberStatus, run_id};
 use akrida_model::ids::RunId;
 use anyhow::{Context, bail};
 
@@ -12,6 +12,8 @@ pub(super) struct Plan {
     pub(super) kind: Option<FaultKind>,
     /// Who is expected to lead afterwards.
     pub(super) next_leader: String,
+    /// The masters without which the drill cannot be measured.
+    pub(super) watched: Vec<String>,
 }
 
 impl Plan {
@@ -38,14 +40,23 @@ impl Plan {
                 let others = followers.iter().rev().map(|member| member.name.clone());
                 (others.chain([leader.to_owned()]).collect(), Some(FaultKind::Restart))
             }
+            Drill::QuorumLoss => {
+                // The leader is last, because it passes the other faults on, which takes a quorum.
+                let quorum = status.quorum();
+                let voters = followers.iter().rev().filter(|member| member.role != MasterRole::Waiting);
+                let others = voters.take(quorum.voters - quorum.needed()).map(|member| member.name.clone());
+                (others.chain([leader.to_owned()]).collect(), Some(FaultKind::CutOff))
+            }
+            Drill::Restore => bail!("it has no fault"),
         };
         let next_leader = if deposes(drill) { follower()? } else { leader.to_owned() };
-        Ok(Self { nodes, kind, next_leader })
-    }
-
-    /// The masters without which the drill cannot be measured.
-    pub(super) fn watched(&self) -> &[String] {
-        if self.kind == Some(FaultKind::Restart) { &self.nodes } else { std::slice::from_ref(&self.next_leader) }
+        let watched = match drill {
+            Drill::RollingRestart | Drill::QuorumLoss => {
+                status.members.iter().map(|member| member.name.clone()).collect()
+            }
+            _ => vec![next_leader.clone()],
+        };
+        Ok(Self { nodes, kind, next_leader, watched })
     }
 }
 

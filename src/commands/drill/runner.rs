@@ -1,23 +1,24 @@
 //! One drill: a control window, the fault, and the time until the cluster is whole again.
 
+use std::cell::RefCell;
 use std::rc::Rc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use akrida_api::{ClusterStatus, Drill, Fault, FaultKind, MasterRole, MasterUrl, MemberStatus, WorkerStatus};
 use akrida_client::{ClusterClient, Detail, RetryPolicy};
+use akrida_drill::verdict::ATTACHED_WITHIN;
+use akrida_drill::{Checkpoint, DrillOutcome};
 use akrida_model::ids::RunId;
-use akrida_model::stop_reason::StopReason;
 use akrida_os::stdio::print_to_stderr;
-use akrida_results::view::RunView;
+use akrida_os::wall_clock::now_unix_ms;
 use anyhow::{Context, bail};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
+use super::balancer_probe::{Balancer, BalancerProbe};
 use super::leader_probe::{LeaderProbe, Workers};
 use super::listener::Listener;
-use super::plan::{Plan, deposes};
+use super::plan::{Plan, choose_run, deposes};
 use super::roster::Roster;
-use crate::drill::verdict::ATTACHED_WITHIN;
-use crate::drill::{DrillOutcome, Load, RequestCounts};
 
 /// How long the cluster is observed before the fault.
 const CONTROL: Duration = Duration::from_secs(5);
@@ -27,6 +28,12 @@ const WINDOW: Duration = Duration::from_secs(6);
 
 /// How long a leader is stalled or is cut off: longer than it takes to elect another one.
 const ABSENCE: Duration = Duration::from_secs(4);
+
+/// How long a majority is cut off: longer than masters hold a request that finds no leader.
+const OUTAGE: Duration = Duration::from_secs(6);
+
+/// How long the cluster is observed after its faults have ended, at least.
+const RECOVERY: Duration = Duration::from_secs(2);
 
 /// How long the cluster may take to be whole, before and after.
 const WHOLE_WAIT: Duration = Duration::from_secs(60);
@@ -46,9 +53,11 @@ const ONCE: RetryPolicy = RetryPolicy { total: Duration::ZERO, pause_min: Durati
 /// Where drills are done.
 pub(super) struct DrillRunner {
     client: Rc<ClusterClient>,
-    orders: ClusterClient,
     masters: Vec<MasterUrl>,
     roster: Roster,
+    balancer: Option<Rc<Balancer>>,
+    /// A worker whose loss is still to be forgotten.
+    killed_worker: RefCell<Option<String>>,
 }
 
 /// When the faults of a drill began.
@@ -58,6 +67,7 @@ struct Began {
     first_unix_ms: u64,
     /// Workers are waited for from then on: masters that start again one after the other may take minutes.
     last: Instant,
+    ended: Instant,
 }
 
 impl DrillRunner {
@@ -65,12 +75,13 @@ impl DrillRunner {
     pub(super) async fn prepare(
         client: Rc<ClusterClient>,
         masters: Vec<MasterUrl>,
+        balancer: Option<MasterUrl>,
         drills: impl Iterator<Item = Drill>,
         run: Option<RunId>,
     ) -> anyhow::Result<Self> {
         let status = await_whole(&client).await?;
         let roster = Roster::identify(&client, &masters, &status).await?;
-        let runner = Self { client, orders: ClusterClient::new(masters.clone(), ONCE), masters, roster };
+        let mut runner = Self { client, masters, roster, balancer: None, killed_worker: RefCell::default() };
         let mut leader = status.name.clone();
         let mut checked = Vec::new();
         for drill in drills {
@@ -85,40 +96,90 @@ impl DrillRunner {
         if let Err(error) = runner.roster.require(status.members.iter().map(|member| &member.name)) {
             tracing::warn!("a drill fails if a master that it cannot observe becomes leader; {error}");
         }
+        if let Some(url) = balancer {
+            runner.balancer = Some(Rc::new(Balancer::connect(url, &status.cluster_id).await.context("--balancer")?));
+        }
         Ok(runner)
+    }
+
+    /// Leaves the cluster as it was, also after an interrupt. Pauses and partitions end by themselves.
+    pub(super) async fn clean_up(&self) -> anyhow::Result<()> {
+        if let Some(balancer) = &self.balancer {
+            balancer.sign_out().await;
+        }
+        let Some(worker) = self.killed_worker.take() else { return Ok(()) };
+        print_to_stderr(&format!("waiting for the loss of {worker}, so that it does not count towards a quarantine\n"));
+        let since = Instant::now();
+        let is_counted = |status: ClusterStatus| status.workers.iter().any(|one| one.name == worker && one.losses > 0);
+        while since.elapsed() < ATTACHED_WITHIN && !is_counted(self.client.status().await?) {
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(self.client.readmit(&worker).await?)
     }
 
     /// Does a drill and measures it; `run` is what goes on meanwhile.
     pub(super) async fn drill(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<DrillOutcome> {
+        // Leadership may return to a preferred master at any time, but not twice in a row.
+        for _ in 0..2 {
+            if let Some(outcome) = self.attempt(drill, round, run).await? {
+                return Ok(outcome);
+            }
+            print_to_stderr("the cluster has changed before the fault, so there was none\n");
+        }
+        bail!("the cluster is not stable, so a drill is not safe")
+    }
+
+    /// `None` if the plan was out of date before its fault.
+    async fn attempt(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<Option<DrillOutcome>> {
         let status = await_whole(&self.client).await?;
         let leader = status.leader.as_ref().map(|leader| leader.name.clone()).context("there is no leader")?;
+        // An earlier drill may have outlasted the run.
+        run.map_or(Ok(None), |run| choose_run(&status, Some(run)))?;
         let plan = Plan::new(drill, &status, &leader, run)?;
         self.check(&plan).await?;
         let measured =
             run.map_or_else(|| "no run is active, so no load is measured".to_owned(), |run| format!("run {run}"));
         print_to_stderr(&format!("{drill}: {}; {measured}\n", plan.nodes.join(", ")));
         if drill != Drill::KillWorker {
-            return self.measure(drill, round, run, &plan).await;
+            return self.measure(drill, round, run, &plan, &status).await;
         }
         // Before, so that this loss does not put it in quarantine; and after, so that it counts towards none.
         self.client.readmit(&plan.nodes[0]).await?;
-        let outcome = self.measure(drill, round, run, &plan).await;
-        let readmitted = self.client.readmit(&plan.nodes[0]).await;
-        outcome.and_then(|outcome| Ok(readmitted.map(|()| outcome)?))
+        let outcome = self.measure(drill, round, run, &plan, &status).await?;
+        self.client.readmit(&plan.nodes[0]).await?;
+        self.killed_worker.take();
+        Ok(outcome)
     }
 
-    async fn measure(&self, drill: Drill, round: u32, run: Option<RunId>, plan: &Plan) -> anyhow::Result<DrillOutcome> {
-        let status = await_whole(&self.client).await?;
+    async fn measure(
+        &self,
+        drill: Drill,
+        round: u32,
+        run: Option<RunId>,
+        plan: &Plan,
+        status: &ClusterStatus,
+    ) -> anyhow::Result<Option<DrillOutcome>> {
         let leader_probe = LeaderProbe::start(&self.masters);
-        let listener = Listener::start(&self.masters, self.roster.place_of(&plan.nodes[0]).unwrap_or(0), run.is_some());
-        let start = self.view(run).await?;
+        let mut listened = self.masters.clone();
+        listened.rotate_left(self.roster.place_of(&plan.nodes[0]).unwrap_or(0));
+        let listener = Listener::start(listened, None, run.is_some());
+        let balancer_probe = self.balancer.as_ref().map(|balancer| balancer.start_probe(run.is_some()));
+        let start = self.take_checkpoint(run).await?;
         let control = Instant::now();
         sleep(CONTROL).await;
-        let begin = self.view(run).await?;
-        let began = self.execute(plan, &leader_probe).await?;
+        balancer_probe.iter().try_for_each(BalancerProbe::check_control)?;
+        let before = self.client.status().await?;
+        if before.term != status.term || !missing(&before).is_empty() {
+            return Ok(None);
+        }
+        let begin = self.take_checkpoint(run).await?;
+        if drill == Drill::KillWorker && run.is_some() {
+            self.killed_worker.replace(plan.nodes.first().cloned());
+        }
+        let began = self.execute(drill, plan, &leader_probe).await?;
         let since = began.first;
-        sleep((since + WINDOW).saturating_duration_since(Instant::now())).await;
-        let mut workers = Workers::from_status(&status);
+        sleep_until((since + WINDOW).max(began.ended + RECOVERY)).await;
+        let mut workers = Workers::from_status(status);
         workers.losses += u32::from(drill == Drill::KillWorker && run.is_some());
         let attached =
             || leader_probe.attached_since(began.last, workers, status.term.saturating_add(deposes(drill).into()));
@@ -129,65 +190,75 @@ impl DrillRunner {
         await_whole(&self.client).await?;
         // The last poll that counts precedes this one.
         sleep(SETTLED).await;
-        let end = self.view(run).await?;
-        let load = match (&start, &begin, &end) {
-            (Some(start), Some(begin), Some(end)) => Load::from_views([start, begin, end]),
-            _ => None,
-        };
-        let has_ended_run = end.as_ref().is_some_and(|end| end.run.stop_reason == Some(StopReason::WorkerLost));
-        let audit = end.map(|end| end.incidents.audit).unwrap_or_default();
-        Ok(DrillOutcome {
-            drill,
+        let node = if drill == Drill::RollingRestart { "all masters".to_owned() } else { plan.nodes.join(",") };
+        let mut outcome = DrillOutcome {
             round,
-            node: if let [node] = &plan.nodes[..] { node.clone() } else { "all masters".to_owned() },
-            began_unix_ms: began.first_unix_ms,
-            run,
-            has_ended_run,
+            fault: began.ended - since,
+            last_fault_at: began.last - since,
+            observed: since.elapsed(),
             leaders: [status.name.clone(), leader_probe.leader().unwrap_or_default()],
             leaderless: leader_probe.leaderless_since(since),
             attached: attached(),
-            load,
             feed_gap: [listener.longest_gap(control, since), listener.longest_gap(since, Instant::now())],
-            counted: RequestCounts { lost: audit.lost(), doubled: audit.doubled(), received: None },
-        })
+            ..DrillOutcome::new(drill, node, began.first_unix_ms)
+        };
+        if let (Some(run), Some(start), Some(begin)) = (run, start, begin) {
+            outcome.measure_run(&[start, begin], &self.client.view(run, Detail::Full).await?);
+        }
+        if let Some(probe) = balancer_probe {
+            outcome.balancer = Some(probe.finish(since).await);
+        }
+        Ok(Some(outcome))
     }
 
-    async fn view(&self, run: Option<RunId>) -> anyhow::Result<Option<RunView>> {
+    async fn take_checkpoint(&self, run: Option<RunId>) -> anyhow::Result<Option<Checkpoint>> {
         let Some(run) = run else { return Ok(None) };
-        Ok(Some(self.client.view(run, Detail::Full).await?))
+        Ok(Some(Checkpoint::from_view(&self.client.view(run, Detail::Full).await?)))
     }
 
     /// Fails if the drill could not be measured, or if a node would refuse its fault.
     async fn check(&self, plan: &Plan) -> anyhow::Result<()> {
-        self.roster.require(plan.watched())?;
+        self.roster.require(&plan.watched)?;
         let Some(kind) = plan.kind else { return Ok(()) };
+        let orders = ClusterClient::new(self.masters.clone(), ONCE);
         for node in &plan.nodes {
-            self.orders.order_fault(&Fault { node: node.clone(), kind, lasts_ms: 0, is_question: true }).await?;
+            orders.order_fault(&Fault { node: node.clone(), kind, lasts_ms: 0, is_question: true }).await?;
         }
         Ok(())
     }
 
-    /// Does to each node what is planned.
-    async fn execute(&self, plan: &Plan, leader_probe: &LeaderProbe) -> anyhow::Result<Began> {
+    /// Does to each node what is planned, and returns when the faults have ended.
+    async fn execute(&self, drill: Drill, plan: &Plan, leader_probe: &LeaderProbe) -> anyhow::Result<Began> {
         let Some(kind) = plan.kind else {
-            let (since, unix) = (Instant::now(), SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default());
+            let (since, first_unix_ms) = (Instant::now(), now_unix_ms());
             self.client.transfer(&plan.nodes[0]).await?;
-            return Ok(Began { first: since, first_unix_ms: unix.as_millis() as u64, last: since });
+            return Ok(Began { first: since, first_unix_ms, last: since, ended: since });
         };
-        let mut began = None;
+        let lasts = match kind {
+            _ if drill == Drill::QuorumLoss => OUTAGE,
+            FaultKind::Freeze | FaultKind::CutOff => ABSENCE,
+            FaultKind::Die | FaultKind::Restart => Duration::ZERO,
+        };
+        // An order to a master that is already cut off would wait until that returns.
+        let leader =
+            plan.nodes.last().and_then(|node| self.roster.place_of(node)).filter(|_| drill == Drill::QuorumLoss);
+        let masters = leader.map_or_else(|| self.masters.clone(), |place| vec![self.masters[place].clone()]);
+        let (orders, mut began) = (ClusterClient::new(masters, ONCE), None);
         for node in &plan.nodes {
-            let fault = Fault { node: node.clone(), kind, lasts_ms: ABSENCE.as_millis() as u64, is_question: false };
-            let begins = self.orders.order_fault(&fault).await?;
+            let fault = Fault { node: node.clone(), kind, lasts_ms: lasts.as_millis() as u64, is_question: false };
+            let begins = orders.order_fault(&fault).await?;
             let since = Instant::now() + Duration::from_millis(begins.in_ms);
-            began.get_or_insert(Began { first: since, first_unix_ms: begins.at_unix_ms, last: since }).last = since;
-            sleep(since.saturating_duration_since(Instant::now())).await;
-            let lasts = if matches!(kind, FaultKind::Freeze | FaultKind::CutOff) { ABSENCE } else { Duration::ZERO };
-            sleep(lasts).await;
+            let first = Began { first: since, first_unix_ms: begins.at_unix_ms, last: since, ended: since };
+            let began = began.get_or_insert(first);
+            (began.last, began.ended) = (since, since + lasts);
             if kind == FaultKind::Restart {
                 self.await_back(node, since, leader_probe).await?;
+                began.ended = Instant::now();
             }
         }
-        began.context("no node is eligible for the drill")
+        let began = began.context("no node is eligible for the drill")?;
+        sleep_until(began.ended).await;
+        Ok(began)
     }
 
     /// Waits until a master has ended, is there again and has caught up.

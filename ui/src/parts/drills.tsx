@@ -74,14 +74,24 @@ function obstacleOf(cluster: Cluster, isLed: boolean): string | null {
 }
 
 function DrillForm({ feed, obstacle }: { feed: Feed; obstacle: string | null }) {
-  const [said, setSaid] = useState<string | null>(null);
+  const [said, setSaid] = useState<{ text: string; hasFailed: boolean } | null>(null);
   const [isBusy, problem, submit] = useAction(async (form) => {
     setSaid(null);
     // Reads the feed directly: navigating to another page unmounts this form while the drill continues.
-    const { node, leaderless_ms, attached_ms } = await drill(form.get("drill") as DrillName, () => feed.current);
+    const impact = await drill(form.get("drill") as DrillName, () => feed.current);
+    const { node, leaderless_ms, attached_ms, reasons } = impact;
     const workers =
       attached_ms === null ? "some workers did not reconnect" : `workers reconnected after ${seconds(attached_ms)}`;
-    setSaid(`Drill on ${node}: ${seconds(leaderless_ms)} without a leader, ${workers}.`);
+    const hasFailed = reasons !== null && reasons.length > 0;
+    const verdict = hasFailed
+      ? `Failed: ${reasons.join("; ")}`
+      : reasons
+        ? "Passed"
+        : "No run, so no load was measured";
+    setSaid({
+      text: `Drill on ${node}: ${seconds(leaderless_ms)} without a leader, ${workers}. ${verdict}.`,
+      hasFailed,
+    });
   });
   return (
     <form class="drill" onSubmit={submit}>
@@ -97,7 +107,7 @@ function DrillForm({ feed, obstacle }: { feed: Feed; obstacle: string | null }) 
       </button>
       {!isBusy && obstacle !== null && <Notice kind="hint">{obstacle}</Notice>}
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
-      {said !== null && <Notice kind="hint">{said}</Notice>}
+      {said !== null && <Notice kind={said.hasFailed ? "problem" : "hint"}>{said.text}</Notice>}
     </form>
   );
 }

@@ -7,10 +7,10 @@ use super::of_core::{anything, bytes, drill_note};
 use super::run_summary;
 use super::writer::Writer;
 use crate::{
-    AddMember, AuditListed, BYTES, Chunks, ClusterStatus, DescribeRun, Done, EditRun, Fault, FaultBegins, Identity,
-    JSON, KeepScenario, Login, MSGPACK, MadeToken, MakeToken, NamedMember, NamedToken, NamedUser, NamedWorker,
-    QueueEntry, QueueStatus, RunListed, ScenarioText, SessionListed, StartRun, Started, StateDigest, TokenListed,
-    Transfer, paths,
+    AddMember, AuditListed, BYTES, Chunks, ClusterStatus, DescribeRun, Done, DrillCheckpoint, DrillVerdict, EditRun,
+    Fault, FaultBegins, Identity, JSON, JudgeDrill, KeepScenario, Login, MSGPACK, MadeToken, MakeToken, NamedMember,
+    NamedToken, NamedUser, NamedWorker, QueueEntry, QueueStatus, RunListed, ScenarioText, SessionListed, StartRun,
+    Started, StateDigest, TokenListed, Transfer, paths,
 };
 
 /// What holds for all of them.
@@ -81,6 +81,11 @@ fn runs(api: &mut Writer) {
     api.post("noteDrill", paths::RUN_DRILLS, "Records the result of a drill in a run.")
         .takes_as(JSON, drill_note())
         .gives::<Done>(200);
+    api.get("getDrillCheckpoint", paths::RUN_DRILLS_CHECKPOINT, "The statistics that a drill is later compared with.")
+        .gives::<DrillCheckpoint>(200);
+    api.post("judgeDrill", paths::RUN_DRILLS_JUDGE, "Judges a drill by the run's statistics, and records it.")
+        .takes::<JudgeDrill>()
+        .gives::<DrillVerdict>(200);
     api.post("listLackingChunks", paths::CHUNKS_LACKING, "Lists the chunks of data files that no master has.")
         .takes::<Chunks>()
         .gives::<Chunks>(200);

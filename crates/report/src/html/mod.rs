@@ -65,6 +65,7 @@ static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(|| {
         ("series.html", include_str!("series.html")),
         ("comparison.html", include_str!("comparison.html")),
         ("comparison_page.html", include_str!("comparison_page.html")),
+        ("drills.html", include_str!("drills.html")),
         ("colours.css", include_str!("colours.css")),
         ("report.css", include_str!("report.css")),
     ] {
@@ -103,4 +104,13 @@ pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<St
 pub fn comparison(comparison: &Comparison) -> Result<String, RenderError> {
     let (comparison, theme) = (Serde(analysis::comparison(comparison)), Theme::default().as_str());
     Ok(TEMPLATES.get_template("comparison_page.html")?.render(context! { comparison, theme })?)
+}
+
+/// The page of `akrida drill`, from the values that its template names.
+///
+/// # Errors
+/// The template cannot be rendered.
+pub fn drills(page: &Value) -> Result<String, RenderError> {
+    let (page, theme) = (Serde(page), Theme::default().as_str());
+    Ok(TEMPLATES.get_template("drills.html")?.render(context! { page, theme })?)
 }

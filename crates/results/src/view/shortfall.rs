@@ -48,6 +48,9 @@ pub struct ShortfallInterval {
 pub struct LoadTotals {
     pub planned_milli: u64,
     pub missing_milli: u64,
+    /// The plan time that both cover: as far as every worker has reported.
+    #[serde(default)]
+    pub compared_us: u64,
 }
 
 impl LoadTotals {
@@ -57,6 +60,7 @@ impl LoadTotals {
         let totals = |one: &Delivery| Self {
             planned_milli: one.planned_milli,
             missing_milli: sum(one, |gap| gap.missing_milli),
+            compared_us: one.compared_us,
         };
         deliveries.map(totals).collect()
     }

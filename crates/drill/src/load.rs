@@ -1,17 +1,52 @@
 //! Measures the load during a drill: against the plan, and against the request rate before it.
 
+use std::time::Duration;
+
 use akrida_model::stats::histogram::Histogram;
 use akrida_results::view::shortfall::LoadTotals;
 use akrida_results::view::{HistoryPoint, RunView};
+use serde::{Deserialize, Serialize};
 
 /// Seconds at the end of a series that may lack the statistics of some workers.
 const UNSETTLED_S: u64 = 2;
 
+/// How far the reports of a healthy worker may be behind, beside the width of its intervals.
+const UNREPORTED_MAX_S: f64 = 2.0;
+
 /// Standard errors by which the request rate may fall by chance.
 const CHANCE_ERRORS: f64 = 4.0;
 
+/// The statistics of a run at one moment. No clock decides what was before a drill: it is what the run knew then.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Checkpoint {
+    settled_s: u64,
+    statistics_since_unix_ms: u64,
+    load_totals: Vec<LoadTotals>,
+    schedule_lag: Option<Histogram>,
+}
+
+impl Checkpoint {
+    #[must_use]
+    pub fn from_view(view: &RunView) -> Self {
+        Self {
+            settled_s: view.history.last().map_or(0, |last| last.second.saturating_sub(UNSETTLED_S)),
+            statistics_since_unix_ms: view.run.statistics_since_unix_ms,
+            load_totals: view.load_totals.clone(),
+            schedule_lag: view.schedule_lag.clone(),
+        }
+    }
+}
+
+/// The request rate in one interval.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Rate {
+    pub unix_ms: u64,
+    pub width_s: f64,
+    pub per_s: f64,
+}
+
 /// What the generator did before and during a drill.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Load {
     /// The share of the planned load that was delivered; `None` if the run does not report it, as with a script.
     pub delivered: Option<f64>,
@@ -25,23 +60,24 @@ pub struct Load {
     pub worst_per_s: f64,
     /// The 99th percentile of the schedule lag before and during, in microseconds: how late the generator was.
     pub lag_p99_us: [Option<u64>; 2],
+    /// Seconds of the drill that some worker has not reported, so that `delivered` does not cover them.
+    pub unreported_s: f64,
+    /// From the control window on.
+    pub rates: Vec<Rate>,
 }
 
 impl Load {
-    /// Compares the seconds of a run up to the beginning of a drill with those from then on. `views` are the run at the
-    /// start of the control window, at the beginning of the drill, and after it. `None` if there was no load.
-    ///
-    /// No clock decides what was before: it is what the run knew when the drill began.
+    /// Compares the control window, which lies between the checkpoints, with the `observed` time after it. `None` if the
+    /// run has neither a load account nor requests in the control window.
     #[must_use]
-    pub fn from_views(views: [&RunView; 3]) -> Option<Self> {
-        let [start, begin, end] = views;
-        let settled = |view: &RunView| view.history.last().map_or(0, |last| last.second.saturating_sub(UNSETTLED_S));
-        let (from, until, last) = (settled(start), settled(begin), settled(end));
+    pub fn measure([start, begin]: &[Checkpoint; 2], end: &RunView, observed: Duration) -> Option<Self> {
+        let after = Checkpoint::from_view(end);
+        let (from, until, last) = (start.settled_s, begin.settled_s, after.settled_s);
         let rates = |after: u64, up_to: u64| -> Vec<&HistoryPoint> {
             end.history.iter().filter(|point| point.second > after && point.second <= up_to).collect()
         };
         let (before, during) = (rates(from, until), rates(until, last));
-        let is_reset = begin.run.statistics_since_unix_ms != end.run.statistics_since_unix_ms;
+        let is_reset = begin.statistics_since_unix_ms != after.statistics_since_unix_ms;
         let delivered = LoadTotals::find_least_share(&end.load_totals, if is_reset { &[] } else { &begin.load_totals });
         let before_per_s = mean(&before).unwrap_or(0.0);
         if delivered.is_none() && before_per_s == 0.0 {
@@ -50,18 +86,28 @@ impl Load {
         // Users count as delivered while they exist, so only the rate shows that they have stopped sending.
         let is_steady =
             end.arrivals.is_none() && before.iter().chain(&during).all(|point| point.users == end.user_count);
-        let lag = |from: &RunView, to: &RunView| {
+        let lag = |from: &Checkpoint, to: &Checkpoint| {
             let lag = to.schedule_lag.as_ref()?;
             let since = from.schedule_lag.as_ref().map_or_else(|| lag.clone(), |earlier| lag.since(earlier));
             Histogram::quantile_us(&since, 0.99)
         };
+        let goes_on = !is_reset && end.run.stop_reason.is_none();
+        let unreported_s = after.load_totals.first().filter(|_| goes_on).map_or(0.0, |totals| {
+            let earlier_us = begin.load_totals.first().map_or(0, |totals| totals.compared_us);
+            let unreported_s = observed.as_secs_f64() - totals.compared_us.saturating_sub(earlier_us) as f64 / 1e6;
+            let width_s = before.iter().chain(&during).map(|point| point.width_s).fold(1.0, f64::max);
+            if unreported_s > UNREPORTED_MAX_S + width_s { unreported_s } else { 0.0 }
+        });
+        let rate = |point: &HistoryPoint| Rate { unix_ms: point.unix_ms, width_s: point.width_s, per_s: point.rps };
         Some(Self {
+            unreported_s,
+            rates: rates(from, last + 1).into_iter().map(rate).collect(),
             delivered,
             chance_per_s: estimate_chance_per_s(&before, during.len()).filter(|_| is_steady || delivered.is_none()),
             before_per_s,
             during_per_s: mean(&during).unwrap_or(0.0),
             worst_per_s: during.iter().map(|point| point.rps).reduce(f64::min).unwrap_or(0.0),
-            lag_p99_us: [lag(start, begin), lag(begin, end)],
+            lag_p99_us: [lag(start, begin), lag(begin, &after)],
         })
     }
 
@@ -87,6 +133,9 @@ impl Load {
                 100.0 * delivered,
                 100.0 * least
             ));
+        }
+        if self.unreported_s > 0.0 {
+            return Some(format!("the load of {:.0} s is unknown: a worker has stopped reporting", self.unreported_s));
         }
         (during_per_s + self.chance_per_s? < least * before_per_s).then(|| {
             format!("the load fell from {before_per_s:.0} to {during_per_s:.0} requests/s, more than chance explains")
@@ -133,13 +182,33 @@ mod tests {
         RunView { history: seconds.iter().enumerate().map(point).collect(), ..RunView::before_the_first() }
     }
 
+    fn measure([start, begin, end]: [&RunView; 3], observed_s: u64) -> Option<Load> {
+        Load::measure(&[start, begin].map(Checkpoint::from_view), end, Duration::from_secs(observed_s))
+    }
+
+    #[test]
+    fn seconds_that_a_worker_has_not_reported_are_not_taken_for_delivered() {
+        let view = |length: usize, compared_s: u64| RunView {
+            load_totals: vec![LoadTotals {
+                planned_milli: compared_s,
+                missing_milli: 0,
+                compared_us: compared_s * 1_000_000,
+            }],
+            ..run(&[100; 20][..length])
+        };
+        let judge =
+            |compared_s| measure([&view(3, 2), &view(8, 7), &view(18, compared_s)], 10)?.describe_shortfall(0.98);
+        assert_eq!(judge(15), None);
+        assert_eq!(judge(9).as_deref(), Some("the load of 8 s is unknown: a worker has stopped reporting"));
+    }
+
     #[test]
     fn the_seconds_of_the_drill_are_held_against_those_before() {
         // The last second of each view lacks a worker.
         let start = run(&[0, 100, 100, 50]);
         let begin = run(&[0, 100, 100, 100, 100, 100, 100, 50]);
         let end = run(&[0, 100, 100, 100, 100, 100, 100, 60, 100, 100, 100, 70, 20]);
-        let load = Load::from_views([&start, &begin, &end]).expect("load");
+        let load = measure([&start, &begin, &end], 0).expect("load");
         assert_eq!((load.before_per_s, load.during_per_s, load.worst_per_s), (100.0, 92.0, 60.0));
         assert_eq!((load.share(), load.worst_share()), (0.92, Some(0.6)));
     }
@@ -148,12 +217,12 @@ mod tests {
     fn judge(before: [u64; 8], during: [u64; 8], missing: u64, is_ramp: bool) -> Option<String> {
         let seconds = [&before[..], &during, &[0, 0]].concat();
         let view = |length: usize, planned_milli, missing_milli| RunView {
-            load_totals: vec![LoadTotals { planned_milli, missing_milli }],
+            load_totals: vec![LoadTotals { planned_milli, missing_milli, compared_us: 0 }],
             user_count: if is_ramp { 9 } else { 1 },
             ..run(&seconds[..length])
         };
         let views = [view(3, 10, 7), view(10, 50, 7), view(18, 150, 7 + missing)];
-        Load::from_views(views.each_ref()).expect("load").describe_shortfall(0.98)
+        measure(views.each_ref(), 0).expect("load").describe_shortfall(0.98)
     }
 
     #[test]
@@ -174,7 +243,7 @@ mod tests {
     #[test]
     fn without_load_there_is_nothing_to_compare() {
         let none = run(&[]);
-        assert_eq!(Load::from_views([&none, &none, &none]), None);
-        assert_eq!(Load::from_views([&run(&[0; 3]), &run(&[0; 6]), &run(&[0; 12])]), None);
+        assert_eq!(measure([&none, &none, &none], 0), None);
+        assert_eq!(measure([&run(&[0; 3]), &run(&[0; 6]), &run(&[0; 12])], 0), None);
     }
 }

@@ -1,40 +1,50 @@
 //! The metrics of one drill.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use akrida_api::Drill;
 use akrida_model::ids::RunId;
+use akrida_model::stop_reason::StopReason;
+use akrida_results::view::RunView;
 use akrida_state::drill::DrillNote;
 
-use super::load::Load;
+use crate::balancer::BalancerOutcome;
+use crate::load::{Checkpoint, Load};
 
-/// What was measured from the outside while one drill was done.
+/// What was measured from the outside while one drill was done. Spans count from its first fault.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DrillOutcome {
-    /// Which drill.
     pub drill: Drill,
     /// In which round, from 1.
     pub round: u32,
-    /// The master or worker that it was done to, or `all masters`.
+    /// The masters or the worker that it was done to.
     pub node: String,
     /// When it began, milliseconds since the Unix epoch.
     pub began_unix_ms: u64,
+    /// From the first fault to the end of the last one.
+    pub fault: Duration,
+    /// When the last fault began.
+    pub last_fault_at: Duration,
+    /// How long the cluster was observed.
+    pub observed: Duration,
     /// Who led before and afterwards.
     pub leaders: [String; 2],
     /// The longest time without a master that leads.
-    pub leaderless: Duration,
+    pub leaderless: Range<Duration>,
     /// When all workers were attached to the leader for good, after the last fault began; `None` if they never were.
     pub attached: Option<Duration>,
     /// The run that was measured.
     pub run: Option<RunId>,
     /// Whether that run ended for lack of workers.
     pub has_ended_run: bool,
-    /// The load before and during the drill; `None` if no run went on.
+    /// The load before and during the drill; `None` if it is unknown.
     pub load: Option<Load>,
     /// The longest silence of the live feed before and during the drill, for a page on the master that it was done to.
     pub feed_gap: [Duration; 2],
     /// Samples, counted in two ways.
     pub counted: RequestCounts,
+    pub balancer: Option<BalancerOutcome>,
 }
 
 /// Requests as their sender and the result of the run count them.
@@ -49,11 +59,48 @@ pub struct RequestCounts {
 }
 
 impl DrillOutcome {
+    /// A drill of which nothing is measured yet.
+    #[must_use]
+    pub fn new(drill: Drill, node: String, began_unix_ms: u64) -> Self {
+        Self {
+            drill,
+            round: 1,
+            node,
+            began_unix_ms,
+            fault: Duration::ZERO,
+            last_fault_at: Duration::ZERO,
+            observed: Duration::ZERO,
+            leaders: Default::default(),
+            leaderless: Range::default(),
+            attached: None,
+            run: None,
+            has_ended_run: false,
+            load: None,
+            feed_gap: Default::default(),
+            counted: RequestCounts::default(),
+            balancer: None,
+        }
+    }
+
+    /// Adds what a run shows after `observed`. The checkpoints are from before the control window, and before the fault.
+    pub fn measure_run(&mut self, checkpoints: &[Checkpoint; 2], end: &RunView) {
+        let audit = end.incidents.audit;
+        self.run = Some(end.run.id);
+        self.has_ended_run = end.run.stop_reason == Some(StopReason::WorkerLost);
+        self.load = Load::measure(checkpoints, end, self.observed);
+        self.counted = RequestCounts { lost: audit.lost(), doubled: audit.doubled(), received: None };
+    }
+
+    #[must_use]
+    pub fn time_without_leader(&self) -> Duration {
+        self.leaderless.end.saturating_sub(self.leaderless.start)
+    }
+
     /// The number of lost samples; `None` if it cannot be known. A killed worker's last count is lost with it, so only
     /// a target that counts requests reveals the loss.
     #[must_use]
     pub fn lost(&self) -> Option<u64> {
-        let is_unknown = self.drill == Drill::KillWorker && self.load.is_some() && self.counted.received.is_none();
+        let is_unknown = self.drill == Drill::KillWorker && self.run.is_some() && self.counted.received.is_none();
         (!is_unknown).then_some(self.counted.lost)
     }
 
@@ -65,7 +112,7 @@ impl DrillOutcome {
             name: self.drill.as_str().into(),
             node: self.node.as_str().into(),
             began_unix_ms: self.began_unix_ms,
-            leaderless_ms: self.leaderless.as_millis() as u64,
+            leaderless_ms: self.time_without_leader().as_millis() as u64,
             attached_ms: self.attached.map(|span| span.as_millis() as u64),
             load_permille: self.load.as_ref().map(|load| permille(load.share())),
             lost: self.counted.lost,
@@ -79,9 +126,27 @@ impl DrillOutcome {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::super::table::tests::outcome;
+pub(crate) mod tests {
     use super::*;
+
+    pub(crate) fn outcome(drill: Drill) -> DrillOutcome {
+        DrillOutcome {
+            leaderless: Duration::ZERO..Duration::from_millis(110),
+            attached: Some(Duration::from_millis(152)),
+            run: Some(RunId(1)),
+            load: Some(Load {
+                delivered: Some(0.998),
+                before_per_s: 300.0,
+                during_per_s: 299.4,
+                worst_per_s: 288.0,
+                lag_p99_us: [Some(1_240), Some(2_020)],
+                ..Load::default()
+            }),
+            feed_gap: [Duration::from_secs(1), Duration::from_millis(1_210)],
+            counted: RequestCounts { received: Some(3_000), ..RequestCounts::default() },
+            ..DrillOutcome::new(drill, "master-1".to_owned(), 0)
+        }
+    }
 
     #[test]
     fn what_a_dead_worker_took_with_it_is_known_by_the_count_of_the_target_alone() {

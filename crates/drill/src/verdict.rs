@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use akrida_api::Drill;
 
-use super::outcome::DrillOutcome;
+use crate::balancer::{BalancerOutcome, LoginState};
+use crate::outcome::DrillOutcome;
 
 /// All workers are attached again within this time.
 pub const ATTACHED_WITHIN: Duration = Duration::from_secs(15);
@@ -30,23 +31,31 @@ pub struct Goals {
     pub load_at_least: f64,
 }
 
+impl Default for Goals {
+    fn default() -> Self {
+        Self { leader_within: Duration::from_secs(2), load_at_least: 0.98 }
+    }
+}
+
 impl Goals {
     /// Why an outcome is not good enough; nothing if it is.
     #[must_use]
     pub fn missed_by(&self, outcome: &DrillOutcome) -> Vec<String> {
         let mut missed = Vec::new();
         let mut unless = |is_good: bool, reason: String| missed.extend((!is_good).then_some(reason));
-        let seconds = |span: Duration| format!("{:.2} s", span.as_secs_f64());
-        let DrillOutcome { leaderless, attached, counted, feed_gap: [_, feed_gap], .. } = outcome;
+        let DrillOutcome { attached, counted, feed_gap: [_, feed_gap], .. } = outcome;
         let kills_worker = outcome.drill == Drill::KillWorker;
-        unless(
-            *leaderless <= self.leader_within,
-            format!("no leader for {}, goal {}", seconds(*leaderless), seconds(self.leader_within)),
-        );
+        // Without a quorum there can be no leader, no feed and no answer from the leader.
+        let outage = if outcome.drill == Drill::QuorumLoss { outcome.fault } else { Duration::ZERO };
+        let (leaderless, goal) = (outcome.time_without_leader(), self.leader_within + outage);
+        unless(leaderless <= goal, format!("no leader for {}, goal {}", seconds(leaderless), seconds(goal)));
+        unless(leaderless >= outage / 2, "a master went on leading without a quorum".to_owned());
         let is_attached = attached.is_some_and(|span| span <= ATTACHED_WITHIN);
         unless(is_attached, format!("not all workers reconnected within {}", seconds(ATTACHED_WITHIN)));
-        unless(*feed_gap <= FEED_GAP_MAX, format!("the live feed was silent for {}", seconds(*feed_gap)));
+        unless(*feed_gap <= FEED_GAP_MAX + outage, format!("the live feed was silent for {}", seconds(*feed_gap)));
         unless(!outcome.has_ended_run, "the run ended, because it lost its workers".to_owned());
+        let is_measured = outcome.run.is_none() || outcome.load.is_some();
+        unless(is_measured, "the load is unknown: the run sent no requests before the fault".to_owned());
         if let Some(load) = &outcome.load {
             let least = if kills_worker { self.load_at_least - MISSING_WITH_WORKER } else { self.load_at_least };
             load.describe_shortfall(least).into_iter().for_each(|reason| unless(false, reason));
@@ -58,15 +67,38 @@ impl Goals {
         let lost_max = if kills_worker { undelivered as u64 } else { 0 };
         unless(counted.lost <= lost_max, format!("{} samples were lost", counted.lost));
         unless(counted.doubled == 0, format!("{} samples were counted twice", counted.doubled));
+        let excused = if outage.is_zero() { Duration::ZERO } else { goal };
+        missed.extend(outcome.balancer.iter().flat_map(|balancer| judge_balancer(balancer, outage, excused)));
         missed
     }
 }
 
+/// Requests that were sent in the `excused` time after the fault may fail.
+fn judge_balancer(balancer: &BalancerOutcome, outage: Duration, excused: Duration) -> Vec<String> {
+    let failed: Vec<_> = balancer.failures().filter(|attempt| attempt.span.start >= excused).collect();
+    let failures = failed.first().and_then(|first| first.failure.as_ref()).map(|first| {
+        format!(
+            "{} of {} requests through the load balancer failed, the first with {first}",
+            failed.len(),
+            balancer.attempts.len()
+        )
+    });
+    let silence = (balancer.feed_gap > FEED_GAP_MAX + outage)
+        .then(|| format!("the live feed through the load balancer was silent for {}", seconds(balancer.feed_gap)));
+    let login = (balancer.login == LoginState::Lost).then(|| "the login was lost".to_owned());
+    [failures, silence, login].into_iter().flatten().collect()
+}
+
+fn seconds(span: Duration) -> String {
+    format!("{:.2} s", span.as_secs_f64())
+}
+
 #[cfg(test)]
 mod tests {
-    use super::super::table::tests::outcome;
-    use super::super::{Load, RequestCounts};
     use super::*;
+    use crate::balancer::Attempt;
+    use crate::outcome::tests::outcome;
+    use crate::{Load, RequestCounts};
 
     const GOALS: Goals = Goals { leader_within: Duration::from_secs(2), load_at_least: 0.98 };
 
@@ -80,7 +112,7 @@ mod tests {
         let good = outcome(Drill::KillLeader);
         let load = good.load.clone().expect("load");
         let bad = DrillOutcome {
-            leaderless: Duration::from_millis(2_350),
+            leaderless: Duration::ZERO..Duration::from_millis(2_350),
             attached: None,
             has_ended_run: true,
             feed_gap: [Duration::from_secs(1), Duration::from_secs(9)],
@@ -101,6 +133,29 @@ mod tests {
                 "4 samples were counted twice",
             ]
         );
+    }
+
+    #[test]
+    fn a_run_whose_load_is_unknown_does_not_pass() {
+        let unknown = DrillOutcome { load: None, ..outcome(Drill::KillLeader) };
+        assert_eq!(GOALS.missed_by(&unknown).len(), 1);
+        assert_eq!(GOALS.missed_by(&DrillOutcome { run: None, ..unknown }), [""; 0]);
+    }
+
+    #[test]
+    fn requests_through_a_balancer_may_fail_only_without_a_quorum() {
+        let judge = |drill, leaderless_s, failed_at_s| {
+            let [fault, leaderless, failed_at] = [6, leaderless_s, failed_at_s].map(Duration::from_secs);
+            let attempts = vec![Attempt { span: failed_at..failed_at, failure: Some("status 503".to_owned()) }];
+            let balancer = Some(BalancerOutcome { attempts, feed_gap: fault, login: LoginState::Survived });
+            GOALS.missed_by(&DrillOutcome { fault, leaderless: Duration::ZERO..leaderless, balancer, ..outcome(drill) })
+        };
+        let failed = ["1 of 1 requests through the load balancer failed, the first with status 503"];
+        assert_eq!(judge(Drill::PauseLeader, 1, 0), failed);
+        assert_eq!(judge(Drill::QuorumLoss, 7, 7), [""; 0]);
+        assert_eq!(judge(Drill::QuorumLoss, 7, 8), failed);
+        assert_eq!(judge(Drill::QuorumLoss, 9, 0), ["no leader for 9.00 s, goal 8.00 s"]);
+        assert_eq!(judge(Drill::QuorumLoss, 1, 0), ["a master went on leading without a quorum"]);
     }
 
     #[test]
