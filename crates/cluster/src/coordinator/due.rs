@@ -201,7 +201,7 @@ impl Coordinator {
         let run = at.run(id).filter(|run| run.was_launched())?;
         let plan_us = match self.runs.get(&id)?.clock.read(id, at.now.mono_us) {
             Reading::Confirmed(plan_us) => plan_us,
-            Reading::Estimated(_) if self.is_outage_unmeasurable(run, at) => return None,
+            Reading::Estimated(_) if self.awaits_report(run) || self.is_outage_unmeasurable(run, at) => return None,
             Reading::Estimated(least_us) => {
                 let by_wall_clock_us = at.now.unix_ms.saturating_sub(run.started_unix_ms()).saturating_mul(1_000);
                 let end_us = run.plan().ends_at_us().unwrap_or(u64::MAX);
@@ -212,12 +212,22 @@ impl Coordinator {
         Some(PlanTime { run: id, plan_us })
     }
 
+    /// Whether a participant may still report plan time. It would keep its own beside that of the wall clock.
+    fn awaits_report(&self, run: &Run) -> bool {
+        run.live().any(|(_, participant)| {
+            let session =
+                self.sessions.get(&participant.worker).filter(|one| one.incarnation == participant.incarnation);
+            session.and_then(|session| session.in_run(run.id())).is_none()
+        })
+    }
+
     /// Whether only the wall clock could measure an outage, and is behind what the run has measured before it.
     pub(super) fn is_outage_unmeasurable(&self, run: &Run, at: At<'_>) -> bool {
         let reading = self.runs.get(&run.id()).map(|control| control.clock.read(run.id(), at.now.mono_us));
         let measured_until_ms = run.started_unix_ms().saturating_add(run.stats().until_us / 1_000);
         matches!(reading, Some(Reading::Estimated(_)))
             && at.now.unix_ms.saturating_add(TOLERANCE_MS) < measured_until_ms
+            && !self.awaits_report(run)
     }
 
     /// Takes slots from workers that have reported releasing them.

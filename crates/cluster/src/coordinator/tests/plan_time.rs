@@ -144,6 +144,9 @@ fn after_an_outage_of_all_workers_a_new_one_launches_by_the_wall_clock() {
         let mut leader = after_outage(wall_s);
         leader.advance(limits::PLAN_TIME_GUESS_AFTER);
         let at = At { now: leader.now, state: &leader.state };
+        assert_eq!(leader.coordinator.plan_time(RUN, at), None, "its worker may still have plan time");
+        leader.hello("a", 1, Some(Running { run: RUN, plan_us: None }));
+        let at = At { now: leader.now, state: &leader.state };
         let plan_s = leader.coordinator.plan_time(RUN, at).map(|time| time.plan_us / 1_000_000);
         assert!(plan_s.is_some_and(|plan_s| plan_s.abs_diff(expected_s) <= 1), "{plan_s:?}");
     }
@@ -154,7 +157,7 @@ fn a_run_ends_if_only_a_clock_that_is_behind_its_statistics_could_measure_the_ou
     let mut leader = after_outage(-500);
     leader.advance(limits::PLAN_TIME_GUESS_AFTER);
     leader.told("a");
-    leader.hello("a", 1, in_run(None));
+    leader.hello("a", 1, Some(Running { run: RUN, plan_us: None }));
     leader.say("a", FromWorker::Ready { run: RUN });
     leader.commit_all();
     assert!(!leader.told("a").iter().any(|message| matches!(message, ToWorker::Launch { .. })));
