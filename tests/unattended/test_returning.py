@@ -58,3 +58,19 @@ def test_a_worker_that_was_paused_sends_no_request_after_its_timeout(cluster):
     # Each of its users may have had a request under way.
     assert 0 <= cluster.target.counts["/page"] - summary["totals"]["requests"] <= 5
     assert count_shortfall(summary) > missing_before - 15, "the pause still counts as missing"
+
+
+def test_a_worker_that_missed_a_reset_reports_what_it_sent_after_it(cluster):
+    remote, run = start_load(cluster, "scenario.yml")
+    [firewall] = cluster.firewalls.values()
+    firewall.block_workers("close", remote)
+    cluster.wait_for_load("/page", 200)
+    before = cluster.target.counts["/page"]
+    assert cluster.request("/stats/reset")[0] == 200
+    after = cluster.target.counts["/page"]
+    wait_for("the timeout", lambda: lost_workers(cluster.api(f"runs/{run}")))
+    firewall.block_workers(None)
+    counted = await_return(cluster, remote, run)["totals"]["requests"]
+    received = cluster.target.counts["/page"]
+    # Half a second of its five users may be on either side of the reset.
+    assert received - after - 60 <= counted <= received - before + 60

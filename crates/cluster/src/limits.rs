@@ -273,3 +273,6 @@ pub const OCCURRENCES_SETTLED_MAX: usize = 10_000;
 
 /// Length of a cron expression, and of the name of a time zone.
 pub const CRON_BYTES_MAX: usize = 200;
+
+/// How long after a reset a worker that can be reached has ended its interval. What it sends until then does not count.
+pub const RESET_DELAY_MAX: Duration = Duration::from_millis(250);

@@ -3,6 +3,8 @@
 use akrida_model::excerpt::excerpt;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
+use akrida_model::stats::delta::Interval;
+use akrida_model::stats::run::RunStats;
 use akrida_state::command::Command;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
@@ -177,7 +179,10 @@ impl Coordinator {
         }
     }
 
-    fn receive(&mut self, packed: PackedDelta, at: At<'_>) -> Vec<Output> {
+    fn receive(&mut self, mut packed: PackedDelta, at: At<'_>) -> Vec<Output> {
+        if let Some(run) = at.run(packed.delta.run) {
+            packed.delta.interval.segment = find_segment(&packed.delta.interval, run.stats());
+        }
         let delta = &packed.delta;
         let (worker, run) = (delta.worker.clone(), delta.run);
         if self.under_way.contains(&Intent::Exclude(run, worker.clone())) {
@@ -248,4 +253,13 @@ impl Coordinator {
         let present = workers.iter().filter(|worker| at.state.worker(worker).is_some_and(|known| known.is_present));
         present.map(|worker| self.welcome(worker, at)).collect()
     }
+}
+
+/// The statistics segment in which an interval counts. A worker that has missed a reset still names the earlier one, which
+/// would drop all that it has sent since then. An interval that spans the reset goes where its larger part is.
+fn find_segment(interval: &Interval, stats: &RunStats) -> u32 {
+    let after_us = interval.to_us.saturating_sub(stats.since_us);
+    let before_us = stats.since_us.saturating_sub(interval.from_us);
+    let has_missed_reset = after_us >= before_us.max(limits::RESET_DELAY_MAX.as_micros() as u64);
+    if has_missed_reset { interval.segment.max(stats.segment) } else { interval.segment }
 }

@@ -21,6 +21,10 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
         checks.extend(check_coverage(run).into_iter().chain(check_undecided(run)).chain(check_script(run)));
     }
     if run.keeps_accounts() && run.is_over() {
+        let late: Vec<_> = check_late(run, view)
+            .filter(|late| !checks.iter().any(|one| one.code == late.code && one.subject == late.subject))
+            .collect();
+        checks.extend(late);
         checks.extend(check_baseline(run).into_iter().chain(view.observed.iter().flat_map(check_query)));
     }
     checks
@@ -88,6 +92,14 @@ fn check_undecided(run: &Run) -> Vec<Check> {
         checks.extend(violated.into_iter().filter(|check| !known.contains(&check.subject)));
     }
     checks
+}
+
+/// The seconds of a threshold with `for` were evaluated before a worker that had timed out reported them.
+fn check_late<'a>(run: &'a Run, view: &'a RunView) -> impl Iterator<Item = Check> + 'a {
+    let has_late_report = run.losses().iter().any(|loss| loss.late.is_some());
+    let kept = run.spec().thresholds.iter().zip(&view.thresholds).filter(|(_, result)| result.verdict.is_kept());
+    kept.filter(move |(threshold, _)| has_late_report && matches!(threshold.judged, Judged::Sustained { .. }))
+        .map(|(threshold, _)| undecided(threshold, " was evaluated without what a worker reported after its timeout"))
 }
 
 fn check_script(run: &Run) -> Vec<Check> {

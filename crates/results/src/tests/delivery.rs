@@ -352,3 +352,20 @@ fn late_deltas_count_once_and_only_until_the_worker_registers_again() {
     log.register("b", 1);
     assert!(log.apply(batch(vec![part("b", 10, 10)])).is_err() && log.apply(batch(vec![part("b", 1, 1)])).is_err());
 }
+
+#[test]
+fn a_threshold_with_for_is_undecided_by_late_statistics() {
+    let parse = |text| akrida_criteria::threshold::parse::parse(text, Default::default()).expect("parses");
+    for is_late in [false, true] {
+        let thresholds = ["rps < 1000 for 2s", "rps < 1000"].map(parse).to_vec();
+        let mut log = with_timeout(RunSpec { thresholds, gate: Some(Default::default()), ..closed(30) }, 10);
+        if is_late {
+            log.report("b", 5..15, &load(10, 0));
+        }
+        log.final_reasons();
+        let checks = RunView::from_run(log.run()).verdict.checks;
+        let undecided =
+            checks.iter().filter(|check| check.code == akrida_criteria::check_code::Code::ThresholdUndecided);
+        assert_eq!(undecided.count(), usize::from(is_late), "{checks:?}");
+    }
+}

@@ -138,7 +138,8 @@ impl Ledger {
         };
         let by = &sealed.by;
         let is_of = |part: &&DeltaPart| {
-            let is_in = |(seq, of): (Seq, u32)| (part.first..=part.last).contains(&seq) && of == segment;
+            // It counts in a later segment if its worker has missed a reset.
+            let is_in = |(seq, of): (Seq, u32)| (part.first..=part.last).contains(&seq) && of <= segment;
             part.worker == by.worker && part.incarnation == by.incarnation && sealed.number.is_some_and(is_in)
         };
         if by.run != batch.run {

@@ -1,6 +1,7 @@
 //! S: the series of each endpoint adds up to its totals, and that of each worker to the deltas that it sent.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::stats::breakdown::Counts;
@@ -16,15 +17,17 @@ type CheckResult = Result<(), (Invariant, String)>;
 /// What workers sent, and what of it was accepted.
 #[derive(Debug, Default)]
 pub(crate) struct SeriesWatch {
-    /// The segment and the requests of each delta.
-    sent: BTreeMap<(RunId, WorkerId, Incarnation, Seq), (u32, Counts)>,
+    /// The name and the requests of each delta.
+    sent: BTreeMap<(RunId, WorkerId, Incarnation, Seq), (Arc<str>, Counts)>,
     /// By run and segment.
     accepted: BTreeMap<(RunId, u32), BTreeMap<WorkerId, Counts>>,
 }
 
 impl SeriesWatch {
     pub(crate) fn sent(&mut self, delta: &Delta) {
-        let counted = (delta.interval.segment, Counts::of_requests(&delta.interval.measurements));
+        let measured = &delta.interval.measurements;
+        let name = measured.generator_errors.keys().next().cloned().unwrap_or_default();
+        let counted = (name, Counts::of_requests(measured));
         self.sent.insert((delta.run, delta.worker.clone(), delta.incarnation, delta.seq), counted);
     }
 
@@ -39,7 +42,11 @@ impl SeriesWatch {
     fn accept(&mut self, batch: &DeltaBatch) {
         for part in &batch.parts {
             let key = |seq| (batch.run, part.worker.clone(), part.incarnation, seq);
-            for (_, (segment, counts)) in self.sent.range(key(part.first)..=key(part.last)) {
+            for (_, (name, counts)) in self.sent.range(key(part.first)..=key(part.last)) {
+                let mut seconds = batch.intervals.seconds.iter();
+                let found = seconds.find(|(_, second)| second.measurements.generator_errors.contains_key(name));
+                // The ledger reports a delta that its batch lacks.
+                let Some(((segment, _), _)) = found else { continue };
                 let workers = self.accepted.entry((batch.run, *segment)).or_default();
                 workers.entry(part.worker.clone()).or_default().merge(*counts);
             }

@@ -365,6 +365,22 @@ fn statistics_start_afresh_after_the_warm_up_once() {
 }
 
 #[test]
+fn a_worker_that_has_missed_a_reset_counts_from_the_reset_on() {
+    for (reset_ms, counted) in [(2_000, 3), (2_400, 3), (2_600, 2), (2_990, 2)] {
+        let mut leader = Leader::running(&["a"], endless());
+        let reset = Command::ResetStatistics { run: RUN, at_us: reset_ms * 1_000, keep_series: false };
+        leader.proposals.push_back(reset);
+        leader.commit_all();
+        for seq in 1..=5 {
+            leader.say("a", delta("a", seq, false));
+        }
+        leader.advance(SECOND);
+        leader.commit_all();
+        assert_eq!(leader.run().stats().total.requests(), counted, "reset at {reset_ms} ms");
+    }
+}
+
+#[test]
 fn a_reset_in_the_warm_up_does_not_end_it() {
     let mut warm = spec(endless());
     warm.warm_up_ms = 2_000;
