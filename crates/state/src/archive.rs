@@ -92,7 +92,7 @@ impl ClusterState {
     /// Forgets the runs that were archived first, so that every master has memory for the others. The last ones stay however
     /// large they are: the result of a long run must not be gone because another one starts.
     pub(super) fn forget_old_runs(&mut self) {
-        let is_protected = |run: &Run| !run.is_archived() || run.is_baseline() || self.lacks_trend_record(run);
+        let is_protected = |run: &Run| !run.is_archived() || run.is_baseline();
         let mut candidates: Vec<_> = self.history.iter().enumerate().filter(|(_, run)| !is_protected(run)).collect();
         candidates.sort_by_key(|(_, run)| Reverse(run.extension.archive_number));
         let room = (self.retention.runs as usize).saturating_sub(1 + self.history.len() - candidates.len());
@@ -104,7 +104,8 @@ impl ClusterState {
         let last_number = self.last_archive_number().max(1);
         let last = candidates.iter().take_while(|(_, run)| run.extension.archive_number == last_number);
         let kept = fitting.count().max(last.count()).max(1);
-        let mut forgotten: Vec<usize> = candidates.iter().skip(kept).map(|(position, _)| *position).collect();
+        let evicted = candidates.iter().skip(kept).filter(|(_, run)| !self.lacks_trend_record(run));
+        let mut forgotten: Vec<usize> = evicted.map(|(position, _)| *position).collect();
         forgotten.sort_unstable();
         for position in forgotten.into_iter().rev() {
             self.history.remove(position);

@@ -116,5 +116,6 @@ impl ClusterState {
         let record = TrendRecord { label: run.spec.profile.as_deref().map(Box::from), ..record.clone() };
         Arc::make_mut(self.trends.0.entry(Arc::clone(&run.spec.scenario)).or_default()).push_back(record);
         self.trends.truncate(self.retention.trend_runs as usize);
+        self.forget_old_runs();
     }
 }

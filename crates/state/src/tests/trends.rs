@@ -73,6 +73,7 @@ fn a_run_stays_until_it_is_recorded_and_is_recorded_once() {
     }
     record(&mut log, 3);
     assert_eq!((trend(&log), log.state.find_unrecorded_run()), (vec![4], None));
+    assert_eq!(log.state.runs().count(), 2);
 }
 
 #[test]

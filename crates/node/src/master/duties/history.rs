@@ -35,7 +35,10 @@ pub(crate) fn warn_of_retention(name: &str, configured: RetentionConfig, status:
     ];
     let differs = pairs.iter().any(|(wanted, current)| wanted.is_some_and(|wanted| wanted != *current));
     differs.then(|| {
-        format!("master.retention of {name} is not in effect until it leads a cluster of release 0.4.0 or later")
+        format!(
+            "master.retention of {name} differs from the limits in effect; it applies, and may evict runs, when {name} \
+             leads a cluster of release 0.4.0 or later"
+        )
     })
 }
 
