@@ -141,9 +141,10 @@ fn parse_local_balancer(name: &str) -> Result<BalancerKind, String> {
 }
 
 fn parse_balancer(url: &str, masters: &MastersArgs, environment: &Environment) -> Result<MasterUrl, String> {
-    if !url.contains("://") {
+    let has_path = |place: &str| place.trim_end_matches('/').contains('/');
+    if url.split_once("://").is_none_or(|(_, place)| place.rsplit('@').next().is_some_and(has_path)) {
         return Err(
-            "invalid --balancer; allowed: a URL such as https://akrida.example, or with --local nginx or haproxy"
+            "invalid --balancer; allowed: a URL without a path, such as https://akrida.example, or with --local nginx or haproxy"
                 .to_owned(),
         );
     }

@@ -87,3 +87,22 @@ def test_a_degraded_cluster_gets_no_fault(cluster):
     cluster.refusal("drill", "quorum-loss", *REPORTS)
     assert f"a drill is not safe: {follower}" in (cluster.directory / "drill.xml").read_text()
     assert "requested drill" not in cluster.log(leader)
+
+
+def test_a_report_replaces_neither_the_backup_nor_another_report(cluster):
+    cluster.write("backup", "kept")
+    for options in (
+        ["--backup", "backup", "--json", "./backup"],
+        ["--backup", "backup", "--html", "a", "--junit", "a"],
+    ):
+        done = cluster.attempt("drill", "--local", "restore", *options)
+        assert done.returncode != 0 and "name the same file" in done.stderr, done
+    assert (cluster.directory / "backup").read_text() == "kept"
+
+
+def test_a_drill_whose_terminal_is_closed_ends_as_after_an_interrupt(cluster):
+    drill = start_drill(cluster, "--local", "pause-leader")
+    wait_for("the drill", lambda: "pause-leader:" in cluster.log("drill"))
+    drill.send_signal(signal.SIGHUP)
+    assert drill.wait() == 1
+    assert "SIGHUP" in json.loads((cluster.directory / "drill.json").read_text())["error"]

@@ -36,8 +36,8 @@ pub struct DrillOutcome {
     pub attached: Option<Duration>,
     /// The run that was measured.
     pub run: Option<RunId>,
-    /// Whether that run ended for lack of workers.
-    pub has_ended_run: bool,
+    /// Why that run ended during the drill, if it did.
+    pub stop_reason: Option<StopReason>,
     /// The load before and during the drill; `None` if it is unknown.
     pub load: Option<Load>,
     /// The longest silence of the live feed before and during the drill, for a page on the master that it was done to.
@@ -74,7 +74,7 @@ impl DrillOutcome {
             leaderless: Range::default(),
             attached: None,
             run: None,
-            has_ended_run: false,
+            stop_reason: None,
             load: None,
             feed_gap: Default::default(),
             counted: RequestCounts::default(),
@@ -86,7 +86,7 @@ impl DrillOutcome {
     pub fn measure_run(&mut self, checkpoints: &[Checkpoint; 2], end: &RunView) {
         let audit = end.incidents.audit;
         self.run = Some(end.run.id);
-        self.has_ended_run = end.run.stop_reason == Some(StopReason::WorkerLost);
+        self.stop_reason = end.run.stop_reason;
         self.load = Load::measure(checkpoints, end, self.observed);
         self.counted = RequestCounts { lost: audit.lost(), doubled: audit.doubled(), received: None };
     }

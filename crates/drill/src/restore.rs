@@ -89,7 +89,9 @@ impl Inventory {
     }
 
     fn has_scenario(&self, wanted: &ScenarioListed) -> bool {
-        self.scenarios.iter().any(|one| (&one.name, &one.version) == (&wanted.name, &wanted.version))
+        // The version is that of the text alone: a save may change only the load.
+        let key = |one: &ScenarioListed| (one.name.clone(), one.version.clone(), one.saved_unix_ms);
+        self.scenarios.iter().any(|one| key(one) == key(wanted))
     }
 
     fn has_schedule(&self, wanted: &ScheduleListed) -> bool {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use akrida_api::Drill;
+use akrida_model::stop_reason::StopReason;
 
 use crate::balancer::{BalancerOutcome, LoginState};
 use crate::outcome::DrillOutcome;
@@ -53,7 +54,11 @@ impl Goals {
         let is_attached = attached.is_some_and(|span| span <= ATTACHED_WITHIN);
         unless(is_attached, format!("not all workers reconnected within {}", seconds(ATTACHED_WITHIN)));
         unless(*feed_gap <= FEED_GAP_MAX + outage, format!("the live feed was silent for {}", seconds(*feed_gap)));
-        unless(!outcome.has_ended_run, "the run ended, because it lost its workers".to_owned());
+        match outcome.stop_reason {
+            Some(StopReason::WorkerLost) => unless(false, "the run ended, because it lost its workers".to_owned()),
+            Some(_) => unless(false, "the run ended before the drill did: use a run that lasts longer".to_owned()),
+            None => {}
+        }
         let is_measured = outcome.run.is_none() || outcome.load.is_some();
         unless(is_measured, "the load is unknown: the run sent no requests before the fault".to_owned());
         if let Some(load) = &outcome.load {
@@ -77,8 +82,9 @@ impl Goals {
 fn judge_balancer(balancer: &BalancerOutcome, outage: Duration, excused: Duration) -> Vec<String> {
     let failed: Vec<_> = balancer.failures().filter(|attempt| attempt.span.start >= excused).collect();
     let failures = failed.first().and_then(|first| first.failure.as_ref()).map(|first| {
+        let when = if excused.is_zero() { "" } else { " after the outage" };
         format!(
-            "{} of {} requests through the load balancer failed, the first with {first}",
+            "{} of {} requests through the load balancer failed{when}, the first with {first}",
             failed.len(),
             balancer.attempts.len()
         )
@@ -114,7 +120,7 @@ mod tests {
         let bad = DrillOutcome {
             leaderless: Duration::ZERO..Duration::from_millis(2_350),
             attached: None,
-            has_ended_run: true,
+            stop_reason: Some(StopReason::WorkerLost),
             feed_gap: [Duration::from_secs(1), Duration::from_secs(9)],
             load: Some(Load { delivered: Some(0.5), lag_p99_us: [None, Some(250_000)], ..load }),
             counted: RequestCounts { lost: 3, doubled: 4, received: None },
@@ -136,6 +142,12 @@ mod tests {
     }
 
     #[test]
+    fn a_run_that_ends_in_the_drill_shows_nothing() {
+        let ended = DrillOutcome { stop_reason: Some(StopReason::Requested), ..outcome(Drill::QuorumLoss) };
+        assert_eq!(GOALS.missed_by(&ended), ["the run ended before the drill did: use a run that lasts longer"]);
+    }
+
+    #[test]
     fn a_run_whose_load_is_unknown_does_not_pass() {
         let unknown = DrillOutcome { load: None, ..outcome(Drill::KillLeader) };
         assert_eq!(GOALS.missed_by(&unknown).len(), 1);
@@ -153,7 +165,10 @@ mod tests {
         let failed = ["1 of 1 requests through the load balancer failed, the first with status 503"];
         assert_eq!(judge(Drill::PauseLeader, 1, 0), failed);
         assert_eq!(judge(Drill::QuorumLoss, 7, 7), [""; 0]);
-        assert_eq!(judge(Drill::QuorumLoss, 7, 8), failed);
+        assert_eq!(
+            judge(Drill::QuorumLoss, 7, 8),
+            failed.map(|text| text.replace("failed", "failed after the outage"))
+        );
         assert_eq!(judge(Drill::QuorumLoss, 9, 0), ["no leader for 9.00 s, goal 8.00 s"]);
         assert_eq!(judge(Drill::QuorumLoss, 1, 0), ["a master went on leading without a quorum"]);
     }

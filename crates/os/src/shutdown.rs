@@ -65,6 +65,10 @@ impl Signals {
 /// Those of the work, and that it was cut off.
 pub async fn unless_interrupted<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
     let mut signals = Signals::listen()?;
+    // Under `nohup`, the work is meant to outlast its terminal.
+    if !crate::is_hangup_ignored() {
+        signals.heed_hangup()?;
+    }
     tokio::select! {
         done = work => done,
         () = signals.next() => {

@@ -62,7 +62,13 @@ impl Balancer {
         };
         // A token shows that there are accounts, although it cannot sign out.
         let has_accounts = has_accounts || url.authorization().is_some_and(|one| one.to_login().is_none());
-        Ok(Self { url, cookie, has_accounts })
+        let balancer = Self { url, cookie, has_accounts };
+        let page = balancer.browse(awc::http::Method::GET, "/", &balancer.new_browser()).timeout(ANSWER_WAIT);
+        let status = page.send().await.map_err(|error| describe(&error))?.status();
+        if status.is_client_error() || status.is_server_error() {
+            tracing::warn!("{} answers the web UI's page with {status}; the drill measures only the API", balancer.url);
+        }
+        Ok(balancer)
     }
 
     /// Ends the session. One that is left expires by itself.
@@ -109,10 +115,12 @@ impl BalancerProbe<'_> {
         let _ = self.sending.await;
         let mut responses = self.responses.take();
         responses.sort_by_key(|response| response.sent_at);
-        let of_browser = || responses.iter().filter(|one| one.is_of_browser).filter_map(|one| one.status.as_ref().ok());
+        let of_browser = || responses.iter().filter(|one| one.is_of_browser);
         let login = match self.balancer.cookie {
-            Some(_) if of_browser().any(|status| *status == StatusCode::UNAUTHORIZED) => LoginState::Lost,
-            Some(_) if of_browser().next_back().is_some_and(StatusCode::is_success) => LoginState::Survived,
+            Some(_) if of_browser().any(|one| one.status == Ok(StatusCode::UNAUTHORIZED)) => LoginState::Lost,
+            Some(_) if of_browser().next_back().is_some_and(|last| last.find_failure().is_none()) => {
+                LoginState::Survived
+            }
             None if !self.balancer.has_accounts => LoginState::NotNeeded,
             _ => LoginState::Unknown,
         };

@@ -20,7 +20,7 @@ mod restore;
 mod roster;
 mod runner;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use akrida_api::{Drill, MasterUrl};
@@ -31,7 +31,7 @@ use akrida_kind::options::Log;
 use akrida_os::shutdown::unless_interrupted;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::file::{check_writable, replace};
-use anyhow::Context;
+use anyhow::{Context, bail};
 
 use self::runner::DrillRunner;
 use crate::cli::{DrillCommand, DrillSite};
@@ -41,9 +41,7 @@ use crate::drill::{html, json, table};
 /// Does the drills, prints a line for each, and judges them.
 pub(super) fn run(command: DrillCommand) -> anyhow::Result<Exit> {
     logging::start(&Log::default(), std::io::stderr())?;
-    for (flag, file) in [("--json", &command.json), ("--html", &command.html), ("--junit", &command.junit)] {
-        file.as_deref().map_or(Ok(()), check_writable).context(flag)?;
-    }
+    check_report_files(&command)?;
     let mut report = DrillReport { goals: command.goals, outcomes: Vec::new(), error: None };
     let done = actix_rt::System::new().block_on(async {
         match &command.site {
@@ -72,6 +70,29 @@ pub(super) fn run(command: DrillCommand) -> anyhow::Result<Exit> {
     ];
     written.into_iter().chain([printed]).collect::<anyhow::Result<()>>()?;
     Ok(if report.has_passed() { Exit::Passed } else { Exit::Failed { code: 1 } })
+}
+
+/// Fails if a report could not be written, or would replace the backup or another report.
+fn check_report_files(command: &DrillCommand) -> anyhow::Result<()> {
+    let mut taken = Vec::from_iter(command.backup.as_deref().and_then(resolve).map(|backup| ("--backup", backup)));
+    for (flag, file) in [("--json", &command.json), ("--html", &command.html), ("--junit", &command.junit)] {
+        let Some(file) = file else { continue };
+        check_writable(file).context(flag)?;
+        let Some(resolved) = resolve(file) else { continue };
+        if let Some((other, _)) = taken.iter().find(|(_, known)| *known == resolved) {
+            bail!("{flag} and {other} name the same file, {}", file.display());
+        }
+        taken.push((flag, resolved));
+    }
+    Ok(())
+}
+
+/// The path of a plain file without links, whether or not it exists yet. `None` for a device or a pipe.
+fn resolve(file: &Path) -> Option<PathBuf> {
+    if file.exists() {
+        return file.canonicalize().ok().filter(|found| found.is_file());
+    }
+    Some(std::path::absolute(file).ok()?.parent()?.canonicalize().ok()?.join(file.file_name()?))
 }
 
 fn write(file: Option<&Path>, render: impl FnOnce() -> anyhow::Result<String>) -> anyhow::Result<()> {
