@@ -324,7 +324,8 @@ fn due_while_active(run: &Run, now_us: u64) -> Option<Command> {
     }
     let is_due = run.fresh_start_us(now_us).is_some_and(|at_us| now_us >= at_us);
     let keep_series = run.spec().warm_up_ms > 0;
-    is_due.then_some(Command::ResetStatistics { run: run.id(), at_us: now_us, keep_series })
+    let at_us = super::resets::date_reset_us(run, now_us);
+    is_due.then_some(Command::ResetStatistics { run: run.id(), at_us, keep_series })
 }
 
 fn due_while_stopping(run: &Run, now_us: u64) -> Option<Command> {

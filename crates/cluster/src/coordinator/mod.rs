@@ -20,6 +20,7 @@ mod overload;
 mod plan_clock;
 mod queue;
 mod receive;
+mod resets;
 mod rows;
 mod run_control;
 mod session;

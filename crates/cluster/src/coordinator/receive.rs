@@ -3,8 +3,6 @@
 use akrida_model::excerpt::excerpt;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
-use akrida_model::stats::delta::Interval;
-use akrida_model::stats::run::RunStats;
 use akrida_state::command::Command;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
@@ -181,7 +179,9 @@ impl Coordinator {
 
     fn receive(&mut self, mut packed: PackedDelta, at: At<'_>) -> Vec<Output> {
         if let Some(run) = at.run(packed.delta.run) {
-            packed.delta.interval.segment = find_segment(&packed.delta.interval, run.stats());
+            // The worker resends it, like any delta that is not acknowledged.
+            let Some(segment) = super::resets::find_segment(&packed.delta.interval, run) else { return Vec::new() };
+            packed.delta.interval.segment = segment;
         }
         let delta = &packed.delta;
         let (worker, run) = (delta.worker.clone(), delta.run);
@@ -253,13 +253,4 @@ impl Coordinator {
         let present = workers.iter().filter(|worker| at.state.worker(worker).is_some_and(|known| known.is_present));
         present.map(|worker| self.welcome(worker, at)).collect()
     }
-}
-
-/// The statistics segment in which an interval counts. A worker that has missed a reset still names the earlier one, which
-/// would drop all that it has sent since then. An interval that spans the reset goes where its larger part is.
-fn find_segment(interval: &Interval, stats: &RunStats) -> u32 {
-    let after_us = interval.to_us.saturating_sub(stats.since_us);
-    let before_us = stats.since_us.saturating_sub(interval.from_us);
-    let has_missed_reset = after_us >= before_us.max(limits::RESET_DELAY_MAX.as_micros() as u64);
-    if has_missed_reset { interval.segment.max(stats.segment) } else { interval.segment }
 }

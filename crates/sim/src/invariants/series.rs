@@ -12,13 +12,14 @@ use akrida_state::run::Run;
 
 use super::report::Invariant;
 
+type DeltaKey = (RunId, WorkerId, Incarnation, Seq);
 type CheckResult = Result<(), (Invariant, String)>;
 
 /// What workers sent, and what of it was accepted.
 #[derive(Debug, Default)]
 pub(crate) struct SeriesWatch {
     /// The name and the requests of each delta.
-    sent: BTreeMap<(RunId, WorkerId, Incarnation, Seq), (Arc<str>, Counts)>,
+    sent: BTreeMap<DeltaKey, (Arc<str>, Counts)>,
     /// By run and segment.
     accepted: BTreeMap<(RunId, u32), BTreeMap<WorkerId, Counts>>,
 }

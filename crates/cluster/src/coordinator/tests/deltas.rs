@@ -381,6 +381,25 @@ fn a_worker_that_has_missed_a_reset_counts_from_the_reset_on() {
 }
 
 #[test]
+fn a_warm_up_ends_at_its_time_although_there_is_no_leader_then() {
+    let mut warm = spec(endless());
+    warm.warm_up_ms = 2_000;
+    let mut leader = Leader::preparing(&["a"], Settings::default(), warm);
+    leader.say("a", FromWorker::Ready { run: RUN });
+    leader.commit_all();
+    leader.fail_over();
+    leader.hello("a", 1, in_run(Some(5_000_000)));
+    // The worker resends what is not acknowledged.
+    for _ in 0..2 {
+        (1..=5).for_each(|seq| leader.say("a", delta("a", seq, false)));
+        leader.advance(SECOND);
+        leader.commit_all();
+    }
+    let stats = leader.run().stats();
+    assert_eq!((stats.segment, stats.since_us, stats.total.requests()), (1, 2_000_000, 3));
+}
+
+#[test]
 fn a_reset_in_the_warm_up_does_not_end_it() {
     let mut warm = spec(endless());
     warm.warm_up_ms = 2_000;
