@@ -72,10 +72,14 @@ impl Inventory {
     #[must_use]
     pub fn count_newer(&self, backup: &Self) -> [usize; 3] {
         let is_saved = |run: &&RunListed| backup.runs.iter().any(|saved| saved.id == run.id && saved.verdict.is_some());
+        let is_unchanged = |one: &&ScheduleListed| {
+            backup.has_schedule(one)
+                && backup.schedules.iter().any(|saved| saved.name == one.name && saved.is_paused == one.is_paused)
+        };
         [
             self.runs.len() - self.runs.iter().filter(is_saved).count(),
             self.scenarios.iter().filter(|one| !backup.has_scenario(one)).count(),
-            self.schedules.iter().filter(|one| !backup.has_schedule(one)).count(),
+            self.schedules.len() - self.schedules.iter().filter(is_unchanged).count(),
         ]
     }
 

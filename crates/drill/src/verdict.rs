@@ -89,6 +89,11 @@ fn judge_balancer(balancer: &BalancerOutcome, outage: Duration, excused: Duratio
             balancer.attempts.len()
         )
     });
+    // The excused time may be longer than the drill.
+    let last_failure = balancer.attempts.last().and_then(|last| last.failure.as_ref());
+    let failures = failures.or_else(|| {
+        last_failure.map(|last| format!("requests through the load balancer still failed at the end, with {last}"))
+    });
     let silence = (balancer.feed_gap > FEED_GAP_MAX + outage)
         .then(|| format!("the live feed through the load balancer was silent for {}", seconds(balancer.feed_gap)));
     let login = (balancer.login == LoginState::Lost).then(|| "the login was lost".to_owned());
@@ -158,13 +163,16 @@ mod tests {
     fn requests_through_a_balancer_may_fail_only_without_a_quorum() {
         let judge = |drill, leaderless_s, failed_at_s| {
             let [fault, leaderless, failed_at] = [6, leaderless_s, failed_at_s].map(Duration::from_secs);
-            let attempts = vec![Attempt { span: failed_at..failed_at, failure: Some("status 503".to_owned()) }];
+            let mut attempts = vec![Attempt { span: failed_at..failed_at, failure: Some("status 503".to_owned()) }];
+            attempts.extend((failed_at_s != 5).then_some(Attempt { span: failed_at..failed_at, failure: None }));
             let balancer = Some(BalancerOutcome { attempts, feed_gap: fault, login: LoginState::Survived });
             GOALS.missed_by(&DrillOutcome { fault, leaderless: Duration::ZERO..leaderless, balancer, ..outcome(drill) })
         };
-        let failed = ["1 of 1 requests through the load balancer failed, the first with status 503"];
+        let failed = ["1 of 2 requests through the load balancer failed, the first with status 503"];
         assert_eq!(judge(Drill::PauseLeader, 1, 0), failed);
         assert_eq!(judge(Drill::QuorumLoss, 7, 7), [""; 0]);
+        let never_back = "requests through the load balancer still failed at the end, with status 503";
+        assert_eq!(judge(Drill::QuorumLoss, 7, 5), [never_back]);
         assert_eq!(
             judge(Drill::QuorumLoss, 7, 8),
             failed.map(|text| text.replace("failed", "failed after the outage"))

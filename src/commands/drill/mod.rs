@@ -92,7 +92,11 @@ fn resolve(file: &Path) -> Option<PathBuf> {
     if file.exists() {
         return file.canonicalize().ok().filter(|found| found.is_file());
     }
-    Some(std::path::absolute(file).ok()?.parent()?.canonicalize().ok()?.join(file.file_name()?))
+    let mut file = std::path::absolute(file).ok()?;
+    if let Ok(target) = file.read_link() {
+        file = file.parent()?.join(target);
+    }
+    Some(file.parent()?.canonicalize().ok()?.join(file.file_name()?))
 }
 
 fn write(file: Option<&Path>, render: impl FnOnce() -> anyhow::Result<String>) -> anyhow::Result<()> {
