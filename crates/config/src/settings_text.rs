@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use crate::credentials::{Proof, TlsFiles, WebTlsFiles, WebUser};
 use crate::logging::{LogFormat, LoggingConfig};
+use crate::master::retention::RetentionConfig;
 use crate::monitoring::MonitoringConfig;
 use crate::quantity::{bytes_text, span_text};
 use crate::secret::{MASK, Secret};
@@ -62,12 +63,7 @@ impl MasterConfig {
                 yaml.plain("enabled", self.drills.is_enabled);
                 yaml.or("supervised", self.drills.is_supervised, "detected by each master");
             });
-            yaml.section("retention", |yaml| {
-                let unset = "as the cluster has it";
-                yaml.or("max_runs", self.retention.runs, unset);
-                yaml.or("max_size", self.retention.bytes.map(bytes_text), unset);
-                yaml.or("trend_runs", self.retention.trend_runs, unset);
-            });
+            yaml.retention(self.retention);
             match &self.webhooks[..] {
                 [] => yaml.comment("webhooks: none"),
                 webhooks => yaml.section("webhooks", |yaml| webhooks.iter().for_each(|webhook| yaml.webhook(webhook))),
@@ -207,6 +203,19 @@ impl Yaml {
     fn texts(&mut self, key: &str, texts: &[String]) {
         let texts: Vec<String> = texts.iter().map(|text| quoted(text)).collect();
         self.plain(key, format!("[{}]", texts.join(", ")));
+    }
+
+    fn retention(&mut self, retention: RetentionConfig) {
+        let unset = "as the cluster has it";
+        // A section with only comments could not be read again.
+        if retention == RetentionConfig::default() {
+            return self.comment(&format!("retention: {unset}"));
+        }
+        self.section("retention", |yaml| {
+            yaml.or("max_runs", retention.runs, unset);
+            yaml.or("max_size", retention.bytes.map(bytes_text), unset);
+            yaml.or("trend_runs", retention.trend_runs, unset);
+        });
     }
 
     fn node(&mut self, node: &NodeConfig) {
