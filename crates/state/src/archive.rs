@@ -10,6 +10,7 @@ use crate::cluster_version::RELEASE_0_2;
 use crate::command::Refusal;
 use crate::master_side::MasterSide;
 use crate::participant::ParticipantState;
+use crate::retention::Retention;
 use crate::run::Run;
 use crate::worker::LossReason;
 
@@ -87,6 +88,23 @@ impl ClusterState {
 
     fn last_archive_number(&self) -> u64 {
         self.history.iter().map(|run| run.extension.archive_number).max().unwrap_or(0)
+    }
+
+    #[must_use]
+    pub fn retention(&self) -> Retention {
+        self.retention
+    }
+
+    /// The size of the runs that [`Retention::bytes`] limits.
+    #[must_use]
+    pub fn history_bytes(&self) -> u64 {
+        self.history.iter().filter(|run| !run.is_baseline()).map(|run| run.kept_bytes).sum()
+    }
+
+    pub(super) fn set_retention(&mut self, retention: Retention) {
+        self.retention = retention;
+        self.trends.truncate(retention.trend_runs as usize);
+        self.forget_old_runs();
     }
 
     /// Forgets the runs that were archived first, so that every master has memory for the others. The last ones stay however

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ClusterState, limits};
+use crate::limits;
 
 /// The limits of a cluster's history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,24 +22,5 @@ impl Default for Retention {
             bytes: limits::HISTORY_BYTES_DEFAULT,
             trend_runs: limits::TREND_RUNS_DEFAULT,
         }
-    }
-}
-
-impl ClusterState {
-    #[must_use]
-    pub fn retention(&self) -> Retention {
-        self.retention
-    }
-
-    /// The size of the runs that [`Retention::bytes`] limits.
-    #[must_use]
-    pub fn history_bytes(&self) -> u64 {
-        self.history.iter().filter(|run| !run.is_baseline()).map(|run| run.kept_bytes).sum()
-    }
-
-    pub(super) fn set_retention(&mut self, retention: Retention) {
-        self.retention = retention;
-        self.trends.truncate(retention.trend_runs as usize);
-        self.forget_old_runs();
     }
 }
