@@ -101,9 +101,7 @@ impl LocalCluster {
     }
 
     fn configure(layout: Layout) -> anyhow::Result<Self> {
-        let mut builder = tempfile::Builder::new();
-        let directory = builder.prefix("akrida-").permissions(Permissions::from_mode(0o700)).tempdir();
-        let directory = directory.context("cannot create a temporary directory")?;
+        let directory = create_private_directory()?;
         let ports = free_ports(2 * layout.masters)?;
         let (links, webs) = ports.split_at(layout.masters);
         let login = layout.has_login.then(|| format!("drill:{:032x}", fastrand::u128(..)));
@@ -241,6 +239,12 @@ impl Drop for Process {
     fn drop(&mut self) {
         self.kill();
     }
+}
+
+/// A temporary directory that no other user can read.
+pub(crate) fn create_private_directory() -> anyhow::Result<TempDir> {
+    let created = tempfile::Builder::new().prefix("akrida-").permissions(Permissions::from_mode(0o700)).tempdir();
+    created.context("cannot create a temporary directory")
 }
 
 fn own_program() -> anyhow::Result<PathBuf> {

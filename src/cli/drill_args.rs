@@ -97,10 +97,15 @@ pub enum DrillSite {
 }
 
 impl DrillCommand {
+    /// The drills that inject a fault, in their order through all rounds.
+    pub fn faults(&self) -> impl Iterator<Item = Drill> {
+        (0..self.rounds).flat_map(|_| &self.drills).copied().filter(|drill| *drill != Drill::Restore)
+    }
+
     /// Whether any drill injects a fault.
     #[must_use]
     pub fn has_faults(&self) -> bool {
-        self.drills.iter().any(|drill| *drill != Drill::Restore)
+        self.faults().next().is_some()
     }
 }
 

@@ -4,10 +4,11 @@ use std::ops::Range;
 use std::time::Duration;
 
 use akrida_drill::DrillOutcome;
+use akrida_drill::verdict::format_seconds;
 use akrida_report::html;
 use serde_json::{Value, json};
 
-use super::report::{DrillReport, Outcome, format_seconds, format_time};
+use super::report::{DrillReport, Outcome, format_time};
 
 /// The time before the fault that a timeline shows.
 const LEAD_IN_S: f64 = 5.0;

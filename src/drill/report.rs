@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use akrida_api::Drill;
 use akrida_drill::restore::RestoreOutcome;
+use akrida_drill::verdict::format_seconds;
 use akrida_drill::{DrillOutcome, Goals};
 use akrida_report::{junit, utc};
 
@@ -102,10 +103,6 @@ impl DrillReport {
         let cases: Vec<_> = self.outcomes.iter().map(case).chain([all]).collect();
         junit::of_cases("drills", &cases, &Vec::from_iter([self.headline()].into_iter().chain(facts)))
     }
-}
-
-pub(super) fn format_seconds(span: Duration) -> String {
-    format!("{:.2} s", span.as_secs_f64())
 }
 
 pub(super) fn format_time(unix_ms: u64) -> String {

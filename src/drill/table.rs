@@ -5,11 +5,12 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use akrida_api::Drill;
+use akrida_drill::verdict::format_seconds as seconds;
 use akrida_drill::{DrillOutcome, Goals, Load};
 use akrida_model::one_line::one_line;
 use akrida_report::table::{self, Column};
 
-use super::report::{DrillReport, Outcome, describe_balancer, format_seconds as seconds};
+use super::report::{DrillReport, Outcome, describe_balancer};
 
 /// Rows are printed as they come, so each column has room for its usual cells.
 const COLUMNS: [Column; 11] = [

@@ -17,7 +17,7 @@ pub enum LoginState {
     Lost,
     /// The cluster has no accounts.
     NotNeeded,
-    /// The drill had no password to open a session with.
+    /// The drill had no password to open a session with, or the browser's last request failed.
     Unknown,
 }
 

@@ -49,11 +49,17 @@ impl Goals {
         // Without a quorum there can be no leader, no feed and no answer from the leader.
         let outage = if outcome.drill == Drill::QuorumLoss { outcome.fault } else { Duration::ZERO };
         let (leaderless, goal) = (outcome.time_without_leader(), self.leader_within + outage);
-        unless(leaderless <= goal, format!("no leader for {}, goal {}", seconds(leaderless), seconds(goal)));
+        unless(
+            leaderless <= goal,
+            format!("no leader for {}, goal {}", format_seconds(leaderless), format_seconds(goal)),
+        );
         unless(leaderless >= outage / 2, "a master went on leading without a quorum".to_owned());
         let is_attached = attached.is_some_and(|span| span <= ATTACHED_WITHIN);
-        unless(is_attached, format!("not all workers reconnected within {}", seconds(ATTACHED_WITHIN)));
-        unless(*feed_gap <= FEED_GAP_MAX + outage, format!("the live feed was silent for {}", seconds(*feed_gap)));
+        unless(is_attached, format!("not all workers reconnected within {}", format_seconds(ATTACHED_WITHIN)));
+        unless(
+            *feed_gap <= FEED_GAP_MAX + outage,
+            format!("the live feed was silent for {}", format_seconds(*feed_gap)),
+        );
         match outcome.stop_reason {
             Some(StopReason::WorkerLost) => unless(false, "the run ended, because it lost its workers".to_owned()),
             Some(_) => unless(false, "the run ended before the drill did: use a run that lasts longer".to_owned()),
@@ -94,13 +100,16 @@ fn judge_balancer(balancer: &BalancerOutcome, outage: Duration, excused: Duratio
     let failures = failures.or_else(|| {
         last_failure.map(|last| format!("requests through the load balancer still failed at the end, with {last}"))
     });
-    let silence = (balancer.feed_gap > FEED_GAP_MAX + outage)
-        .then(|| format!("the live feed through the load balancer was silent for {}", seconds(balancer.feed_gap)));
+    let silence = (balancer.feed_gap > FEED_GAP_MAX + outage).then(|| {
+        format!("the live feed through the load balancer was silent for {}", format_seconds(balancer.feed_gap))
+    });
     let login = (balancer.login == LoginState::Lost).then(|| "the login was lost".to_owned());
     [failures, silence, login].into_iter().flatten().collect()
 }
 
-fn seconds(span: Duration) -> String {
+/// A span as every output of a drill writes it.
+#[must_use]
+pub fn format_seconds(span: Duration) -> String {
     format!("{:.2} s", span.as_secs_f64())
 }
 

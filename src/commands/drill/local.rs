@@ -95,9 +95,8 @@ impl LocalSetup {
             None => None,
         };
         let client = Rc::new(ClusterClient::new(cluster.masters(), RetryPolicy::default()));
-        let faults = turns(command).map(|(_, drill)| drill).filter(|drill| *drill != Drill::Restore);
         let url = balancer.as_ref().map(|balancer| balancer.url.clone());
-        let runner = DrillRunner::prepare(Rc::clone(&client), cluster.masters(), url, faults, None).await?;
+        let runner = DrillRunner::prepare(Rc::clone(&client), cluster.masters(), url, command.faults(), None).await?;
         Ok(Self { client, runner, target, _balancer: balancer, cluster })
     }
 

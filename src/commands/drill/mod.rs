@@ -117,8 +117,8 @@ async fn drill_cluster(
     let mut run = None;
     if command.has_faults() {
         run = plan::choose_run(&client.status().await?, command.run)?;
-        let faults = turns(command).map(|(_, drill)| drill).filter(|drill| *drill != Drill::Restore);
-        *runner = Some(DrillRunner::prepare(Rc::clone(&client), masters.to_vec(), balancer, faults, run).await?);
+        *runner =
+            Some(DrillRunner::prepare(Rc::clone(&client), masters.to_vec(), balancer, command.faults(), run).await?);
         print_all(table::head())?;
     }
     for (round, drill) in turns(command) {

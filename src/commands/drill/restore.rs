@@ -17,7 +17,7 @@ use akrida_storage::store::backup;
 use anyhow::{Context, ensure};
 use tokio::time::Instant;
 
-use crate::local_cluster::{Layout, LocalCluster};
+use crate::local_cluster::{Layout, LocalCluster, create_private_directory};
 
 const SCRATCH: Layout = Layout { masters: 1, workers: 0, master: "", worker: "", has_login: true };
 
@@ -30,8 +30,7 @@ pub(super) async fn drill(
     let mut outcome = RestoreOutcome { round, began_unix_ms: now_unix_ms(), ..RestoreOutcome::default() };
     let name = file.map_or_else(|| "a new backup".to_owned(), |file| file.display().to_string());
     print_to_stderr(&format!("restore: {name}, into a scratch cluster on this machine\n"));
-    let directory =
-        tempfile::Builder::new().prefix("akrida-").tempdir().context("cannot create a temporary directory")?;
+    let directory = create_private_directory()?;
     let new_file = directory.path().join("cluster.backup");
     if let (None, Some(source)) = (file, source) {
         crate::commands::backup::write(source, &new_file).await?;

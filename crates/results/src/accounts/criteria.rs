@@ -21,10 +21,7 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
         checks.extend(check_coverage(run).into_iter().chain(check_undecided(run)).chain(check_script(run)));
     }
     if run.keeps_accounts() && run.is_over() {
-        let late: Vec<_> = check_late(run, view)
-            .filter(|late| !checks.iter().any(|one| one.code == late.code && one.subject == late.subject))
-            .collect();
-        checks.extend(late);
+        add_new(&mut checks, check_late(run, view));
         checks.extend(check_baseline(run).into_iter().chain(view.observed.iter().flat_map(check_query)));
     }
     checks
@@ -87,11 +84,16 @@ fn check_undecided(run: &Run) -> Vec<Check> {
     // With accounts, accepting one must not hide another.
     if checks.is_empty() || run.keeps_accounts() {
         let after = " was violated over the whole run and at its end, but not yet for as long as its `for`";
-        let violated: Vec<_> = run.undecided_thresholds().into_iter().map(|one| undecided(one, after)).collect();
-        let known: Vec<_> = checks.iter().map(|check| check.subject.clone()).collect();
-        checks.extend(violated.into_iter().filter(|check| !known.contains(&check.subject)));
+        add_new(&mut checks, run.undecided_thresholds().into_iter().map(|one| undecided(one, after)));
     }
     checks
+}
+
+/// Adds those whose code and subject no earlier check has.
+fn add_new(checks: &mut Vec<Check>, found: impl Iterator<Item = Check>) {
+    let is_new = |check: &Check| !checks.iter().any(|known| known.code == check.code && known.subject == check.subject);
+    let new: Vec<_> = found.filter(is_new).collect();
+    checks.extend(new);
 }
 
 /// The seconds of a threshold with `for` were evaluated before a worker that had timed out reported them.

@@ -348,13 +348,19 @@ fn a_worker_that_is_behind_the_plan_is_waited_for_while_its_deltas_come() {
     assert_eq!(leader.run().missing(), []);
 }
 
-#[test]
-fn statistics_start_afresh_after_the_warm_up_once() {
+/// The leader of a run that has just launched, with a warm-up of 2 s.
+fn warming_up() -> Leader {
     let mut warm = spec(endless());
     warm.warm_up_ms = 2_000;
     let mut leader = Leader::preparing(&["a"], Settings::default(), warm);
     leader.say("a", FromWorker::Ready { run: RUN });
     leader.commit_all();
+    leader
+}
+
+#[test]
+fn statistics_start_afresh_after_the_warm_up_once() {
+    let mut leader = warming_up();
     leader.advance(LAUNCH_AHEAD + 2 * SECOND);
     leader.advance(Duration::from_millis(50));
     assert_eq!(leader.proposals.len(), 1);
@@ -382,11 +388,7 @@ fn a_worker_that_has_missed_a_reset_counts_from_the_reset_on() {
 
 #[test]
 fn a_warm_up_ends_at_its_time_although_there_is_no_leader_then() {
-    let mut warm = spec(endless());
-    warm.warm_up_ms = 2_000;
-    let mut leader = Leader::preparing(&["a"], Settings::default(), warm);
-    leader.say("a", FromWorker::Ready { run: RUN });
-    leader.commit_all();
+    let mut leader = warming_up();
     leader.fail_over();
     leader.hello("a", 1, in_run(Some(5_000_000)));
     // The worker resends what is not acknowledged.
@@ -401,11 +403,7 @@ fn a_warm_up_ends_at_its_time_although_there_is_no_leader_then() {
 
 #[test]
 fn a_reset_in_the_warm_up_does_not_end_it() {
-    let mut warm = spec(endless());
-    warm.warm_up_ms = 2_000;
-    let mut leader = Leader::preparing(&["a"], Settings::default(), warm);
-    leader.say("a", FromWorker::Ready { run: RUN });
-    leader.commit_all();
+    let mut leader = warming_up();
     let stands = |leader: &Leader| (leader.run().stats().segment, RunView::from_run(leader.run()).run.is_warming_up);
     leader.advance(LAUNCH_AHEAD + SECOND);
     leader.order(OperatorCommand::Reset).expect("active");

@@ -20,7 +20,7 @@ pub(super) async fn maintain(control: Arc<Control>) {
     loop {
         sleep(POLL).await;
         while control.raft_status().borrow().leads()
-            && let Some(change) = find_change(&control, control.retention).await
+            && let Some(change) = find_change(&control).await
             && control.propose(Command::Library(change)).await.is_ok()
         {}
     }
@@ -42,7 +42,8 @@ pub(crate) fn warn_of_retention(name: &str, configured: RetentionConfig, status:
     })
 }
 
-async fn find_change(control: &Control, configured: RetentionConfig) -> Option<LibraryChange> {
+async fn find_change(control: &Control) -> Option<LibraryChange> {
+    let configured = control.retention;
     let found = control.inspect(move |snapshot| {
         let state = snapshot.core.map(|_| snapshot.state).filter(|state| state.cluster_version() >= RELEASE_0_4)?;
         Some((configured.find_change(state.retention()), state.find_unrecorded_run().cloned()))
