@@ -123,6 +123,7 @@ impl Run {
             let measured_since_us = if self.stats.workers.is_empty() { 0 } else { self.stats.until_us };
             let reset_us = if self.stats.segment == 0 { 0 } else { self.stats.since_us };
             self.extension.delivery = Some(Delivery { measured_since_us, reset_us, ..Delivery::default() });
+            self.skip_load_before_reset();
         }
         let spec = &self.spec;
         if let Some(delivery) = &mut self.extension.delivery {
@@ -132,6 +133,29 @@ impl Run {
             let spans = interval.load.iter().flat_map(|reports| &reports.loads);
             let loads = self.extension.loads.iter_mut().zip(spans);
             loads.for_each(|(load, spans)| load.delivery.add_spans(spans, interval, spec));
+        }
+    }
+
+    /// What was missing before this instant no longer counts.
+    pub(super) fn reset_load(&mut self, at_us: u64) {
+        for (delivery, ..) in self.deliveries() {
+            (delivery.reset_us, delivery.compared_us, delivery.planned_milli) = (at_us, 0, 0);
+            delivery.gaps.clear();
+            delivery.provisional.clear();
+        }
+        self.skip_load_before_reset();
+    }
+
+    /// A span that begins before the reset is not compared. In a long outage it would widen, and hide missing load.
+    fn skip_load_before_reset(&mut self) {
+        let keeps_accounts = self.keeps_accounts();
+        for (delivery, ..) in self.deliveries().filter(|_| keeps_accounts) {
+            let reset_us = delivery.reset_us;
+            let mut until_us = reset_us.div_ceil(SECOND_US).saturating_mul(SECOND_US);
+            while let Some(span) = delivery.pending.pop_front_if(|span| span.from_us < reset_us) {
+                until_us = until_us.max(span.to_us);
+            }
+            delivery.compared_until_us = delivery.compared_until_us.max(until_us);
         }
     }
 
@@ -176,13 +200,6 @@ impl Run {
 }
 
 impl Delivery {
-    /// What was missing before this instant no longer counts.
-    pub(super) fn reset(&mut self, at_us: u64) {
-        (self.reset_us, self.compared_us, self.planned_milli) = (at_us, 0, 0);
-        self.gaps.clear();
-        self.provisional.clear();
-    }
-
     fn add(&mut self, interval: &MergedInterval, spec: &RunSpec) {
         let reports = interval.load.as_ref();
         if reports.is_none_or(|reports| reports.count < interval.workers.len() as u64) {

@@ -73,10 +73,7 @@ impl Run {
             self.early_segment = next;
         }
         self.watch = ThresholdWatch::default();
-        if let Some(delivery) = &mut self.extension.delivery {
-            delivery.reset(at_us);
-        }
-        self.extension.loads.iter_mut().for_each(|load| load.delivery.reset(at_us));
+        self.reset_load(at_us);
         if self.keeps_accounts() {
             self.extension.earlier_names.add(&self.stats.total);
         }

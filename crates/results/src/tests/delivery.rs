@@ -187,6 +187,17 @@ fn an_outage_counts_although_the_workers_never_learned_of_the_reset_before_it() 
 }
 
 #[test]
+fn an_outage_of_hours_counts_from_the_reset_before_it() {
+    let mut log = Log::with_workers(&["a", "b"]);
+    log.apply(Command::RaiseVersion(cluster_version::RELEASE_0_4)).expect("raises");
+    log.start(closed(30_000)).expect("starts");
+    log.apply(Command::LaunchRun { run: RUN }).expect("launches");
+    log.report_both(0..4, &load(10, 0));
+    log.apply(Command::ResetStatistics { run: RUN, at_us: 5 * SECOND, keep_series: false }).expect("resets");
+    assert_eq!(log.final_gaps(), [(5.0, 30_000.0, 20.0 * 29_995.0)]);
+}
+
+#[test]
 fn an_outage_before_a_reset_does_not_count() {
     let mut log = running(closed(20));
     log.report_both(0..10, &load(0, 10));
