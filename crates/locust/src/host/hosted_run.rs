@@ -15,6 +15,9 @@ use akrida_wire::master_side::{HostStatus, HostedWorker, ToHost};
 use super::protocol::{Command, Settings, StopCause, Worker};
 use crate::python::controller::Role;
 
+/// A reset that takes longer to apply is warned of.
+const RESET_DELAY_MAX: Duration = Duration::from_secs(1);
+
 /// What a run is to its controller.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RunSetup {
@@ -74,6 +77,8 @@ pub(super) struct HostedRun {
     launch: Option<HostAction>,
     /// The load of the plan, as far as this host knows.
     load: Option<(u64, SpawnRate)>,
+    /// When the locustfile asked for the oldest reset that has yet to take effect.
+    reset_asked_at: Option<Duration>,
 }
 
 impl HostedRun {
@@ -89,6 +94,7 @@ impl HostedRun {
             has_begun_setup: false,
             launch: None,
             load: None,
+            reset_asked_at: None,
         }
     }
 
@@ -102,12 +108,17 @@ impl HostedRun {
         self.role == Role::Master || self.setup.is_open
     }
 
+    pub(super) fn reset(&mut self, now: Duration) {
+        self.reset_asked_at.get_or_insert(now);
+        self.session.act(HostAction::Reset);
+    }
+
     /// Takes in a message of the leader.
     pub(super) fn receive(&mut self, message: ToHost, now: Duration) -> Vec<Step> {
         let is_status = matches!(message, ToHost::Status(_));
         let mut steps = Vec::new();
         for event in self.session.receive(message, now) {
-            self.take_event(event, &mut steps);
+            self.take_event(event, now, &mut steps);
         }
         if is_status && self.standing == Standing::Owner {
             steps.extend(self.follow_status().into_iter().map(Step::Command));
@@ -116,7 +127,7 @@ impl HostedRun {
         steps
     }
 
-    fn take_event(&mut self, event: HostEvent, steps: &mut Vec<Step>) {
+    fn take_event(&mut self, event: HostEvent, now: Duration, steps: &mut Vec<Step>) {
         match event {
             HostEvent::Acquired => steps.extend(self.acquire().into_iter().map(Step::Command)),
             // The plan has followed its fallback meanwhile.
@@ -134,6 +145,14 @@ impl HostedRun {
             HostEvent::Applied(HostAction::Reset) => {
                 self.forwarded.segment = self.session.status().map_or(0, |status| status.segment);
                 steps.push(Step::ResetApplied(self.forwarded.segment));
+                let delay = self.reset_asked_at.take().map(|asked_at| now.saturating_sub(asked_at));
+                if let Some(delay_s) = delay.filter(|delay| *delay > RESET_DELAY_MAX).map(|delay| delay.as_secs_f64()) {
+                    let text = format!(
+                        "the locustfile's reset of the statistics took effect {delay_s:.1} s late: requests and \
+                         failures of that time are not counted"
+                    );
+                    self.session.act(HostAction::Warn(text.into()));
+                }
             }
             HostEvent::Applied(_) => {}
         }

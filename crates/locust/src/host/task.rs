@@ -278,6 +278,7 @@ impl Task {
     }
 
     fn take_event(&mut self, event: Event) {
+        let now = self.began.elapsed();
         match (event, self.owned_run()) {
             (Event::Launch { load, run_time_s }, Some(run)) => run.launch(load, run_time_s),
             (Event::Load(load), Some(run)) => run.edit(load),
@@ -288,7 +289,7 @@ impl Task {
                 }
             }
             (Event::Reset, Some(run)) => {
-                run.session.act(HostAction::Reset);
+                run.reset(now);
                 self.reports.send_modify(LocalReports::begin_reset);
             }
             (Event::Stopped, _) => self.reports.send_modify(|reports| reports.mark_stopped(true)),

@@ -103,7 +103,18 @@ fn neither_edits_nor_resets_echo() {
     fixture.run.edit(LOAD);
     assert_eq!(fixture.action(), None);
 
-    fixture.run.session.act(HostAction::Reset);
+    fixture.run.reset(fixture.now);
     assert_eq!(fixture.change(|status| (status.applied, status.segment) = (1, 1)), []);
     assert_eq!(fixture.change(|status| status.segment = 2), [Command::Reset]);
+    assert_eq!(fixture.action(), None);
+}
+
+#[test]
+fn a_reset_that_had_to_wait_for_a_leader_is_warned_of() {
+    let mut fixture = Fixture::new();
+    fixture.change(|_| ());
+    fixture.run.reset(fixture.now);
+    fixture.now += Duration::from_millis(2_500);
+    fixture.change(|status| (status.applied, status.segment) = (1, 1));
+    assert!(matches!(fixture.action(), Some(HostAction::Warn(text)) if text.contains("2.5 s late")));
 }
