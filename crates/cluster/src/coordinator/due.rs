@@ -14,7 +14,7 @@ use akrida_state::worker::LossReason;
 use akrida_wire::PlanTime;
 
 use super::plan_clock::{Reading, StoredTimes};
-use super::{At, Coordinator, Output};
+use super::{At, Coordinator, Output, resets};
 use crate::limits;
 use crate::peer_clocks::TOLERANCE_MS;
 
@@ -174,7 +174,9 @@ impl Coordinator {
     fn due_by_plan(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let Some(now_us) = self.plan_now_us(run.id(), at) else { return Vec::new() };
         let due = match run.phase() {
-            RunPhase::Active => end_of_plan(run, now_us).or_else(|| due_while_active(run, self.confirmed_us(run, at)?)),
+            RunPhase::Active => resets::find_due(run, now_us, self.confirmed_us(run, at))
+                .or_else(|| end_of_plan(run, now_us))
+                .or_else(|| begin_due_load(run, self.confirmed_us(run, at)?)),
             // Workers must have had the time to find a leader that has only just become leader.
             RunPhase::Stopping if !is_over(self.led_us, LAST_DELTAS_WAIT, at) => None,
             RunPhase::Stopping if self.is_any_on_its_way(run, at) => None,
@@ -316,16 +318,11 @@ fn end_of_plan(run: &Run, now_us: u64) -> Option<Command> {
     Some(Command::StopRun { run: run.id(), at_us, reason: StopReason::RunTime })
 }
 
-fn due_while_active(run: &Run, now_us: u64) -> Option<Command> {
+fn begin_due_load(run: &Run, now_us: u64) -> Option<Command> {
     let soon_us = now_us.saturating_add(limits::BEGIN_LOAD_AHEAD.as_micros() as u64);
-    if let Some((load, due_us)) = run.plan().next_load_due().filter(|(_, due_us)| *due_us <= soon_us) {
-        let at_us = due_us.max(now_us.saturating_add(limits::EDIT_AHEAD.as_micros() as u64));
-        return Some(Command::BeginLoad { run: run.id(), load, at_us });
-    }
-    let is_due = run.fresh_start_us(now_us).is_some_and(|at_us| now_us >= at_us);
-    let keep_series = run.spec().warm_up_ms > 0;
-    let at_us = super::resets::date_reset_us(run, now_us);
-    is_due.then_some(Command::ResetStatistics { run: run.id(), at_us, keep_series })
+    let (load, due_us) = run.plan().next_load_due().filter(|(_, due_us)| *due_us <= soon_us)?;
+    let at_us = due_us.max(now_us.saturating_add(limits::EDIT_AHEAD.as_micros() as u64));
+    Some(Command::BeginLoad { run: run.id(), load, at_us })
 }
 
 fn due_while_stopping(run: &Run, now_us: u64) -> Option<Command> {

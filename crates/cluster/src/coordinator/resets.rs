@@ -2,6 +2,7 @@
 
 use akrida_model::limits::INTERVAL;
 use akrida_model::stats::delta::Interval;
+use akrida_state::command::Command;
 use akrida_state::run::{Run, RunPhase};
 
 use crate::limits::RESET_DELAY_MAX;
@@ -9,26 +10,36 @@ use crate::limits::RESET_DELAY_MAX;
 const DELAY_MAX_US: u64 = RESET_DELAY_MAX.as_micros() as u64;
 
 /// The statistics segment in which an interval counts. A worker that has missed a reset still names the earlier one,
-/// which would drop all that it has sent since then. `None` until the warm-up that it follows has been ended.
+/// which would drop all that it has sent since then. `None` until the automatic reset that it follows is applied.
 pub(super) fn find_segment(interval: &Interval, run: &Run) -> Option<u32> {
-    if find_warm_up_end_us(run).is_some_and(|end_us| is_after(interval, end_us)) {
+    if find_planned_us(run).is_some_and(|reset_us| is_after(interval, reset_us)) {
         return None;
     }
     let stats = run.stats();
     Some(if is_after(interval, stats.since_us) { interval.segment.max(stats.segment) } else { interval.segment })
 }
 
-/// The plan time of an automatic reset that is due. A leader that is late dates it back to the end of the warm-up.
-pub(super) fn date_reset_us(run: &Run, now_us: u64) -> u64 {
-    let end_us = find_warm_up_end_us(run).map(|end_us| end_us.max(run.stats().until_us));
-    end_us.filter(|end_us| now_us.saturating_sub(*end_us) > DELAY_MAX_US).unwrap_or(now_us)
+/// The automatic reset, if it is due. A leader that is late dates it back, for which a lower bound of plan time is enough.
+pub(super) fn find_due(run: &Run, least_us: u64, confirmed_us: Option<u64>) -> Option<Command> {
+    let planned_us = find_planned_us(run).filter(|planned_us| *planned_us <= least_us)?.max(run.stats().until_us);
+    let at_us = if least_us.saturating_sub(planned_us) > DELAY_MAX_US { planned_us } else { confirmed_us? };
+    Some(Command::ResetStatistics { run: run.id(), at_us, keep_series: run.spec().warm_up_ms > 0 })
 }
 
-/// The end of a warm-up that goes on, if no edit of the plan can move it.
-fn find_warm_up_end_us(run: &Run) -> Option<u64> {
-    let spec = run.spec();
-    let can_reset = run.phase() == RunPhase::Active && run.search().is_none() && !spec.is_segmented();
-    (can_reset && run.is_warming_up() && !spec.reset_when_spawned).then_some(spec.warm_up_ms * 1_000)
+/// The plan time of the automatic reset, by the plan as it stands: the first instant after the statistics so far at
+/// which the warm-up is over and the users of the current stage have started.
+fn find_planned_us(run: &Run) -> Option<u64> {
+    if run.phase() != RunPhase::Active || run.search().is_some() || run.spec().is_segmented() {
+        return None;
+    }
+    let mut at_us = run.stats().until_us;
+    loop {
+        let reset_us = run.fresh_start_us(at_us)?;
+        match run.plan().next_stage_us(at_us).filter(|next_us| *next_us <= reset_us) {
+            Some(next_us) => at_us = next_us,
+            None => return run.plan().ends_at_us().is_none_or(|end_us| reset_us < end_us).then_some(reset_us),
+        }
+    }
 }
 
 /// An interval that spans the instant goes where its larger part is, unless its worker has ended it for the reset.

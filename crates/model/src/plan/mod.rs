@@ -194,6 +194,13 @@ impl Plan {
         stage.starts_at_us.saturating_add(ramp_us).max(self.first_loads_reached_us(at_us))
     }
 
+    /// When the next stage of users after an instant begins, in any of its loads.
+    #[must_use]
+    pub fn next_stage_us(&self, at_us: u64) -> Option<u64> {
+        let own = self.stages.iter().map(|stage| stage.starts_at_us).find(|start_us| *start_us > at_us);
+        self.loads.iter().filter_map(|load| load.plan().next_stage_us(at_us)).chain(own).min()
+    }
+
     /// When the plan wanted user `index` to start, as seen at an instant at which that user should exist.
     #[must_use]
     pub fn intended_start_us(&self, index: u64, at_us: u64) -> u64 {

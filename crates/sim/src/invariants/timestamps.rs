@@ -49,7 +49,13 @@ impl TimestampWatch {
             // Without workers, a stop is as right as the wall clocks.
             least_us = least_us.min(record.time_ms.saturating_sub(run.started_unix_ms()) * MS);
         }
-        if at_us + TOLERANCE_US < least_us {
+        // The automatic reset belongs at its planned time, whoever led then.
+        let is_automatic = matches!(record.command, Command::ResetStatistics { .. }) && record.request.is_none();
+        if let Some(planned_us) = run.fresh_start_us(at_us).filter(|planned_us| is_automatic && *planned_us <= at_us) {
+            if at_us > planned_us + TOLERANCE_US {
+                return Err((Invariant::P, format!("{:?} is planned for {planned_us}", record.command)));
+            }
+        } else if at_us + TOLERANCE_US < least_us {
             return Err((Invariant::P, format!("{:?} is dated before plan time {least_us}", record.command)));
         }
         Ok(())

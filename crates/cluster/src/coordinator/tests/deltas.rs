@@ -350,9 +350,11 @@ fn a_worker_that_is_behind_the_plan_is_waited_for_while_its_deltas_come() {
 
 /// The leader of a run that has just launched, with a warm-up of 2 s.
 fn warming_up() -> Leader {
-    let mut warm = spec(endless());
-    warm.warm_up_ms = 2_000;
-    let mut leader = Leader::preparing(&["a"], Settings::default(), warm);
+    launched(RunSpec { warm_up_ms: 2_000, ..*spec(endless()) })
+}
+
+fn launched(spec: RunSpec) -> Leader {
+    let mut leader = Leader::preparing(&["a"], Settings::default(), Box::new(spec));
     leader.say("a", FromWorker::Ready { run: RUN });
     leader.commit_all();
     leader
@@ -387,18 +389,28 @@ fn a_worker_that_has_missed_a_reset_counts_from_the_reset_on() {
 }
 
 #[test]
-fn a_warm_up_ends_at_its_time_although_there_is_no_leader_then() {
-    let mut leader = warming_up();
-    leader.fail_over();
-    leader.hello("a", 1, in_run(Some(5_000_000)));
-    // The worker resends what is not acknowledged.
-    for _ in 0..2 {
-        (1..=5).for_each(|seq| leader.say("a", delta("a", seq, false)));
-        leader.advance(SECOND);
-        leader.commit_all();
+fn an_automatic_reset_keeps_its_time_although_there_is_no_leader_then() {
+    let ramp = |users, end_us| Plan::new(users, SpawnRate::ONE_PER_SECOND, end_us);
+    let spawning = |plan| launched(RunSpec { reset_when_spawned: true, ..*spec(plan) });
+    let cases = [
+        ("warm-up", warming_up()),
+        ("ramp", spawning(ramp(3, None))),
+        ("ramp that is cut short", spawning(ramp(60, None).edited(2_000_000, 3, SpawnRate::ONE_PER_SECOND))),
+        ("ramp before the next", spawning(ramp(3, None).edited(4_000_000, 60, SpawnRate::ONE_PER_SECOND))),
+        ("ramp of a plan that is over", spawning(ramp(3, Some(5_000_000)))),
+    ];
+    for (name, mut leader) in cases {
+        leader.fail_over();
+        leader.hello("a", 1, in_run(Some(5_000_000)));
+        // The worker resends what is not acknowledged.
+        for _ in 0..2 {
+            (1..=5).for_each(|seq| leader.say("a", delta("a", seq, false)));
+            leader.advance(SECOND);
+            leader.commit_all();
+        }
+        let stats = leader.run().stats();
+        assert_eq!((stats.segment, stats.since_us, stats.total.requests()), (1, 2_000_000, 3), "{name}");
     }
-    let stats = leader.run().stats();
-    assert_eq!((stats.segment, stats.since_us, stats.total.requests()), (1, 2_000_000, 3));
 }
 
 #[test]
