@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use akrida_os::wall_clock::now_unix_ms;
+
 use crate::e2e::bad_peers::LOAD;
 use crate::support::cluster::run::{Run, assert_exact, await_requests};
 use crate::support::cluster::{Cluster, Options};
@@ -35,4 +37,21 @@ fn clocks_that_are_hours_away_change_nothing() {
     // The clocks were really that far off: lines of the log begin with them.
     let hour = |log: String| log.lines().next().and_then(|line| line.get(..13).map(str::to_owned));
     assert_ne!(hour(cluster.worker_log(0)), hour(cluster.worker_log(1)));
+}
+
+#[test]
+fn a_master_whose_clock_is_outvoted_dates_a_run_by_the_majority() {
+    let target = Target::start(&[]);
+    let options = Options { variables: clock_of("master-1", "+9h"), ..Options::default() };
+    let cluster = Cluster::start(&options, &["worker-1"]);
+    cluster.await_log(0, "ahead of that of the majority");
+    if cluster.leader() != 0 {
+        cluster.operated(&["cluster", "transfer", "master-1"]);
+    }
+    let before_ms = now_unix_ms();
+    let run = Run::start(&cluster, &target, &LOAD);
+    await_requests(&target, 1);
+    assert_eq!(cluster.leader(), 0);
+    let started_ms = run.stop(&cluster).summary()["run"]["started_unix_ms"].as_u64().expect("a time");
+    assert!(started_ms.abs_diff(before_ms) < 3_600_000, "started at {started_ms}, asked at {before_ms}");
 }

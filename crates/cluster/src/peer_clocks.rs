@@ -24,6 +24,8 @@ pub enum Agreement {
     Unknown,
     /// No majority has this time, and this master has another: so many seconds later.
     Contradicted(Arc<str>, i64),
+    /// A majority has another time: this one, in milliseconds since the Unix epoch, which is so many seconds later.
+    Outvoted(u64, i64),
 }
 
 impl PeerClocks {
@@ -35,31 +37,42 @@ impl PeerClocks {
     /// agree, so that schedules run during an upgrade.
     #[must_use]
     pub fn compare(&self, others: &[(Arc<str>, bool)], now: Duration, unix_ms: u64) -> Agreement {
-        let (mut agreeing, mut agreement) = (1, Agreement::Unknown);
-        for (name, reports) in others {
-            let reading = self.0.get(name).map(|(read_ms, at)| (*read_ms, now.saturating_sub(*at)));
-            let fresh = reading.filter(|(_, age)| *age <= READING_AGE_MAX);
-            match fresh.map(|(read_ms, age)| read_ms.saturating_add(age.as_millis() as u64)) {
-                Some(other_ms) if other_ms.abs_diff(unix_ms) > TOLERANCE_MS => {
-                    let ahead_s = other_ms.cast_signed().saturating_sub(unix_ms.cast_signed()) / 1_000;
-                    agreement = Agreement::Contradicted(Arc::clone(name), ahead_s);
-                }
-                Some(_) => agreeing += 1,
-                None => agreeing += usize::from(!reports),
-            }
+        let readings: Vec<_> = others.iter().filter_map(|(name, _)| Some((name, self.read(name, now)?))).collect();
+        let older = others.iter().filter(|(name, reports)| !reports && self.read(name, now).is_none()).count();
+        let agree = |one_ms: u64, other_ms: u64| one_ms.abs_diff(other_ms) <= TOLERANCE_MS;
+        let count_agreeing = |time_ms| readings.iter().filter(|(_, read_ms)| agree(*read_ms, time_ms)).count();
+        let is_majority = |count: usize| 2 * count > others.len() + 1;
+        let ahead_s = |time_ms: u64| time_ms.cast_signed().saturating_sub(unix_ms.cast_signed()) / 1_000;
+        if is_majority(1 + older + count_agreeing(unix_ms)) {
+            return Agreement::Confirmed;
         }
-        if 2 * agreeing > others.len() + 1 { Agreement::Confirmed } else { agreement }
+        let differing = || readings.iter().filter(|(_, read_ms)| !agree(*read_ms, unix_ms));
+        match (differing().find(|(_, read_ms)| is_majority(count_agreeing(*read_ms))), differing().next()) {
+            (Some((_, read_ms)), _) => Agreement::Outvoted(*read_ms, ahead_s(*read_ms)),
+            (None, Some((name, read_ms))) => Agreement::Contradicted(Arc::clone(name), ahead_s(*read_ms)),
+            (None, None) => Agreement::Unknown,
+        }
+    }
+
+    /// What a master's clock shows now, if it has reported lately.
+    fn read(&self, master: &str, now: Duration) -> Option<u64> {
+        let (read_ms, at) = self.0.get(master)?;
+        let age = now.saturating_sub(*at);
+        (age <= READING_AGE_MAX).then(|| read_ms.saturating_add(age.as_millis() as u64))
     }
 }
 
 impl Agreement {
     #[must_use]
     pub fn to_warning(&self, own: &str) -> Option<String> {
-        let Self::Contradicted(other, ahead_s) = self else { return None };
+        let (other, ahead_s) = match self {
+            Self::Confirmed | Self::Unknown => return None,
+            Self::Contradicted(other, ahead_s) => (format!("{other}, and no majority agrees with it"), ahead_s),
+            Self::Outvoted(_, ahead_s) => ("the majority, whose time it uses instead".to_owned(), ahead_s),
+        };
         let (seconds, relation) = (ahead_s.unsigned_abs(), if *ahead_s > 0 { "behind" } else { "ahead of" });
         Some(format!(
-            "the clock of {own} is {seconds} s {relation} that of {other}, and no majority agrees with it: no schedule \
-             starts while {own} is the leader"
+            "the clock of {own} is {seconds} s {relation} that of {other}: no schedule starts while {own} is the leader"
         ))
     }
 }
@@ -89,7 +102,16 @@ mod tests {
         assert_eq!(compare(&[Some(0), None], true, 0), Agreement::Confirmed);
         assert_eq!(compare(&[Some(11), None], true, 0), Agreement::Contradicted("m0".into(), 11));
         let warning = compare(&[Some(-28_800); 2], true, 1).to_warning("m").expect("a warning");
-        assert!(warning.starts_with("the clock of m is 28800 s ahead of that of m1"), "{warning}");
+        assert!(warning.starts_with("the clock of m is 28800 s ahead of that of the majority"), "{warning}");
+    }
+
+    #[test]
+    fn only_a_majority_of_all_voters_gives_another_time() {
+        assert_eq!(compare(&[Some(60), Some(65)], true, 2), Agreement::Outvoted(NOON_MS + 62_000, 60));
+        assert_eq!(compare(&[Some(60), Some(90)], true, 0), Agreement::Contradicted("m0".into(), 60));
+        assert_eq!(compare(&[Some(60), Some(60), None, None], true, 0), Agreement::Contradicted("m0".into(), 60));
+        let one_more_is_wrong = [Some(-900), Some(60), Some(60), Some(60)];
+        assert_eq!(compare(&one_more_is_wrong, true, 0), Agreement::Outvoted(NOON_MS + 60_000, 60));
     }
 
     #[test]

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
-use akrida_cluster::peer_clocks::{Agreement, PeerClocks};
+use akrida_cluster::peer_clocks::Agreement;
 use akrida_cluster::schedules::find_due;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::ids::RunId;
@@ -38,7 +37,7 @@ impl World {
         let change = |change| Command::Schedule { name: NAME.into(), change };
         let command = match (state.schedules().get(NAME).cloned(), state.library().scenario(NAME)) {
             _ if state.cluster_version() < NEWEST => None,
-            _ if !self.is_clock_confirmed(at) && self.bug != Some(Bug::TrustOwnClock) => None,
+            _ if self.compare_clocks(at) != Agreement::Confirmed && self.bug != Some(Bug::TrustOwnClock) => None,
             (Some(schedule), _) => self.settle(at, &schedule).map(change),
             (None, Some(_)) => {
                 let cron = format!("*/{} * * * * *", PERIOD_MS / 1_000).into();
@@ -73,19 +72,8 @@ impl World {
         }
     }
 
-    /// Each other master in use that is awake has just sent its clock.
-    fn is_clock_confirmed(&self, at: usize) -> bool {
-        let (now_us, mut clocks) = (self.schedule.now_us(), PeerClocks::default());
-        let others = || self.masters.iter().enumerate().filter(|(other, master)| *other != at && master.is_in_use);
-        for (_, master) in others().filter(|(_, master)| master.is_awake()) {
-            clocks.record(&master.name, master.clock.unix_ms(now_us), Duration::ZERO);
-        }
-        let names: Vec<_> = others().map(|(_, master)| (Arc::clone(&master.name), true)).collect();
-        clocks.compare(&names, Duration::ZERO, self.masters[at].clock.unix_ms(now_us)) == Agreement::Confirmed
-    }
-
     fn settle(&mut self, at: usize, schedule: &Schedule) -> Option<ScheduleChange> {
-        let mut due = find_due(schedule, self.masters[at].now(self.schedule.now_us()).unix_ms)?;
+        let mut due = find_due(schedule, self.masters[at].clock.unix_ms(self.schedule.now_us()))?;
         let true_ms = Clock::default().unix_ms(self.schedule.now_us());
         if due.span.due_unix_ms > true_ms + PERIOD_MS && !self.oracle.outages.has_clock_jumped {
             self.oracle.fail(Invariant::X, format!("{:?} is settled at {true_ms}, by true time", due.span));

@@ -123,8 +123,8 @@ impl Default for Settings {
 pub struct Now {
     /// Microseconds of a monotonic clock of this process.
     pub mono_us: u64,
-    /// Milliseconds since the Unix epoch. It decides only how long a run was queued before this master led, and when
-    /// a run was stopped whose workers are all unreachable.
+    /// Milliseconds since the Unix epoch, by the majority's clock if this master's is outvoted. It decides only how long
+    /// a run was queued before this master led, and how long all workers of a run were unreachable.
     pub unix_ms: u64,
 }
 

@@ -7,6 +7,7 @@
 mod autostart;
 mod changes;
 pub(crate) mod chunks;
+mod clocks;
 mod coordinator;
 pub(crate) mod host;
 pub(crate) mod raft;
@@ -79,6 +80,8 @@ pub(crate) struct Process {
     /// The runs that it has evaluated.
     evaluated: BTreeSet<RunId>,
     mono: Monotonic,
+    /// The majority's time at its start, while its own clock is outvoted.
+    origin_unix_ms: Option<u64>,
     ticks: TickClock,
     /// Events that the raft thread has sent to the coordinator, in order.
     log: VecDeque<LogEvent>,
@@ -146,7 +149,9 @@ impl Master {
     /// Its clocks, for its coordinator.
     pub(crate) fn now(&self, now_us: u64) -> Now {
         let mono_us = self.process.as_ref().map_or(0, |process| process.mono.at(now_us));
-        Now { mono_us, unix_ms: self.clock.unix_ms(now_us) }
+        let origin_unix_ms = self.process.as_ref().and_then(|process| process.origin_unix_ms);
+        let unix_ms = origin_unix_ms.map_or(self.clock.unix_ms(now_us), |origin_ms| origin_ms + mono_us / 1_000);
+        Now { mono_us, unix_ms }
     }
 }
 
@@ -173,6 +178,7 @@ impl World {
             first_led_us: None,
             evaluated: BTreeSet::new(),
             mono: Monotonic::started(master.clock, now_us),
+            origin_unix_ms: None,
             ticks: TickClock::new(RAFT_TICK_US, ELECTION_TICKS, 0),
             log: VecDeque::new(),
             log_due_us: 0,
@@ -261,6 +267,7 @@ impl World {
             MasterEvent::Log => self.receive_log(at),
             MasterEvent::CoordinatorTick => {
                 self.plan_at_master(at, COORDINATOR_TICK_US, MasterEvent::CoordinatorTick);
+                self.follow_majority_clock(at);
                 self.with_master(at, |master, now| master.tick(now));
                 self.poll_changes(at);
                 self.report_reach(at);

@@ -13,7 +13,7 @@ use akrida_coordinator::{CurrentRuns, PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
-use akrida_os::wall_clock::now_unix_ms;
+use akrida_os::wall_clock::{now_unix_ms, read_machine_unix_ms};
 use akrida_results::view::RunView;
 use akrida_results::view::line::RunLine;
 use akrida_run::kinds;
@@ -75,7 +75,7 @@ impl MasterControl for Control {
 
     fn has_clock_jumped(&self) -> bool {
         let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
-        clock.has_jumped_lately(Instant::now(), now_unix_ms())
+        clock.has_jumped_lately(Instant::now(), read_machine_unix_ms())
     }
 
     fn views(&self) -> ViewReceiver {
@@ -111,7 +111,7 @@ impl MasterControl for Control {
                 own: &self.node,
                 nodes: &self.nodes,
                 workers: self.expect_workers,
-                clock_unix_ms: now_unix_ms(),
+                clock_unix_ms: read_machine_unix_ms(),
                 drills_enabled: self.drills.is_enabled(),
                 is_standalone: self.is_standalone,
             };
@@ -125,7 +125,9 @@ impl MasterControl for Control {
                 .warnings
                 .extend(status.retention.and_then(|limits| warn_of_retention(&self.node.name, self.retention, limits)));
             status.warnings.extend(self.compare_clocks().to_warning(&self.node.name));
-            status.warnings.extend(self.certificates.warnings(&self.node.name, (now_unix_ms() / 1_000).cast_signed()));
+            status
+                .warnings
+                .extend(self.certificates.warnings(&self.node.name, (read_machine_unix_ms() / 1_000).cast_signed()));
             if self.is_draining.load(Ordering::Relaxed) {
                 status.warnings.push(format!("{} is shutting down", self.node.name));
             }

@@ -16,7 +16,7 @@ use akrida_coordinator::{CoordinatorActor, Published};
 use akrida_encryption::Keyring;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, RaftId};
-use akrida_os::wall_clock::now_unix_ms;
+use akrida_os::wall_clock::{now_unix_ms, read_machine_unix_ms};
 use akrida_state::access::Access;
 use akrida_state::cluster_version;
 use akrida_state::command::Command;
@@ -153,7 +153,7 @@ impl Control {
             node: config.node.clone(),
             nodes: config.nodes.clone(),
             expect_workers: config.workers.expect_workers,
-            started_unix_ms: akrida_os::wall_clock::now_unix_ms(),
+            started_unix_ms: now_unix_ms(),
             coordinator,
             raft,
             published,
@@ -176,7 +176,7 @@ impl Control {
             without_leader_since: Mutex::new(Some(Since::Start)),
             quorum: Mutex::new(QuorumWatch::new(WebSetup::ready_grace_for(config.election.timeout))),
             coordinator_answered: Mutex::new(Instant::now()),
-            clock: Mutex::new(SteadyClock::new(Instant::now(), now_unix_ms())),
+            clock: Mutex::new(SteadyClock::new(Instant::now(), read_machine_unix_ms())),
         }
     }
 
@@ -253,7 +253,7 @@ impl Control {
     /// Whether the wall clock has been steady for some minutes, and agrees with a majority. To be asked often.
     pub(crate) fn has_steady_clock(&self) -> bool {
         let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
-        clock.is_steady(Instant::now(), now_unix_ms()) && self.compare_clocks() == Agreement::Confirmed
+        clock.is_steady(Instant::now(), read_machine_unix_ms()) && self.compare_clocks() == Agreement::Confirmed
     }
 
     /// Takes note of whether there is a leader.

@@ -1,10 +1,10 @@
 //! Exchanges wall clock readings with the other masters.
 
-use std::sync::{Arc, LazyLock, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
 
 use akrida_cluster::peer_clocks::Agreement;
-use akrida_os::wall_clock::now_unix_ms;
+use akrida_os::wall_clock::{self, read_machine_unix_ms, read_monotonic_clock};
 use akrida_state::cluster_version::RELEASE_0_4;
 use akrida_transport::peers::PeerFrameKind;
 use akrida_wire::body::pack;
@@ -14,22 +14,23 @@ use crate::master::control::Control;
 
 const SEND_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The clock by which readings age.
-pub(crate) fn read_monotonic_clock() -> Duration {
-    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
-    START.elapsed()
-}
-
-/// Sends this master's clock, and logs when the others begin to contradict it.
+/// Sends this master's clock. When the others contradict it, it logs that, and follows their majority.
 pub(super) async fn exchange(control: Arc<Control>) {
     let mut is_logged = false;
     loop {
         let peers = &control.peer_status().peers;
         for peer in peers.present().iter().filter(|peer| peer.newest_version >= RELEASE_0_4) {
             // The next reading replaces one that is lost.
-            let _ = peers.send(&peer.name, PeerFrameKind::Clock, pack(&now_unix_ms()));
+            let _ = peers.send(&peer.name, PeerFrameKind::Clock, pack(&read_machine_unix_ms()));
         }
-        let warning = control.compare_clocks().to_warning(&control.identity().0);
+        let agreement = control.compare_clocks();
+        match agreement {
+            Agreement::Confirmed => wall_clock::follow(None),
+            Agreement::Outvoted(unix_ms, _) => wall_clock::follow(Some(unix_ms)),
+            // The last majority still holds.
+            Agreement::Unknown | Agreement::Contradicted(..) => {}
+        }
+        let warning = agreement.to_warning(&control.identity().0);
         warning.iter().filter(|_| !is_logged).for_each(|warning| tracing::warn!("{warning}"));
         is_logged = warning.is_some();
         sleep(SEND_INTERVAL).await;
@@ -44,6 +45,6 @@ impl Control {
         let others = voters.filter_map(|member| member.name.clone()).filter(|name| *name != raft.name);
         let others: Vec<_> = others.map(|name| (Arc::clone(&name), !is_older(&name))).collect();
         let clocks = self.peer_status().clocks.lock().unwrap_or_else(PoisonError::into_inner);
-        clocks.compare(&others, read_monotonic_clock(), now_unix_ms())
+        clocks.compare(&others, read_monotonic_clock(), read_machine_unix_ms())
     }
 }

@@ -1,7 +1,7 @@
 //! The periodic work of a master.
 
 pub(crate) mod access;
-pub(crate) mod clocks;
+mod clocks;
 mod elections;
 pub(crate) mod event_log;
 pub(crate) mod files_reconciler;

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use akrida_cluster::peer_clocks::PeerClocks;
 use akrida_config::NodeConfig;
 use akrida_model::ids::{Incarnation, RaftId};
+use akrida_os::wall_clock::read_monotonic_clock;
 use akrida_state::cluster_version;
 use akrida_storage::RaftHandle;
 use akrida_storage::peers::{PeerFrame, PeerSender};
@@ -17,7 +18,6 @@ use akrida_wire::handshake::PeerHello;
 use bytes::Bytes;
 use tokio::sync::watch;
 
-use crate::master::duties::clocks::read_monotonic_clock;
 use crate::master::files::Files;
 use crate::master::host_router::HostRouter;
 
