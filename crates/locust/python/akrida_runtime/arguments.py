@@ -69,6 +69,18 @@ def without_flag_values(parser: Any, arguments: list[str]) -> list[str]:
     return converted
 
 
+def find_typed_options(typed: list[str], present: list[str]) -> list[str]:
+    """Locust's options on the parent's command line, with their values, unless they are among the present words."""
+    stock, names, words, is_wanted = stock_options(), {option_name(word) for word in present}, [], False
+    for word in typed:
+        if word.startswith("-") and not word[1:2].isdigit():
+            name = option_name(word)
+            is_stock = name in stock or len(starting_with(name, stock)) == 1
+            is_wanted = is_stock and name not in names and not "--web-auth".startswith(name)
+        words += [word] if is_wanted else []
+    return words
+
+
 def fits_a_field(value: object) -> bool:
     values = value if isinstance(value, (list, tuple)) else [value]
     return not any(isinstance(one, (dict, list, tuple)) for one in values)
@@ -77,8 +89,10 @@ def fits_a_field(value: object) -> bool:
 class CommandLine:
     """Sets `sys.argv`, and hooks into the parser that `locust.main` builds once the file is loaded."""
 
-    def __init__(self, arguments: list[str], contested: list[list[str]], stock: list[str], is_lenient: bool) -> None:
-        """With `is_lenient`, no option is required."""
+    def __init__(
+        self, typed: list[str], arguments: list[str], contested: list[list[str]], stock: list[str], is_lenient: bool
+    ) -> None:
+        """`typed` is the command line of the parent process. With `is_lenient`, no option is required."""
         self.is_lenient = is_lenient
         self.arguments = arguments
         self.contested = contested
@@ -87,18 +101,19 @@ class CommandLine:
         self.user_classes: list[str] = []
         self.parser: Any = None
         refuse_stock_options(self.arguments)
-        sys.argv = ["locust", *self.arguments, *stock]
+        # For the file's code alone: Locust's parsers never get it.
+        sys.argv = ["locust", *arguments, *stock, *find_typed_options(typed, [*arguments, *stock])]
         argument_parser.get_parser.__defaults__ = ([],)
         argument_parser.get_empty_argument_parser.__defaults__ = (True, [])
         wrap(argument_parser.LocustArgumentParser, "parse_known_args", self.parse_known)
         wrap(argument_parser.LocustArgumentParser, "parse_args", self.parse)
         wrap(argument_parser.LocustArgumentParser, "error", self.refuse)
 
-    def parse_known(self, original: Callable[..., Any], parser: Any, *arguments: Any, **keywords: Any) -> Any:
+    def parse_known(self, original: Callable[..., Any], parser: Any, args: Any = None, *more: Any, **keywords: Any) -> Any:
         # An option that comes with a run must not pass as an abbreviation of one of Locust's.
         parser.allow_abbrev = False
         keywords["env_vars"] = {name: value for name, value in os.environ.items() if name not in LOAD_VARIABLES}
-        return original(parser, *arguments, **keywords)
+        return original(parser, [*self.arguments, *self.stock] if args is None else args, *more, **keywords)
 
     def parse(self, original: Callable[..., Any], parser: Any, args: Any = None, **keywords: Any) -> Any:
         if args is not None:

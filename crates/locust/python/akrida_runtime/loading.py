@@ -45,7 +45,8 @@ class Loader:
         wrap(locust.events.init, "fire", self.take_over)
         try:
             arguments = self.request["arguments"]
-            self.command_line = CommandLine(arguments or [], self.request["contested"], stock, arguments is None)
+            typed, contested = configuration["typed"], self.request["contested"]
+            self.command_line = CommandLine(typed, arguments or [], contested, stock, arguments is None)
             main.main()
         except BaseException as error:
             if self.is_loaded:

@@ -65,7 +65,8 @@ class Worker:
         self.is_initialized, self.has_master_stopped = Event(), Event()
         self.early_messages: deque[Any] = deque(maxlen=EARLY_MESSAGES_MAX)
         self.warnings: set[str] = set()
-        self.command_line = CommandLine(configuration["arguments"], [], configuration["stock_arguments"], True)
+        typed, arguments = configuration["typed"], configuration["arguments"]
+        self.command_line = CommandLine(typed, arguments, [], configuration["stock_arguments"], True)
         sys.argv += configuration["own_arguments"]
         # Locust calls this for each option of each spawn message, and builds its whole parser each time.
         stock = dict.fromkeys(stock_names() - set(RUN_OPTIONS))

@@ -100,6 +100,7 @@ impl Process {
         python.args(["-c", BOOTSTRAP]).stdin(OwnedFd::from(theirs)).stderr(stderr).process_group(0);
         let (_client, inherited) = (!client.is_stock).then(|| ClientThread::start(name, client)).transpose()?.unzip();
         let mut configuration = configuration.clone();
+        configuration["typed"] = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
         configuration["client"] = json!({
             "descriptor": inherited.as_ref().map(AsRawFd::as_raw_fd),
             "allowed": client.allowed.as_ref().map(|hosts| Vec::from_iter(hosts.iter().map(ToString::to_string))),
