@@ -12,6 +12,7 @@ mod hosting;
 mod kind;
 mod limits;
 mod loading;
+mod option_changes;
 mod project;
 mod questions;
 mod settings;

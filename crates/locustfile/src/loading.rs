@@ -1,7 +1,6 @@
 //! Loads a locustfile, once, in the process that will control its runs.
 
 use std::path::Path;
-use std::time::Duration;
 
 use akrida_config::logging::LogLevel;
 use akrida_kind::Purpose;
@@ -10,12 +9,12 @@ use akrida_kind::options::{RunOptions, StartMode};
 use akrida_locust::client::ClientOptions;
 use akrida_locust::python::controller::{Controller, LoadRequest, Role};
 use akrida_locust::python::interpreter::SearchPaths;
-use akrida_locust::python::outline::{InitChanges, Outline, OutlineRequest};
+use akrida_locust::python::outline::{Outline, OutlineRequest};
 use akrida_locust::python::process::Console;
 use akrida_report::live::LiveView;
 use anyhow::{anyhow, ensure};
 
-use super::{client, questions};
+use super::{client, option_changes, questions};
 
 /// What is in a file, without any options.
 pub(super) fn inspect(file: &Path, python: Option<&Path>, outline: OutlineRequest) -> anyhow::Result<Outline> {
@@ -48,6 +47,7 @@ pub(super) fn load(options: &RunOptions, purpose: Purpose) -> anyhow::Result<Con
         outline: OutlineRequest {
             arguments: Some(options.locust.arguments.clone()),
             contested: options.locust.contested.clone(),
+            given: option_changes::list_given(options),
             ignores_run_time: options.locust.is_drop_in,
             ..questions::build_request(&options.params, &options.selection())
         },
@@ -68,6 +68,7 @@ pub(super) fn fits(outline: &Outline, options: [&RunOptions; 2], purpose: Purpos
             client::options_of(options),
             options.locust.otel,
             selected,
+            option_changes::list_given(options),
             of_shapes,
         )
     });
@@ -103,24 +104,6 @@ pub(super) fn console(options: &RunOptions) -> Console {
         LogLevel::Error | LogLevel::Critical => "ERROR",
     };
     Console { log_level, shares_stdout: !options.outputs.json_stdout && !has_live_view }
-}
-
-pub(super) fn apply(changes: &InitChanges, options: &mut RunOptions) {
-    let InitChanges { users, spawn_rate_per_s, run_time_s, stop_timeout_s, host, classes, tags, exclude_tags } =
-        changes.clone();
-    let span =
-        |seconds: f64| Duration::try_from_secs_f64(seconds).unwrap_or_default().min(akrida_kind::options::SPAN_MAX);
-    let params = &mut options.params;
-    params.users = users.map_or(params.users, |users| users.clamp(1, akrida_model::limits::USERS_MAX));
-    params.spawn_rate_per_s = spawn_rate_per_s.unwrap_or(params.spawn_rate_per_s);
-    params.run_time = run_time_s.map_or(params.run_time, |seconds| Some(span(seconds)).filter(|time| !time.is_zero()));
-    params.stop_timeout = stop_timeout_s.map_or(params.stop_timeout, span);
-    options.host = host.or(options.host.take());
-    for (changed, value) in
-        [(classes, &mut options.user_classes), (tags, &mut options.tags), (exclude_tags, &mut options.exclude_tags)]
-    {
-        *value = changed.unwrap_or(std::mem::take(value));
-    }
 }
 
 /// Adds source locations: Locust names an unrecognized option, but not the line of the file that sets it.

@@ -37,6 +37,7 @@ pub(super) fn build_request(params: &RunParams, selection: &BundleSelection) -> 
     OutlineRequest {
         arguments: None,
         contested: Vec::new(),
+        given: Vec::new(),
         options: options.map(|(name, value)| (name.to_owned(), value)).into(),
         seconds_max: SHAPE_LOOKED_AT.as_secs(),
         stages_max: limits::LOAD_STAGES_MAX,

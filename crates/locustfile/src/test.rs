@@ -21,7 +21,7 @@ use serde_json::Value;
 use crate::hosting::LoadedFile;
 use crate::kind::{LocustfileKind, find_features};
 use crate::{
-    advice, bundle, client, data, loading, project, questions, select_classes, selection_of, settings, with_feeders,
+    advice, bundle, client, data, loading, option_changes, project, questions, select_classes, selection_of, settings, with_feeders,
 };
 
 /// Caches Python's results, so that the file's code runs once.
@@ -83,13 +83,14 @@ impl Test for Locustfile {
     /// Starts logging, and then fires `init` unless that has to wait.
     fn load(&self, options: &RunOptions, purpose: Purpose, node_options: &[(&str, Value)]) -> anyhow::Result<Loaded> {
         let (mut controller, mut options) = (self.take_controller(options, purpose)?, options.clone());
+        logging::start(&options.log, LogLines)?;
+        option_changes::apply_defaults(&controller.outline, &mut options);
         let mut settings = settings::of_options(&controller.outline, &options)?;
         settings.options.extend(node_options.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
-        logging::start(&options.log, LogLines)?;
         controller.release_output();
         if loading::inits_at_once(purpose) {
             controller.init(&settings)?;
-            loading::apply(&controller.outline.init_changes, &mut options);
+            option_changes::apply(&controller.outline.init_changes, &mut options);
             if controller.outline.init_changes.classes.is_some() {
                 controller.outline.user_classes.clear();
             }

@@ -100,6 +100,8 @@ class CommandLine:
         self.claimed: list[str] = []
         self.user_classes: list[str] = []
         self.parser: Any = None
+        # Gets the parser and the options.
+        self.on_parsed: Callable[[Any, Any], None] = lambda *_: None
         refuse_stock_options(self.arguments)
         # For the file's code alone: Locust's parsers never get it.
         sys.argv = ["locust", *arguments, *stock, *find_typed_options(typed, [*arguments, *stock])]
@@ -127,6 +129,7 @@ class CommandLine:
         options = original(parser, [*self.arguments, *self.stock], **keywords)
         # The process keeps all classes: each run chooses among them.
         self.user_classes, options.user_classes = options.user_classes or [], []
+        self.on_parsed(parser, options)
         return options
 
     def parse_own(self, arguments: list[str], contested: list[list[str]]) -> dict[str, Any]:

@@ -20,8 +20,8 @@ from .debug import Debugger
 from .local import LocalController
 from .local_modules import local_modules
 from .master import MasterController, replace_transport
+from .option_changes import Defaults, InitChanges
 from .patching import wrap
-from .settings import available_classes
 
 
 def run(parent: int, configuration: dict[str, Any]) -> None:
@@ -47,6 +47,7 @@ class Loader:
             arguments = self.request["arguments"]
             typed, contested = configuration["typed"], self.request["contested"]
             self.command_line = CommandLine(typed, arguments or [], contested, stock, arguments is None)
+            self.command_line.on_parsed = self.take_defaults
             main.main()
         except BaseException as error:
             if self.is_loaded:
@@ -57,6 +58,9 @@ class Loader:
                 self.channel.emit("error", str(error) if isinstance(error, UsageError) else self.describe_error(error))
             self.channel.flush()
             os._exit(1)
+
+    def take_defaults(self, parser: Any, options: Any) -> None:
+        self.defaults = Defaults(parser, options, self.request["given"])
 
     def filter_log(self, record: logging.LogRecord) -> bool:
         self.lacks_classes |= "No User class found" in record.getMessage()
@@ -71,7 +75,8 @@ class Loader:
         return "".join(traceback.format_list(stack) + traceback.format_exception_only(type(error), error)).rstrip()
 
     def take_over(self, fire_init: Callable[..., None], environment: Any, **arguments: Any) -> NoReturn:
-        self.channel.emit("outline", self.describe(environment, is_initialized=False))
+        defaults = self.defaults.describe(environment)
+        self.channel.emit("outline", {**self.describe(environment, is_initialized=False), **defaults})
         self.is_loaded = True
         # The parent sends nothing before `init`, and closes the socket if it wants only the outline.
         _, settings = parse_command(next(self.channel.receive())[1])
@@ -83,16 +88,16 @@ class Loader:
 
         def init() -> None:
             controller.configure(settings)
-            given = load_of(environment)
+            changes = InitChanges(environment)
             fire_init(environment=environment, **arguments)
             if log.unhandled_greenlet_exception:
                 self.channel.emit("error", controller.init_error or "a greenlet of the locustfile has failed")
                 raise SystemExit(1)
             controller.settings.keep_changes_of_init()
-            for text in controller.routes.warnings():
+            for text in (*controller.routes.warnings(), *changes.find_warnings()):
                 controller.warn(text)
-            changes = {name: value for name, value in load_of(environment).items() if value != given[name]}
-            self.channel.emit("outline", {**self.describe(environment, is_initialized=True), "init_changes": changes})
+            described = self.describe(environment, is_initialized=True)
+            self.channel.emit("outline", {**described, "init_changes": changes.find_followed()})
 
         controller.serve(init)
 
@@ -111,19 +116,3 @@ class Loader:
             "shapes": [shapes.evaluate(shape, options, self.request, lacks_init) for shape in wanted],
             "local_modules": local_modules(files),
         }
-
-
-def load_of(environment: Any) -> dict[str, Any]:
-    """What Locust reads after `init` to start a run, and Akrida to plan it."""
-    options = environment.parsed_options
-    chosen = [name for name, one in available_classes(environment).items() if one in environment.user_classes]
-    return {
-        "users": options.num_users and int(options.num_users),
-        "spawn_rate_per_s": options.spawn_rate,
-        "run_time_s": options.run_time or 0,
-        "stop_timeout_s": environment.stop_timeout or 0,
-        "host": environment.host,
-        "classes": chosen,
-        "tags": list(environment.tags or options.tags or ()),
-        "exclude_tags": list(environment.exclude_tags or options.exclude_tags or ()),
-    }

@@ -51,7 +51,13 @@ pub struct Outline {
     pub run_params: Option<Value>,
     /// What listeners of `init` have changed.
     #[serde(default, skip_serializing)]
-    pub init_changes: InitChanges,
+    pub init_changes: OptionChanges,
+    /// The defaults that it gives Locust's options, as far as the user has not set those. Empty after `init`.
+    #[serde(default, skip_serializing)]
+    pub defaults: OptionChanges,
+    /// Further such options, whose defaults have no effect.
+    #[serde(default, skip_serializing)]
+    pub ignored_defaults: Vec<String>,
     /// The settings of Locust's reports that it changes. In outlines of 0.1.0 also what it uses of Locust's master.
     #[serde(default)]
     pub used_of_masters: Vec<String>,
@@ -83,10 +89,10 @@ pub struct DataFile {
     pub path: PathBuf,
 }
 
-/// The parameters of a run that listeners of `init` have changed; the others are `None`.
+/// The options of a run that a locustfile has changed; the others are `None`.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
-pub struct InitChanges {
+pub struct OptionChanges {
     /// The number of users.
     pub users: Option<u64>,
     pub spawn_rate_per_s: Option<f64>,
@@ -101,6 +107,11 @@ pub struct InitChanges {
     pub tags: Option<Vec<String>>,
     /// The tags of tasks that do not.
     pub exclude_tags: Option<Vec<String>>,
+    pub html_file: Option<PathBuf>,
+    pub json_file: Option<PathBuf>,
+    pub csv_prefix: Option<PathBuf>,
+    pub reset_stats: Option<bool>,
+    pub equal_weights: Option<bool>,
 }
 
 /// A user class.
@@ -142,6 +153,8 @@ pub struct OutlineRequest {
     pub arguments: Option<Vec<String>>,
     /// Further options, each with its words, that count only if the locustfile or a plugin defines their name.
     pub contested: Vec<Vec<String>>,
+    /// Locust's names of the options that the user has set, and whose defaults do not count.
+    pub given: Vec<&'static str>,
     /// The run's options, under Locust's names: load shapes may read them, and tags select the tasks.
     pub options: BTreeMap<String, Value>,
     /// So much of a load shape without a run time is evaluated, in seconds.

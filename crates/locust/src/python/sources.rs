@@ -56,6 +56,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "main",
         "master",
         "messages",
+        "option_changes",
         "outline",
         "patching",
         "recorder",

@@ -1,0 +1,63 @@
+//! Follows what a locustfile changes of Locust's own options: by the parser's defaults, or in a listener of `init`.
+
+use std::time::Duration;
+
+use akrida_kind::options::{RunOptions, SPAN_MAX};
+use akrida_locust::python::outline::{OptionChanges, Outline};
+use akrida_model::limits::USERS_MAX;
+
+/// Locust's names of the options that the user has set, of those that have an effect as defaults.
+pub(super) fn list_given(options: &RunOptions) -> Vec<&'static str> {
+    let RunOptions { params, outputs, load_flags, .. } = options;
+    let given = [
+        ("num_users", load_flags.contains(&"--users")),
+        ("spawn_rate", load_flags.contains(&"--spawn-rate")),
+        ("run_time", params.run_time.is_some()),
+        ("stop_timeout", !params.stop_timeout.is_zero()),
+        ("host", options.host.is_some()),
+        ("tags", !options.tags.is_empty()),
+        ("exclude_tags", !options.exclude_tags.is_empty()),
+        ("html_file", outputs.html.is_some()),
+        ("json_file", outputs.json_file.is_some()),
+        ("csv_prefix", outputs.csv_prefix.is_some()),
+    ];
+    given.into_iter().filter_map(|(name, is_given)| is_given.then_some(name)).collect()
+}
+
+/// A default counts as given: `init` sees it, as in Locust.
+pub(super) fn apply_defaults(Outline { defaults, ignored_defaults, .. }: &Outline, options: &mut RunOptions) {
+    apply(defaults, options);
+    options.load_flags.extend(defaults.users.map(|_| "--users"));
+    options.load_flags.extend(defaults.spawn_rate_per_s.map(|_| "--spawn-rate"));
+    for option in ignored_defaults {
+        tracing::warn!("the default that the locustfile gives {option} has no effect: give the option instead");
+    }
+}
+
+pub(super) fn apply(changes: &OptionChanges, options: &mut RunOptions) {
+    let changes = changes.clone();
+    let span = |seconds: f64| Duration::try_from_secs_f64(seconds).unwrap_or_default().min(SPAN_MAX);
+    let (params, outputs) = (&mut options.params, &mut options.outputs);
+    params.users = changes.users.map_or(params.users, |users| users.clamp(1, USERS_MAX));
+    params.spawn_rate_per_s = changes.spawn_rate_per_s.unwrap_or(params.spawn_rate_per_s);
+    params.run_time =
+        changes.run_time_s.map_or(params.run_time, |seconds| Some(span(seconds)).filter(|time| !time.is_zero()));
+    params.stop_timeout = changes.stop_timeout_s.map_or(params.stop_timeout, span);
+    params.reset_stats |= changes.reset_stats.unwrap_or(false);
+    options.equal_weights |= changes.equal_weights.unwrap_or(false);
+    options.host = changes.host.or(options.host.take());
+    for (changed, path) in [
+        (changes.html_file, &mut outputs.html),
+        (changes.json_file, &mut outputs.json_file),
+        (changes.csv_prefix, &mut outputs.csv_prefix),
+    ] {
+        *path = changed.or(path.take());
+    }
+    for (changed, names) in [
+        (changes.classes, &mut options.user_classes),
+        (changes.tags, &mut options.tags),
+        (changes.exclude_tags, &mut options.exclude_tags),
+    ] {
+        *names = changed.unwrap_or(std::mem::take(names));
+    }
+}
