@@ -111,6 +111,7 @@ class Worker:
         wrap(runner, "start_worker", self.start_unless_stopping)
         self.stock_quit = runner.quit
         wrap(runner, "quit", self.quit)
+        wrap(gevent.get_hub(), "handle_system_error", self.handle_system_error)
         fire(environment=environment, **arguments)
         # Older versions would go on.
         if log.unhandled_greenlet_exception:
@@ -246,6 +247,21 @@ class Worker:
         # A later call may come from a listener that the stop is waiting for.
         if is_first:
             self.stopper.join()
+
+    def handle_system_error(self, handle: Callable[..., None], kind: type, error: Any, *more: Any) -> None:
+        """After `sys.exit` the process would count as dead, and its successor would exit again."""
+        if isinstance(error, SystemExit) and self.is_initialized.is_set():
+            gevent.spawn(self.exit, error)
+        else:
+            handle(kind, error, *more)
+
+    def exit(self, error: SystemExit) -> None:
+        text = f"the locustfile called sys.exit({error.code!r}) on a worker"
+        if error.code:
+            self.notify("exception", {**listeners.exception_message(error), "msg": text})
+        else:
+            self.warn(text)
+        self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
 
 
 def ignore_sigterm(install: Callable[..., Any], number: int, *handler: Any, **keywords: Any) -> Any:
