@@ -15,7 +15,7 @@ import gevent
 from gevent.event import Event
 from locust import log, stats
 
-from . import listeners
+from . import entry_changes, listeners
 from .channel import CONTROL, Channel, parse_command
 from .patching import is_users_frame, wrap
 from .recorder import Recorder
@@ -40,6 +40,8 @@ class Controller(ABC):
         self.channel, self.environment, self.runner = channel, environment, environment.runner
         self.settings = Settings(environment)
         self.recorder = Recorder(environment, self.on_reset)
+        entry_changes.on_last_entry_reset(environment, self.on_last_entry_reset)
+        self.is_mismatch_reported = False
         self.routes = Routes(environment.web_ui)
         self.is_headless = environment.web_ui is None
         self.init_error: str | None = None
@@ -127,7 +129,7 @@ class Controller(ABC):
     def command_begin(self, run: dict[str, Any]) -> None:
         self.settings.apply_to_run(run["settings"])
         self.has_run = True
-        self.target_users, self.started_classes = 0, set()
+        self.target_users, self.started_classes, self.is_mismatch_reported = 0, set(), False
         self.is_open = self.recorder.is_open_model = run["is_open"]
         if self.stopper is not None:
             # The code has quit before the run.
@@ -194,6 +196,7 @@ class Controller(ABC):
     def end_run(self, result: dict[str, Any]) -> None:
         self.begin_stop(None)
         self.stopper.join()
+        self.check_entries()
         self.has_run = self.is_measuring = False
         self.is_started.clear()
         if not self.is_headless:
@@ -205,6 +208,7 @@ class Controller(ABC):
         environment, runner = self.environment, self.runner
         self.stopper = self.stopper or gevent.getcurrent()
         environment.events.quitting.fire(environment=environment, reverse=True)
+        self.check_entries()
         has_errors = bool(runner.errors or runner.exceptions or self.has_unreported_errors)
         on_error = environment.parsed_options.exit_code_on_error
         code = environment.process_exit_code
@@ -221,6 +225,11 @@ class Controller(ABC):
         environment.events.quit.fire(exit_code=code)
         raise UsualExit(code) if is_usual else SystemExit(code)
 
+    def check_entries(self) -> None:
+        if not self.is_mismatch_reported and (text := entry_changes.describe_mismatch(self.environment.stats)):
+            self.is_mismatch_reported = True
+            self.warn(text)
+
     # Calls by the locustfile's code, and by Locust itself.
 
     def on_test_start(self, **_: Any) -> None:
@@ -229,6 +238,11 @@ class Controller(ABC):
     def on_reset(self) -> None:
         if self.is_measuring and not self.is_resetting:
             self.channel.emit("reset", None)
+
+    def on_last_entry_reset(self) -> None:
+        if self.is_measuring:
+            self.recorder.drop_unreported()
+            self.on_reset()
 
     def on_start_call(
         self, start: Callable[..., Any], user_count: int, spawn_rate: float, wait: bool = False, **keywords: Any

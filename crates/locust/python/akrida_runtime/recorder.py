@@ -243,10 +243,7 @@ class Recorder:
                 )
                 original(statistics)
                 if statistics is self.environment.stats:
-                    self.samples.clear()
-                    self.errors.clear()
-                    self.sampler.reset()
-                    tally.clear()
+                    self.drop_unreported()
                     if had_requests:
                         self.on_reset()
 
@@ -259,6 +256,12 @@ class Recorder:
         }
         for name, function in hooks.items():
             setattr(stats.RequestStats, name, function)
+
+    def drop_unreported(self) -> None:
+        self.samples.clear()
+        self.errors.clear()
+        self.sampler.reset()
+        tally.clear()
 
     def take_report(self) -> dict[str, Any]:
         """Everything since the last call, as a Locust worker reports it, with further keys that masters ignore."""

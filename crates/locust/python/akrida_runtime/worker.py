@@ -17,7 +17,7 @@ from gevent.event import Event
 from locust import argument_parser, env, log, main, runners
 from locust.rpc import Message, zmqrpc
 
-from . import listeners, messages
+from . import entry_changes, listeners, messages
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
 from .client import real_sockets
@@ -236,6 +236,8 @@ class Worker:
             gevent.sleep(0)
             self.runner.stop()
             self.runner._send_stats()
+            if text := entry_changes.describe_mismatch(self.runner.stats):
+                self.warn(text)
         finally:
             self.stock_quit()
 

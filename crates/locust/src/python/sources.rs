@@ -48,6 +48,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "debug",
         "debug_exchanges",
         "deferred_stats",
+        "entry_changes",
         "listeners",
         "loading",
         "local",
