@@ -21,7 +21,8 @@ use serde_json::Value;
 use crate::hosting::LoadedFile;
 use crate::kind::{LocustfileKind, find_features};
 use crate::{
-    advice, bundle, client, data, loading, option_changes, project, questions, select_classes, selection_of, settings, with_feeders,
+    advice, bundle, client, data, loading, option_changes, project, questions, select_classes, selection_of, settings,
+    with_feeders,
 };
 
 /// Caches Python's results, so that the file's code runs once.

@@ -100,9 +100,39 @@ async fn run_scenario(
     group.order(OperatorCommand::Start(run, Box::new(spec))).await??;
     hosting::attach(host, &group, run, None).await?;
     let Some(view) = follow(&group, Signals::listen()?, &mut outputs, display).await? else { return Ok(None) };
-    let said = hosting::judge(host, &view).await;
     // No other client knows of the run, so only this process can have stopped it.
+    write_for_listeners(host, &view, scenario, true, &mut outputs, options);
+    let said = hosting::judge(host, &view).await;
     conclude(&view, scenario, said, true, &mut outputs, options).map(Some)
+}
+
+/// Writes the reports that Locust has when `quitting` fires. [`conclude`] writes them again, with the file's exit code
+/// in their verdict, and reports any error.
+pub fn write_for_listeners(
+    host: Option<&dyn Host>,
+    view: &RunView,
+    scenario: &Scenario,
+    is_stopped_from_here: bool,
+    outputs: &mut Outputs,
+    options: &RunOptions,
+) {
+    if host.is_some() {
+        let view = add_verdict(view, scenario, None, is_stopped_from_here, options);
+        outputs.update(&view);
+        let _ = outputs::write_html(&view, scenario, options);
+    }
+}
+
+fn add_verdict(
+    view: &RunView,
+    scenario: &Scenario,
+    said: Option<u8>,
+    is_stopped_from_here: bool,
+    options: &RunOptions,
+) -> RunView {
+    let mut gate = run_spec::gate(scenario, &options.params);
+    gate.may_be_stopped |= is_stopped_from_here;
+    RunView { verdict: outcome::complete_verdict(view, &gate, said), ..view.clone() }
 }
 
 /// Prints, writes and evaluates the result. `said` is the exit code that a locustfile's code set for the run.
@@ -115,9 +145,7 @@ pub fn conclude(
     outputs: &mut Outputs,
     options: &RunOptions,
 ) -> anyhow::Result<Exit> {
-    let mut gate = run_spec::gate(scenario, &options.params);
-    gate.may_be_stopped |= is_stopped_from_here;
-    let view = &RunView { verdict: outcome::complete_verdict(view, &gate, said), ..view.clone() };
+    let view = &add_verdict(view, scenario, said, is_stopped_from_here, options);
     if options.params.seed.is_some() && view.seed.is_none() {
         tracing::warn!("--seed had no effect: it needs masters of version 0.3.0 or later");
     }

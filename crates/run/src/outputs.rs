@@ -78,8 +78,6 @@ impl Outputs {
             print_to_stderr(&format!("akrida: {error:#}\n"));
         }
         let wanted = &options.outputs;
-        let ratios = ratios(view, scenario).map(|ratios| ratios.to_json());
-        let html = wanted.html.as_deref().map(|name| report_name(name, &view.run));
         let written = [
             if wanted.json_stdout { print_all(json::to_text(view)) } else { Ok(()) },
             self.csv.as_mut().map_or(Ok(()), |csv| Ok(csv.write(view)?)),
@@ -87,7 +85,7 @@ impl Outputs {
             write(wanted.junit.as_deref(), || Ok(junit::to_text(view))),
             write(wanted.markdown.as_deref(), || Ok(markdown::of_run(view))),
             write(wanted.json_file.as_deref(), || Ok(json::to_text(view))),
-            write(html.as_deref(), || Ok(html::report(view, ratios.as_ref(), Theme::default())?)),
+            write_html(view, scenario, options),
         ];
         let failed = written.into_iter().filter_map(|written| Some(format!("{:#}", written.err()?)));
         let failed = failed.collect::<Vec<_>>().join("\n");
@@ -109,6 +107,12 @@ impl std::fmt::Debug for Outputs {
 pub fn write(file: Option<&Path>, content: impl FnOnce() -> anyhow::Result<String>) -> anyhow::Result<()> {
     let Some(file) = file else { return Ok(()) };
     Ok(replace(file, content()?.as_bytes())?)
+}
+
+pub(crate) fn write_html(view: &RunView, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
+    let file = options.outputs.html.as_deref().map(|name| report_name(name, &view.run));
+    let ratios = ratios(view, scenario).map(|ratios| ratios.to_json());
+    write(file.as_deref(), || Ok(html::report(view, ratios.as_ref(), Theme::default())?))
 }
 
 /// Placeholders for the run's values in the file name of its report.

@@ -22,7 +22,7 @@ use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::live::LogLines;
 use akrida_results::view::RunView;
 use akrida_run::follow::follow as follow_to_the_end;
-use akrida_run::local_run::{conclude, display, has_live_view};
+use akrida_run::local_run::{conclude, display, has_live_view, write_for_listeners};
 use akrida_run::outputs::Outputs;
 use akrida_run::{awaited_workers, hangup, hosting, kinds, run_spec};
 use akrida_scenario::model::Scenario;
@@ -180,8 +180,9 @@ pub(super) async fn run_scenario(
     hangup::listen_in_run(&display)?;
     match follow_to_the_end(&followed, signals, &mut outputs, display).await {
         Ok(Some(view)) => {
-            let said = hosting::judge(host, &view).await;
             let is_stopped_from_here = followed.is_stopped_from_here();
+            write_for_listeners(host, &view, scenario, is_stopped_from_here, &mut outputs, options);
+            let said = hosting::judge(host, &view).await;
             let exit = conclude(&view, scenario, said, is_stopped_from_here, &mut outputs, options)?;
             Ok(RunEnd { exit, view: Some(view), is_stopped_from_here })
         }

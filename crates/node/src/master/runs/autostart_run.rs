@@ -19,7 +19,7 @@ use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
 use akrida_results::view::RunView;
 use akrida_run::follow::{Display, follow};
-use akrida_run::local_run::{conclude, display};
+use akrida_run::local_run::{conclude, display, write_for_listeners};
 use akrida_run::outputs::Outputs;
 use akrida_run::own_file::OwnFile;
 use akrida_run::run_group::RunGroup;
@@ -232,6 +232,7 @@ impl RunMode {
                 if options.mode == StartMode::Headless {
                     ordered_shutdown::dismiss(control).await;
                 }
+                write_for_listeners(host, &view, &own.scenario, is_stopped_from_here, &mut own.outputs, options);
                 let said = match host {
                     Some(host) if outlives_run => host.finish(Ending::Stay).await,
                     _ => hosting::judge(host, &view).await,

@@ -14,7 +14,7 @@ use akrida_os::shutdown::Signals;
 use akrida_results::view::RunView;
 use akrida_run::follow::{Display, follow};
 use akrida_run::kinds;
-use akrida_run::local_run::conclude;
+use akrida_run::local_run::{conclude, write_for_listeners};
 use akrida_run::outputs::Outputs;
 use akrida_scenario::model::Scenario;
 use akrida_web::MasterControl;
@@ -70,6 +70,9 @@ impl BrowserRuns {
         }
         if options.outputs.html.is_some() {
             self.take_over(bundle.as_deref(), control);
+        }
+        if let Some(view) = &last {
+            write_for_listeners(host, view, &self.scenario, true, &mut self.outputs, options);
         }
         let said = master_side::quit(host, control).await;
         match last {
