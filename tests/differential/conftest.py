@@ -6,10 +6,13 @@ import os
 import shutil
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 
+import psutil
 import pytest
 from execution import HERE, LOCUSTFILES, Execution
+from projects import Project
 
 ORACLE_CACHE = HERE.parents[1] / "target/differential"
 
@@ -93,3 +96,14 @@ def runs(request):
     runs.pool.shutdown(cancel_futures=True)
     if not request.session.testsfailed:
         shutil.rmtree(runs.directory)
+
+
+@pytest.fixture
+def project(tmp_path):
+    made = Project(tmp_path)
+    yield made
+    for process in made.processes:
+        with suppress(psutil.NoSuchProcess):
+            for one in [process, *process.children(recursive=True)]:
+                one.kill()
+        process.wait()

@@ -3,105 +3,20 @@
 import json
 import os
 import socket
-import subprocess
-import time
 from contextlib import suppress
-from pathlib import Path
 from urllib.request import urlopen
 
-import psutil
 import pytest
-from execution import VIRTUAL_ENVIRONMENTS, free_port, is_listening
+from execution import free_port, is_listening
+from projects import LOCUSTFILE, STOCK, WAIT_S, until
 
 pytestmark = pytest.mark.skipif(os.environ.get("AKRIDA") == "locust", reason="they choose the program themselves")
-STOCK = pytest.param("stock", marks=pytest.mark.extended)
-WAIT_S = 90
-LOCUSTFILE = """
-from locust import *
-
-def note(*words):
-    with open("notes", "a") as file:
-        file.write(" ".join(map(str, words)) + "\\n")
-
-@events.init_command_line_parser.add_listener
-def add_options(parser):
-    parser.add_argument("--region", default="north")
-    parser.add_argument("--tag")
-    parser.add_argument("--stop-word")
-
-@events.init.add_listener
-def note_host(environment, **_):
-    note("init", type(environment.runner).__name__, environment.host)
-
-class Visitor(User):
-    wait_time = constant_pacing(1)
-
-    def on_start(self):
-        note("user", self.environment.parsed_options.region, self.environment.parsed_options.tag)
-        note("index", self.environment.runner.worker_index)
-
-    @task
-    def visit(self):
-        note("task")
-"""
 SHAPE = """
 class Steps(LoadTestShape):
     def tick(self):
         seconds = self.get_run_time()
         return None if seconds > 6 else (1 + (seconds > 3), 10)
 """
-
-
-class Project:
-    """The programs are `stock`, `akrida`, and `locust`, which is Akrida under that name."""
-
-    def __init__(self, directory):
-        self.directory, self.processes = directory, []
-        akrida = Path(os.environ["AKRIDA"]).resolve()
-        (directory / "locust").symlink_to(akrida)
-        self.programs = {"stock": VIRTUAL_ENVIRONMENTS["newest"] / "bin/locust", "akrida": akrida, "locust": "./locust"}
-        (directory / "locustfile.py").write_text(LOCUSTFILE)
-        (directory / "notes").touch()
-
-    def start(self, program, line):
-        variables = {
-            "PATH": os.environ["PATH"],
-            "VIRTUAL_ENV": str(VIRTUAL_ENVIRONMENTS["newest"]),
-            "AKRIDA_DATA_DIR": "data",
-        }
-        command = [self.programs[program], *line.split()]
-        self.processes.append(psutil.Popen(command, cwd=self.directory, env=variables, stdin=subprocess.DEVNULL))
-        return self.processes[-1]
-
-    def start_master(self, program, line):
-        """Returns it, and the options of a worker."""
-        port = free_port()
-        addresses = f"--master-bind-host 127.0.0.1 --master-bind-port {port} --web-host 127.0.0.1"
-        master = self.start(program, f"--master --headless {addresses} {line}")
-        until(lambda: is_listening(port))
-        return master, f"--worker --master-port {port}"
-
-    def notes(self, kind):
-        lines = [line.partition(" ") for line in (self.directory / "notes").read_text().splitlines()]
-        return [rest for first, _, rest in lines if first == kind]
-
-
-def until(condition):
-    deadline = time.monotonic() + WAIT_S
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
-
-
-@pytest.fixture
-def project(tmp_path):
-    made = Project(tmp_path)
-    yield made
-    for process in made.processes:
-        with suppress(psutil.NoSuchProcess):
-            for one in [process, *process.children(recursive=True)]:
-                one.kill()
-        process.wait()
 
 
 @pytest.mark.parametrize("program", ["akrida", STOCK])

@@ -111,7 +111,9 @@ class CommandLine:
         wrap(argument_parser.LocustArgumentParser, "parse_args", self.parse)
         wrap(argument_parser.LocustArgumentParser, "error", self.refuse)
 
-    def parse_known(self, original: Callable[..., Any], parser: Any, args: Any = None, *more: Any, **keywords: Any) -> Any:
+    def parse_known(
+        self, original: Callable[..., Any], parser: Any, args: Any = None, *more: Any, **keywords: Any
+    ) -> Any:
         # An option that comes with a run must not pass as an abbreviation of one of Locust's.
         parser.allow_abbrev = False
         keywords["env_vars"] = {name: value for name, value in os.environ.items() if name not in LOAD_VARIABLES}
