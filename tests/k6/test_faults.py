@@ -1,5 +1,6 @@
 """Lost processes, unfit workers, and what k6 alone would not report."""
 
+import json
 import os
 import signal
 import subprocess
@@ -244,3 +245,25 @@ def test_a_schedule_needs_no_run_time(cluster):
     cluster.command("schedules", "add", "often", "--scenario", "nightly", "--cron", "*/5 * * * * *")
     run = wait_for("a run", lambda: cluster.events("run.ended"))[0]["run"]["id"]
     assert cluster.ended(run)["totals"]["requests"] == 3
+
+
+def test_few_preallocated_vus_drop_no_iteration_on_three_workers(shared):
+    steady = {"executor": "constant-arrival-rate", "rate": 3, "duration": "3900ms", "preAllocatedVUs": 1, "maxVUs": 30}
+    file = shared.script("export default () => { get('/load'); }", scenarios={"steady": steady})
+    assert [shared.run(way, file).counts for way in ("k6", "cluster")] == [{"/load": 12}] * 2
+
+
+def test_the_options_of_a_script_apply_to_the_requests_of_its_summary(shared):
+    options = {"hosts": {"localhost:1": shared.target.url.removeprefix("http://")}, "vus": 2, "iterations": 2}
+    text = f"""import http from 'k6/http'; export const options = {json.dumps(options)}; export default () => {{}}
+    export function handleSummary() {{ http.get('http://localhost:1/results'); return {{}}; }}"""
+    file = shared.write("posts.js", text)
+    assert [shared.run(way, file).counts for way in ("k6", "local")] == [{"/results": 1}] * 2
+
+
+def test_variables_without_effect_are_named(shared, monkeypatch):
+    for name in ("SHOP_URL", "K6_NO_THRESHOLDS"):
+        monkeypatch.setitem(shared.environment, name, "true")
+    file = shared.script("const { SHOP_URL } = __ENV; export default () => { get('/load'); }")
+    assert "K6_NO_THRESHOLDS has no effect" in shared.run("local", file).stderr
+    assert "--env SHOP_URL sends" in shared.run("cluster", file).stderr

@@ -112,6 +112,10 @@ impl Test for ScriptFile {
         Ok(features())
     }
 
+    fn advise(&self, options: &RunOptions, _: &Scenario) -> anyhow::Result<Vec<String>> {
+        Ok(self.open(options)?.find_ignored_variables())
+    }
+
     fn create_runner(
         &self,
         options: &RunOptions,

@@ -1,6 +1,7 @@
 //! k6 scripts as a kind of test. Each worker drives the user's own `k6` through one execution segment.
 
 mod archive;
+mod caveats;
 mod collector;
 mod control;
 mod hooks;

@@ -15,7 +15,7 @@ use crate::log::{LogLine, explain_exit};
 pub(crate) const LOAD_VARIABLES: [&str; 5] = ["K6_VUS", "K6_DURATION", "K6_ITERATIONS", "K6_STAGES", "K6_SYSTEM_TAGS"];
 
 /// With these, each process would report its part as the whole.
-const OUTPUT_VARIABLES: [&str; 5] =
+pub(crate) const OUTPUT_VARIABLES: [&str; 5] =
     ["K6_OUT", "K6_WEB_DASHBOARD", "K6_SUMMARY_EXPORT", "K6_SUMMARY_MODE", "K6_NO_SUMMARY"];
 
 /// Unless the user sets these, k6 does not download another k6 for an extension.

@@ -63,6 +63,12 @@ impl Runner {
         options["executionSegment"] = format!("{first}/{total}:{}/{total}", first + 1).into();
         options["executionSegmentSequence"] =
             Vec::from_iter((0..=total).map(|at| format!("{at}/{total}"))).join(",").into();
+        // A segment without a preallocated VU would drop iterations until it has initialised one.
+        for scenario in options["scenarios"].as_object_mut().into_iter().flat_map(|all| all.values_mut()) {
+            if let (Some(ready), Some(most)) = (scenario["preAllocatedVUs"].as_u64(), scenario["maxVUs"].as_u64()) {
+                scenario["preAllocatedVUs"] = ready.max(most.min(total as u64)).into();
+            }
+        }
         // These tags identify failed requests and the VUs whose iterations were interrupted.
         if let Some(tags) = options["systemTags"].as_array_mut() {
             tags.extend(["expected_response", "vu"].map(Into::into));

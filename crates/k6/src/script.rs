@@ -17,6 +17,7 @@ use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 
 use crate::archive::Archive;
+use crate::caveats;
 use crate::limits::ARCHIVE_BYTES_MAX;
 use crate::log::INVALID_CONFIGURATION;
 use crate::outline::{Outline, strip_tags};
@@ -104,35 +105,18 @@ impl Script {
 
     /// What makes the script behave differently on several workers.
     pub(crate) fn find_segment_caveats(&self) -> Vec<String> {
-        let mut caveats = Vec::new();
-        if self.archive.sources().any(|text| text.contains("__VU")) {
-            caveats.push(
-                "__VU starts at 1 on each worker; exec.vu.idInTest of k6/execution is unique in the run".to_owned(),
-            );
-        }
-        if self.archive.metadata["options"]["rps"].as_u64() > Some(0) {
-            caveats.push("the option rps limits each worker, not the run".to_owned());
-        }
-        caveats
+        caveats::find_of_segments(&Vec::from_iter(self.archive.sources()), &self.archive.metadata["options"])
     }
 
-    /// Those, and the variables that workers do not get.
+    pub(crate) fn find_ignored_variables(&self) -> Vec<String> {
+        caveats::find_ignored(&self.variables, |name| env::var_os(name).is_some())
+    }
+
+    /// Both of those, and the variables that workers do not get.
     pub(crate) fn find_cluster_caveats(&self) -> Vec<String> {
-        let mut caveats = self.find_segment_caveats();
-        let uses = self.archive.sources().flat_map(|text| text.split("__ENV").skip(1));
-        let names: BTreeSet<_> = uses
-            .filter_map(|rest| {
-                rest.trim_start_matches(['.', '[', '"', '\''])
-                    .split(|next: char| !next.is_ascii_alphanumeric() && next != '_')
-                    .next()
-            })
-            .collect();
-        let unsent =
-            names.into_iter().filter(|name| !self.variables.contains_key(*name) && env::var_os(name).is_some());
-        caveats.extend(unsent.map(|name| {
-            format!("workers take __ENV.{name} from their own environment; --env {name} sends the value from here")
-        }));
-        caveats
+        let is_unsent = |name: &str| !self.variables.contains_key(name) && env::var_os(name).is_some();
+        let unsent = caveats::find_unsent(&Vec::from_iter(self.archive.sources()), is_unsent);
+        [self.find_segment_caveats(), self.find_ignored_variables(), unsent].concat()
     }
 
     /// The archive's metadata, with the variables.

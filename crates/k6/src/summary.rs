@@ -33,9 +33,14 @@ pub(crate) fn handle(script: &Script, view: &RunView, options: &RunOptions) -> a
         )
     });
     let mut metadata = script.metadata();
-    (metadata["options"], metadata["filename"]) = (json!({}), archive.metadata["filename"].take());
+    metadata["filename"] = archive.metadata["filename"].take();
+    // The others, such as `hosts` and `tlsAuth`, apply to the requests of `handleSummary`.
+    for option in ["scenarios", "stages", "vus", "duration", "iterations", "minIterationDuration", "thresholds"] {
+        metadata["options"][option] = Value::Null;
+    }
     let mut command = script.program.command_on("run", &archive, &metadata)?;
     command.args(["--vus=1", "--iterations=1", "--paused=false", "--address="]);
+    command.args(options.network.tls.insecure.then_some("--insecure-skip-tls-verify"));
     command.stdout(if options.outputs.json_stdout { io::stderr().into() } else { Stdio::inherit() });
     let (masker, (_, log)) = (script.create_masker(), complete(&mut command)?);
     log.iter().for_each(|line| print_to_stderr(&(masker.mask_values(&line.to_text()) + "\n")));

@@ -1,0 +1,113 @@
+//! What a script asks for and cannot have when it is divided, or sent to other machines.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use crate::program::{LOAD_VARIABLES, OUTPUT_VARIABLES};
+
+/// What makes a script with these modules and options behave differently on several workers.
+pub(crate) fn find_of_segments(sources: &[&str], options: &Value) -> Vec<String> {
+    let uses = |name| sources.iter().any(|text| text.contains(name));
+    let scenarios = Vec::from_iter(options["scenarios"].as_object().into_iter().flat_map(|all| all.values()));
+    // Each worker takes every nth number, so one that is faster than the others leaves gaps.
+    let is_paced_by_workers =
+        |one: &&Value| matches!(one["executor"].as_str(), Some("constant-vus" | "ramping-vus" | "per-vu-iterations"));
+    let runs_for_a_time = scenarios.is_empty() && options["iterations"].is_null();
+    let caveats = [
+        (uses("__VU"), "__VU starts at 1 on each worker; exec.vu.idInTest of k6/execution is unique in the run"),
+        (
+            uses("idInTest") && scenarios.len() > 1,
+            "with several scenarios and workers, exec.vu.idInTest is unique but can exceed the number of VUs",
+        ),
+        (
+            uses("iterationInTest") && (runs_for_a_time || scenarios.iter().any(is_paced_by_workers)),
+            "on several workers, exec.scenario.iterationInTest is unique but can have gaps; shared-iterations has none",
+        ),
+        (options["rps"].as_u64() > Some(0), "the option rps limits each worker, not the run"),
+    ];
+    caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned()).collect()
+}
+
+/// The variables that a script may read, and that workers do not get. `is_unsent` tells whether one is set only here.
+pub(crate) fn find_unsent(sources: &[&str], is_unsent: impl Fn(&str) -> bool) -> Vec<String> {
+    let (mut names, mut is_destructured, mut is_computed) = (BTreeSet::new(), false, false);
+    for text in sources {
+        for (at, word) in text.match_indices("__ENV") {
+            let pattern = text[..at].trim_end().strip_suffix('=').map(str::trim_end);
+            match read_property(&text[at + word.len()..]) {
+                Some(name) => _ = names.insert(name),
+                None if pattern.is_some_and(|pattern| pattern.ends_with('}')) => is_destructured = true,
+                None => is_computed = true,
+            }
+        }
+    }
+    if is_destructured || is_computed {
+        // Shells set `_`, which is a common name in scripts too.
+        names.extend(sources.iter().flat_map(|text| text.split(ends_name)).filter(|word| word.len() > 1));
+    }
+    let named = names.into_iter().filter(|name| is_unsent(name)).map(|name| {
+        format!("workers take __ENV.{name} from their own environment; --env {name} sends the value from here")
+    });
+    let computed = "the script computes names in __ENV; of the variables here, workers get only those that --env names";
+    named.chain(is_computed.then(|| computed.to_owned())).collect()
+}
+
+/// The variables of k6 that have no effect: those that `is_set` in the environment, and those that are `sent`.
+pub(crate) fn find_ignored(sent: &BTreeMap<String, String>, is_set: impl Fn(&str) -> bool) -> Vec<String> {
+    let ignored = OUTPUT_VARIABLES.into_iter().chain(["K6_NO_THRESHOLDS"]).filter(|name| is_set(name));
+    let options = sent.keys().filter(|name| name.starts_with("K6_") && !LOAD_VARIABLES.contains(&name.as_str()));
+    let options = options.map(|name| format!("--env {name} sets only __ENV.{name}, and no option of k6"));
+    ignored.map(|name| format!("{name} has no effect under Akrida")).chain(options).collect()
+}
+
+/// The name in `.NAME`, `?.NAME` or `['NAME']` at the start of a text.
+fn read_property(text: &str) -> Option<&str> {
+    let text = text.trim_start().trim_start_matches('?');
+    let quoted = text.trim_start_matches('.').strip_prefix('[').map(str::trim_start);
+    let Some(quoted) = quoted else { return text.strip_prefix('.')?.split(ends_name).next() };
+    let (name, rest) = quoted.strip_prefix(['"', '\'', '`'])?.split_once(ends_name)?;
+    rest.trim_start().starts_with(']').then_some(name)
+}
+
+fn ends_name(next: char) -> bool {
+    !next.is_ascii_alphanumeric() && next != '_'
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// Whether `SHOP_URL` is named, and whether there is a warning of computed names.
+    fn warns(script: &str) -> (bool, bool) {
+        let found = find_unsent(&[script], |name| ["SHOP_URL", "_"].contains(&name));
+        assert!(!found.iter().any(|text| text.contains("__ENV._ ")), "{found:?}");
+        ["--env SHOP_URL", "computes"].map(|words| found.iter().any(|text| text.contains(words))).into()
+    }
+
+    #[test]
+    fn every_way_to_read_a_variable_is_warned_of() {
+        for script in ["__ENV.SHOP_URL", "__ENV?.SHOP_URL;", "__ENV[ 'SHOP_URL' ]", "const { SHOP_URL = _ } = __ENV;"] {
+            assert_eq!(warns(script), (true, false), "{script}");
+        }
+        for script in ["const env = __ENV; env.SHOP_URL", "const read = (name) => __ENV[name]; read('SHOP_URL')"] {
+            assert_eq!(warns(script), (true, true), "{script}");
+        }
+        for script in ["__ENV['SHOP' + kind]", "__ENV[`${shop}_URL`]", "Object.entries(__ENV)"] {
+            assert_eq!(warns(script), (false, true), "{script}");
+        }
+        assert_eq!(warns("const SHOP_URL = __ENV.OTHER"), (false, false));
+    }
+
+    #[test]
+    fn numbers_are_warned_of_only_where_they_can_have_gaps() {
+        let count = |script, options| find_of_segments(&[script], &options).len();
+        let shared = json!({"executor": "shared-iterations"});
+        assert_eq!(count("exec.vu.idInTest", json!({"scenarios": {"a": shared}})), 0);
+        assert_eq!(count("exec.vu.idInTest", json!({"scenarios": {"a": shared, "b": shared}})), 1);
+        assert_eq!(count("scenario.iterationInTest", json!({"iterations": 9})), 0);
+        assert_eq!(count("scenario.iterationInTest", json!({"duration": "9s"})), 1);
+    }
+}
