@@ -143,6 +143,7 @@ codes! {
     NamesSucceeded "names_succeeded" Names Never,
     TimeAttributed "time_attributed" Time Never,
     CriteriaEvaluated "criteria_evaluated" Criteria Never,
+    ResetLate "reset_late" Requests Whole,
 }
 
 impl Code {

@@ -8,13 +8,23 @@ use serde::{Deserialize, Serialize};
 use crate::limits;
 use crate::run::Run;
 
-/// A warning. It does not change the verdict.
+/// A warning. Only that of a late reset changes the verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Warning {
     /// The worker that it comes from; `None` for the master side.
     pub worker: Option<WorkerId>,
     /// One line.
     pub text: Arc<str>,
+}
+
+/// How the warning of a late reset begins. Stored runs have it, and their verdicts depend on it.
+pub const LATE_RESET: &str = "the locustfile's reset of the statistics took effect";
+
+impl Warning {
+    #[must_use]
+    pub fn is_of_late_reset(&self) -> bool {
+        self.worker.is_none() && self.text.starts_with(LATE_RESET)
+    }
 }
 
 impl Run {

@@ -10,6 +10,7 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::master_side::HostAction;
 use akrida_state::run::RunPhase;
+use akrida_state::warning::LATE_RESET;
 use akrida_wire::master_side::{HostStatus, HostedWorker, ToHost};
 
 use super::protocol::{Command, Settings, StopCause, Worker};
@@ -147,10 +148,8 @@ impl HostedRun {
                 steps.push(Step::ResetApplied(self.forwarded.segment));
                 let delay = self.reset_asked_at.take().map(|asked_at| now.saturating_sub(asked_at));
                 if let Some(delay_s) = delay.filter(|delay| *delay > RESET_DELAY_MAX).map(|delay| delay.as_secs_f64()) {
-                    let text = format!(
-                        "the locustfile's reset of the statistics took effect {delay_s:.1} s late: requests and \
-                         failures of that time are not counted"
-                    );
+                    let text =
+                        format!("{LATE_RESET} {delay_s:.1} s late: requests and failures of that time are not counted");
                     self.session.act(HostAction::Warn(text.into()));
                 }
             }

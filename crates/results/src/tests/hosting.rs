@@ -219,6 +219,17 @@ fn only_edits_of_operators_are_counted() {
 }
 
 #[test]
+fn a_late_reset_is_a_gap() {
+    let mut log = Log::claimed(hosted_spec());
+    let text = format!("{} 4.6 s late", warning::LATE_RESET);
+    log.act(1, 1, 0, HostAction::Warn(text.as_str().into())).expect("is next");
+    let checks = RunView::from_run(log.run()).verdict.checks;
+    let found: Vec<_> =
+        checks.iter().filter(|one| one.message == text).map(|one| (one.code.as_str(), one.status)).collect();
+    assert_eq!(found, [("reset_late", crate::check::Status::Gap)]);
+}
+
+#[test]
 fn warnings_are_kept_once_and_within_limits() {
     let mut log = Log::claimed(hosted_spec());
     log.has_twin = false;

@@ -68,7 +68,7 @@ pub(crate) fn check(run: &Run) -> Vec<Check> {
     }
     let is_full = run.warnings().len() >= limits::WARNINGS_MAX;
     let stored = run.spec().storage_warning.iter().map(ToString::to_string);
-    let warnings = stored.chain(run.warnings().iter().map(warning_text));
+    let warnings = stored.chain(run.warnings().iter().filter(|one| !one.is_of_late_reset()).map(warning_text));
     let warnings =
         warnings.chain(is_full.then(|| format!("only the first {} warnings are kept", limits::WARNINGS_MAX)));
     checks.extend(warnings.map(|text| Check::new(Code::RunWarning, Status::Note, text)));
