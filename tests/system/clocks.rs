@@ -32,6 +32,7 @@ fn clocks_that_are_hours_away_change_nothing() {
     cluster.leader_other_than(Some(old));
     await_requests(&target, 300);
     cluster.start_master(old);
+    cluster.await_warning(&["no majority agrees with it", "wrong dates"]);
     let ended = run.stop(&cluster);
     assert_exact(&ended, &cluster, &target);
     // The clocks were really that far off: lines of the log begin with them.

@@ -67,7 +67,9 @@ impl Agreement {
     pub fn to_warning(&self, own: &str) -> Option<String> {
         let (other, ahead_s) = match self {
             Self::Confirmed | Self::Unknown => return None,
-            Self::Contradicted(other, ahead_s) => (format!("{other}, and no majority agrees with it"), ahead_s),
+            Self::Contradicted(other, ahead_s) => {
+                (format!("{other}, and no majority agrees with it, so runs and logins may get wrong dates"), ahead_s)
+            }
             Self::Outvoted(_, ahead_s) => ("the majority, whose time it uses instead".to_owned(), ahead_s),
         };
         let (seconds, relation) = (ahead_s.unsigned_abs(), if *ahead_s > 0 { "behind" } else { "ahead of" });

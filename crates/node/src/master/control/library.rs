@@ -7,6 +7,7 @@ use akrida_api::StartRun;
 use akrida_api::scenarios::ScenarioListed;
 use akrida_api::schedules::ScheduleListed;
 use akrida_api::trend::Trend;
+use akrida_cluster::peer_clocks::Agreement;
 use akrida_cluster::schedules::find_next;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
@@ -112,7 +113,23 @@ impl LibraryControl for Control {
     }
 
     fn change_schedule(&self, name: Arc<str>, change: ScheduleChange, key: Option<RequestKey>) -> Answering<'_, ()> {
-        Box::pin(self.propose_once(Command::Schedule { name, change }, key))
+        Box::pin(async move {
+            // A schedule counts its occurrences from the time at which it is added.
+            if matches!(change, ScheduleChange::Add(_)) {
+                match self.follow_majority_clock() {
+                    Agreement::Confirmed | Agreement::Outvoted(..) => {}
+                    Agreement::Unknown => return Err(ControlError::Unavailable),
+                    Agreement::Contradicted(other, _) => {
+                        let text = format!(
+                            "the clocks of {} and {other} disagree; correct the wrong one first",
+                            self.node.name
+                        );
+                        return Err(ControlError::Impossible(text));
+                    }
+                }
+            }
+            self.propose_once(Command::Schedule { name, change }, key).await
+        })
     }
 
     fn trend(&self, scenario: String, run: Option<RunId>, caller: Author) -> Answering<'_, Trend> {

@@ -12,7 +12,7 @@ use tokio::time::sleep;
 
 use crate::master::control::Control;
 
-const SEND_INTERVAL: Duration = Duration::from_secs(1);
+const SEND_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Sends this master's clock. When the others contradict it, it logs that, and follows their majority.
 pub(super) async fn exchange(control: Arc<Control>) {
@@ -23,14 +23,7 @@ pub(super) async fn exchange(control: Arc<Control>) {
             // The next reading replaces one that is lost.
             let _ = peers.send(&peer.name, PeerFrameKind::Clock, pack(&read_machine_unix_ms()));
         }
-        let agreement = control.compare_clocks();
-        match agreement {
-            Agreement::Confirmed => wall_clock::follow(None),
-            Agreement::Outvoted(unix_ms, _) => wall_clock::follow(Some(unix_ms)),
-            // The last majority still holds.
-            Agreement::Unknown | Agreement::Contradicted(..) => {}
-        }
-        let warning = agreement.to_warning(&control.identity().0);
+        let warning = control.follow_majority_clock().to_warning(&control.identity().0);
         warning.iter().filter(|_| !is_logged).for_each(|warning| tracing::warn!("{warning}"));
         is_logged = warning.is_some();
         sleep(SEND_INTERVAL).await;
@@ -38,6 +31,17 @@ pub(super) async fn exchange(control: Arc<Control>) {
 }
 
 impl Control {
+    pub(crate) fn follow_majority_clock(&self) -> Agreement {
+        let agreement = self.compare_clocks();
+        match agreement {
+            Agreement::Confirmed => wall_clock::follow(None),
+            Agreement::Outvoted(unix_ms, _) => wall_clock::follow(Some(unix_ms)),
+            // The last majority still holds.
+            Agreement::Unknown | Agreement::Contradicted(..) => {}
+        }
+        agreement
+    }
+
     pub(crate) fn compare_clocks(&self) -> Agreement {
         let (raft, present) = (self.raft_status().borrow().clone(), self.peer_status().peers.present());
         let is_older = |name: &str| present.iter().any(|peer| &*peer.name == name && peer.newest_version < RELEASE_0_4);
