@@ -44,7 +44,8 @@ fn typed(line: &str) -> String {
         // Other tests take their time of the machine, so that it may fail; but it is done, and judged.
         _ if command.starts_with("akrida drill ") => format!("{command} | grep ' of 1 drills'"),
         _ if serves => format!("{command} &"),
-        _ => command.replace("-t 30s", "-t 1s").replace("-t 1m", "-t 1s"),
+        // A strict run must outlast its ramp, which takes five seconds.
+        _ => command.replace("-t 30s", "-t 7s").replace("-t 1m", "-t 7s"),
     }
 }
 
