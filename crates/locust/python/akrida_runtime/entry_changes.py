@@ -16,7 +16,7 @@ def on_last_entry_reset(environment: Any, callback: Callable[[], None]) -> None:
     def reset(original: Callable[[Any], None], entry: Any) -> None:
         statistics = environment.stats
         is_of_file = is_users_frame(sys._getframe(2)) and entry.stats is statistics
-        had_requests = is_of_file and getattr(entry, "num_requests", 0)
+        had_requests = is_of_file and vars(entry).get("num_requests", 0) > 0
         original(entry)
         if had_requests and not statistics.errors:
             entries = (statistics.total, *statistics.entries.values())

@@ -223,7 +223,7 @@ fn a_late_reset_is_a_gap() {
     let mut log = Log::claimed(hosted_spec());
     let text = format!("{} 4.6 s late", warning::LATE_RESET);
     log.act(1, 1, 0, HostAction::Warn(text.as_str().into())).expect("is next");
-    let checks = RunView::from_run(log.run()).verdict.checks;
+    let checks = RunView::from_run(log.run()).evidence.expect("collected").checks;
     let found: Vec<_> =
         checks.iter().filter(|one| one.message == text).map(|one| (one.code.as_str(), one.status)).collect();
     assert_eq!(found, [("reset_late", crate::check::Status::Gap)]);
