@@ -76,10 +76,9 @@ def test_options_override_the_defaults_of_the_file(project, program):
 def test_changes_of_options_that_have_no_effect_are_named(project):
     code = "events.init.add_listener(lambda environment, **_: setattr(environment.parsed_options, 'json', True))"
     _, log = run(project, "akrida", DEFAULTS.format(more="web_port=9") + code, "")
-    warnings = [line for line in log.splitlines() if "has no effect" in line]
-    assert "--web-port" in warnings[0]
-    assert all("parsed_options.json" in line for line in warnings[1:])
-    assert len(warnings) > 1
+    first, second = (line for line in log.splitlines() if "WARN" in line and "has no effect" in line)
+    assert "--web-port" in first
+    assert "parsed_options.json" in second
 
 
 @BOTH
@@ -90,7 +89,7 @@ def choose(environment, **_):
     environment.parsed_options.html_file = "chosen.html"
     events.test_start.add_listener(lambda **_: environment.stats.log_request("GET", "/of-today", 1, 0))
 
-events.quitting.add_listener(lambda **_: note("report", "/of-today" in open("chosen.html").read()))
+events.quitting.add_listener(lambda **_: note("report", "of-today" in open("chosen.html").read()))
 """
     (project.directory / "chosen.html").write_text("of yesterday")
     assert run(project, program, code, "-t 1")[0] == 0
