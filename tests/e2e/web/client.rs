@@ -111,13 +111,15 @@ async fn a_master_that_is_gone_is_passed_over() {
 
 #[actix_rt::test]
 async fn requests_that_find_the_same_master_silent_go_on_to_the_next_one_each() {
-    let (silent, asked) = scripted_in(Some("a"), &[UNAVAILABLE, UNAVAILABLE]);
+    let (silent, asked) = scripted_in(Some("a"), &[DONE, UNAVAILABLE, UNAVAILABLE]);
     let (leader, done) = scripted_in(Some("a"), &[DONE, DONE]);
     // Without retries: each master is asked once.
     let client = client(&[silent, leader], 0);
+    // With the cluster chosen, both requests pick their first master before either has an answer.
+    client.transfer("m1").await.unwrap();
     let (one, other) = join(client.transfer("m2"), client.transfer("m3")).await;
     one.and(other).unwrap();
-    assert_eq!([asked, done].map(|served| served.join().unwrap().len()), [2, 2]);
+    assert_eq!([asked, done].map(|served| served.join().unwrap().len()), [3, 2]);
 }
 
 #[actix_rt::test]
