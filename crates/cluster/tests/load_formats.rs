@@ -33,6 +33,8 @@ fn merge() -> Command {
     let Delta { worker, incarnation, seq, interval, .. } = delta();
     let mut intervals = MergedIntervals::default();
     intervals.add(&worker, &interval);
+    // Leaders before 0.4.0 count a second that has only begun.
+    intervals.second_of(&interval).workers.values_mut().for_each(|figures| figures.width_s = 5);
     let part = DeltaPart { worker, incarnation, first: seq, last: seq, finished: false, exchanges_so_far: 0 };
     Command::MergeDeltas(Box::new(DeltaBatch { run: RUN, parts: vec![part], intervals }))
 }

@@ -67,6 +67,8 @@ impl Run {
         }
         self.refuse_if_searching()?;
         self.refuse_if_segmented()?;
+        // An automatic reset is dated back, and another one may have been applied since it was proposed.
+        let at_us = if self.keeps_accounts() { at_us.max(self.stats.since_us) } else { at_us };
         let next = self.stats.segment + 1;
         if self.fresh_start_us(at_us).is_some_and(|fresh_us| at_us < fresh_us) {
             // What is measured from now on is still to be forgotten.

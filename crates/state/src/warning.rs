@@ -40,7 +40,12 @@ impl Run {
         let of_source = || self.warnings().iter().filter(|warning| warning.worker.as_ref() == worker);
         let has_room = of_source().count() < limits::WARNINGS_PER_SOURCE_MAX
             && (worker.is_none() || self.warnings().len() < limits::WARNINGS_MAX);
-        has_room && of_source().all(|warning| *warning.text != *text)
+        // The verdict depends on that of a late reset.
+        let is_needed = self.keeps_accounts()
+            && worker.is_none()
+            && text.starts_with(LATE_RESET)
+            && !self.warnings().iter().any(Warning::is_of_late_reset);
+        (has_room || is_needed) && of_source().all(|warning| *warning.text != *text)
     }
 
     pub(super) fn warn(&mut self, worker: Option<&WorkerId>, text: &Arc<str>) {

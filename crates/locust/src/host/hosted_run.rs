@@ -17,7 +17,7 @@ use super::protocol::{Command, Settings, StopCause, Worker};
 use crate::python::controller::Role;
 
 /// A reset that takes longer to apply is warned of.
-const RESET_DELAY_MAX: Duration = Duration::from_secs(1);
+const RESET_LATE_AFTER: Duration = Duration::from_secs(1);
 
 /// What a run is to its controller.
 #[derive(Clone, Debug, PartialEq)]
@@ -147,7 +147,8 @@ impl HostedRun {
                 self.forwarded.segment = self.session.status().map_or(0, |status| status.segment);
                 steps.push(Step::ResetApplied(self.forwarded.segment));
                 let delay = self.reset_asked_at.take().map(|asked_at| now.saturating_sub(asked_at));
-                if let Some(delay_s) = delay.filter(|delay| *delay > RESET_DELAY_MAX).map(|delay| delay.as_secs_f64()) {
+                if let Some(delay_s) = delay.filter(|delay| *delay > RESET_LATE_AFTER).map(|delay| delay.as_secs_f64())
+                {
                     let text =
                         format!("{LATE_RESET} {delay_s:.1} s late: requests and failures of that time are not counted");
                     self.session.act(HostAction::Warn(text.into()));

@@ -48,7 +48,7 @@ pub struct WorkerInterval {
     pub users: Vec<u64>,
     /// Its CPU use, in thousandths of what it may use.
     pub cpu_permille: u16,
-    /// The width of the interval, in seconds, at least 1.
+    /// How many seconds of plan time the interval completes. One that a reset ends early may complete none.
     pub width_s: u32,
     /// Whether users did not start because it had no memory for them.
     #[serde(default)]
@@ -89,8 +89,8 @@ impl MergedIntervals {
         let merged = self.second_of(interval);
         merged.from_us = merged.from_us.min(interval.from_us);
         merged.to_us = merged.to_us.max(interval.to_us);
-        let width_us = interval.to_us.saturating_sub(interval.from_us);
-        let width_s = width_us.div_ceil(limits::INTERVAL.as_micros() as u64).max(1) as u32;
+        let [from_s, to_s] = [interval.from_us, interval.to_us].map(|us| us / limits::INTERVAL.as_micros() as u64);
+        let width_s = to_s.saturating_sub(from_s) as u32;
         let figures = WorkerInterval {
             users: interval.users.clone(),
             cpu_permille: interval.cpu_permille,

@@ -34,6 +34,14 @@ fn running(spec: RunSpec) -> Log {
     Log::running(&["a", "b"], spec)
 }
 
+fn with_accounts(spec: RunSpec) -> Log {
+    let mut log = Log::with_workers(&["a", "b"]);
+    log.apply(Command::RaiseVersion(cluster_version::RELEASE_0_4)).expect("raises");
+    log.start(spec).expect("starts");
+    log.apply(Command::LaunchRun { run: RUN }).expect("launches");
+    log
+}
+
 fn load(delivered: u64, suspended: u64) -> Option<LoadReport> {
     let time = LoadTime { delivered_us: delivered * SECOND, suspended_us: suspended * SECOND };
     Some(LoadReport { time, ..LoadReport::default() })
@@ -188,13 +196,19 @@ fn an_outage_counts_although_the_workers_never_learned_of_the_reset_before_it() 
 
 #[test]
 fn an_outage_of_hours_counts_from_the_reset_before_it() {
-    let mut log = Log::with_workers(&["a", "b"]);
-    log.apply(Command::RaiseVersion(cluster_version::RELEASE_0_4)).expect("raises");
-    log.start(closed(30_000)).expect("starts");
-    log.apply(Command::LaunchRun { run: RUN }).expect("launches");
+    let mut log = with_accounts(closed(30_000));
     log.report_both(0..4, &load(10, 0));
     log.apply(Command::ResetStatistics { run: RUN, at_us: 5 * SECOND, keep_series: false }).expect("resets");
     assert_eq!(log.final_gaps(), [(5.0, 30_000.0, 20.0 * 29_995.0)]);
+}
+
+#[test]
+fn a_reset_is_never_dated_before_the_one_that_it_follows() {
+    let mut log = with_accounts(closed(30));
+    for at_s in [21, 4] {
+        log.apply(Command::ResetStatistics { run: RUN, at_us: at_s * SECOND, keep_series: false }).expect("resets");
+    }
+    assert_eq!(log.run().stats().since_us, 21 * SECOND);
 }
 
 #[test]
@@ -207,12 +221,40 @@ fn an_outage_before_a_reset_does_not_count() {
 }
 
 #[test]
+fn a_second_that_a_reset_splits_is_compared_once_both_parts_are_there() {
+    let mut log = running(closed(20));
+    log.report_both(0..10, &load(10, 0));
+    log.report("a", 10..11, &load(10, 0));
+    for (seq, tenths) in [(11, 100..103), (12, 103..110)] {
+        let (from_us, to_us) = (tenths.start * SECOND / 10, tenths.end * SECOND / 10);
+        let mut intervals = MergedIntervals::default();
+        let load = load(tenths.end - tenths.start, 0);
+        intervals.add(&worker("b"), &Interval { from_us, to_us, load, ..Interval::default() });
+        let batch = DeltaBatch { run: RUN, parts: vec![part("b", seq, seq)], intervals };
+        log.apply(Command::MergeDeltas(Box::new(batch))).expect("continues");
+    }
+    let totals = RunView::from_run(log.run()).load_totals[0];
+    assert_eq!((totals.planned_milli, totals.missing_milli), (220_000, 0));
+}
+
+#[test]
 fn a_second_with_few_users_excuses_nothing_else_in_a_widened_interval() {
     let mut log = running(closed(20));
     log.edit(18, 2);
     log.report_at_once(1, 0..10, 10, &load(100, 0));
     log.report_at_once(2, 10..20, 10, &load(32, 50));
     assert_eq!(log.final_gaps(), [(10.0, 20.0, 100.0)]);
+}
+
+#[test]
+fn users_that_an_edit_has_withdrawn_are_not_expected() {
+    let plan = Plan::new(90, SpawnRate::ONE_PER_SECOND, Some(20 * SECOND));
+    let mut log = with_accounts(RunSpec::of_one_class("test", "A", plan));
+    log.edit(3, 20);
+    log.report_both(0..20, &load(10, 0));
+    log.final_reasons();
+    let checks = RunView::from_run(log.run()).evidence.expect("collected").checks;
+    assert!(checks.iter().any(|check| check.message.starts_with("20 of 20 users")), "{checks:#?}");
 }
 
 #[test]

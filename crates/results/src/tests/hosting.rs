@@ -219,10 +219,17 @@ fn only_edits_of_operators_are_counted() {
 }
 
 #[test]
-fn a_late_reset_is_a_gap() {
-    let mut log = Log::claimed(hosted_spec());
+fn a_late_reset_is_a_gap_however_many_warnings_there_are() {
+    let mut log = Log::with_workers(&["w"]);
+    log.apply(Command::RaiseVersion(cluster_version::RELEASE_0_4)).expect("raises");
+    log.start(hosted_spec()).expect("starts");
+    log.claim(client(), 0, 0).expect("has no host");
+    let count = limits::WARNINGS_PER_SOURCE_MAX as u64;
+    for seq in 1..=count {
+        log.act(1, seq, 0, HostAction::Warn(seq.to_string().into())).expect("is next");
+    }
     let text = format!("{} 4.6 s late", warning::LATE_RESET);
-    log.act(1, 1, 0, HostAction::Warn(text.as_str().into())).expect("is next");
+    log.act(1, count + 1, 0, HostAction::Warn(text.as_str().into())).expect("is next");
     let checks = RunView::from_run(log.run()).evidence.expect("collected").checks;
     let found: Vec<_> =
         checks.iter().filter(|one| one.message == text).map(|one| (one.code.as_str(), one.status)).collect();

@@ -56,6 +56,14 @@ fn list_loads(spec: &RunSpec, end_us: u64) -> Vec<Load<'_>> {
     begun.map(|one| load(one.plan(), Some(one), one.shares(&spec.shares))).collect()
 }
 
+fn find_author(run: &Run) -> Author {
+    match (run.spec().gate.as_ref().is_some_and(|gate| gate.has_shape), run.edited_at_us()) {
+        (true, _) => Author::Shape,
+        (false, 0) => Author::Scenario,
+        (false, _) => Author::Operator,
+    }
+}
+
 fn find_end_us(run: &Run) -> u64 {
     run.plan().ends_at_us().unwrap_or(run.stats().until_us)
 }
@@ -84,11 +92,7 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     if scope < Scope::Accounts || spec.is_segmented() || !run.was_launched() {
         return checks;
     }
-    let author = match (spec.gate.as_ref().is_some_and(|gate| gate.has_shape), run.edited_at_us()) {
-        (true, _) => Author::Shape,
-        (false, 0) => Author::Scenario,
-        (false, _) => Author::Operator,
-    };
+    let author = find_author(run);
     // Otherwise the end is the test's own choice, or has a check of its own.
     let is_cut_off = match stop_reason {
         Some(StopReason::RunTime | StopReason::Iterations) => true,
@@ -107,8 +111,11 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
 pub(super) fn count_users(run: &Run) -> (u64, u64) {
     let loads = list_loads(run.spec(), find_end_us(run));
     let closed = loads.iter().filter(|load| load.plan.arrivals().is_none());
-    closed
-        .fold((0, 0), |(reached, wanted), load| (reached + load.peak_users(), wanted + load.cap(load.plan.users_max())))
+    let count_wanted = |load: &Load<'_>| match (find_author(run), load.plan.stages().last()) {
+        (Author::Operator, Some(last)) => load.cap(last.to_users).max(load.peak_users()),
+        _ => load.cap(load.plan.users_max()),
+    };
+    closed.fold((0, 0), |(reached, wanted), load| (reached + load.peak_users(), wanted + count_wanted(load)))
 }
 
 fn check_unstarted<'s>(
