@@ -70,8 +70,8 @@ def measure(akrida: Path, generator: Path, runs: int) -> list[float]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--akrida", type=Path, default=ROOT / "target/release/akrida")
-    help_text = "built by: cargo build --workspace --profile ci --example full_trends"
-    parser.add_argument("--generator", type=Path, default=ROOT / "target/ci/examples/full_trends", help=help_text)
+    help_text = "built by: cargo build --profile sim -p akrida-storage --example full_trends"
+    parser.add_argument("--generator", type=Path, default=ROOT / "target/sim/examples/full_trends", help=help_text)
     arguments = parser.parse_args()
     empty, full = (measure(arguments.akrida.resolve(), arguments.generator.resolve(), runs) for runs in (1, 1000))
     for name, before, after in zip(("start, s", "resident, MiB", "peak, MiB"), empty, full, strict=True):

@@ -81,7 +81,7 @@ impl DrillReport {
     #[must_use]
     pub fn headline(&self) -> String {
         let verdict = if self.has_passed() { "PASSED" } else { "FAILED" };
-        format!("{verdict}: {} of {} drills", self.count_passed(), self.outcomes.len())
+        format!("{verdict}: {} of {} drills passed", self.count_passed(), self.outcomes.len())
     }
 
     fn count_passed(&self) -> usize {

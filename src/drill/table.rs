@@ -186,7 +186,7 @@ partition-leader master-1       3.00 s   0.15 s                          -      
         let shown = summary(&report(vec![outcome(Drill::KillLeader), slow, outcome(Drill::Transfer)]));
         let expected = "
 kill-leader      2 times: without a leader 3.00 s (median), 3.00 s (worst), load at least 99.8 %, 0 lost, 0 doubled
-FAILED: 2 of 3 drills
+FAILED: 2 of 3 drills passed
 ";
         assert_eq!(shown, expected);
     }

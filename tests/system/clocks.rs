@@ -56,3 +56,18 @@ fn a_master_whose_clock_is_outvoted_dates_a_run_by_the_majority() {
     let started_ms = run.stop(&cluster).summary()["run"]["started_unix_ms"].as_u64().expect("a time");
     assert!(started_ms.abs_diff(before_ms) < 3_600_000, "started at {started_ms}, asked at {before_ms}");
 }
+
+#[test]
+fn no_schedule_is_added_while_no_majority_of_clocks_agrees() {
+    let variables = [clock_of("master-1", "+9h"), clock_of("master-2", "-30h")].concat();
+    let cluster = Cluster::start(&Options { variables, ..Options::default() }, &[]);
+    cluster.await_warning(&["no majority agrees with it"]);
+    fs::write(cluster.directory().join("shop.yml"), "users: { A: { tasks: { home: GET / } } }").expect("is written");
+    let ask = |line: &str| {
+        let mut command = cluster.command(&Vec::from_iter(line.split('|')));
+        command.args(["--masters", &cluster.addresses()]).output().expect("the program starts")
+    };
+    assert!(ask("scenarios|save|shop|-f|shop.yml|-H|http://127.0.0.1:1|-t|1s").status.success());
+    let said = String::from_utf8(ask("schedules|add|nightly|--scenario|shop|--cron|0 3 * * *").stderr).expect("text");
+    assert!(said.contains("disagree; correct the wrong one first"), "{said}");
+}

@@ -35,6 +35,12 @@ impl Checkpoint {
             schedule_lag: view.schedule_lag.clone(),
         }
     }
+
+    /// Whether the run is old enough for a control window to begin.
+    #[must_use]
+    pub fn has_settled(&self) -> bool {
+        self.settled_s > 0
+    }
 }
 
 /// The request rate in one interval.
@@ -73,8 +79,9 @@ impl Load {
     pub fn measure([start, begin]: &[Checkpoint; 2], end: &RunView, observed: Duration) -> Option<Self> {
         let after = Checkpoint::from_view(end);
         let (from, until, last) = (start.settled_s, begin.settled_s, after.settled_s);
+        let history = fill_gaps(&end.history);
         let rates = |after: u64, up_to: u64| -> Vec<&HistoryPoint> {
-            end.history.iter().filter(|point| point.second > after && point.second <= up_to).collect()
+            history.iter().filter(|point| point.second > after && point.second <= up_to).collect()
         };
         let (before, during) = (rates(from, until), rates(until, last));
         let is_reset = begin.statistics_since_unix_ms != after.statistics_since_unix_ms;
@@ -141,6 +148,24 @@ impl Load {
             format!("the load fell from {before_per_s:.0} to {during_per_s:.0} requests/s, more than chance explains")
         })
     }
+}
+
+/// No worker has reported a request for a second without a point.
+fn fill_gaps(history: &[HistoryPoint]) -> Vec<HistoryPoint> {
+    let mut filled = Vec::from_iter(history.first().copied());
+    for [before, next] in history.array_windows() {
+        let end_s = before.second + before.width_s.ceil() as u64;
+        filled.extend((end_s < next.second).then(|| HistoryPoint {
+            second: end_s,
+            unix_ms: before.unix_ms + (end_s - before.second) * 1_000,
+            width_s: (next.second - end_s) as f64,
+            requests: 0,
+            rps: 0.0,
+            ..*before
+        }));
+        filled.push(*next);
+    }
+    filled
 }
 
 /// Random waits scatter the rate at least as a Poisson process does. With long waits, a window may also miss one request
@@ -211,6 +236,14 @@ mod tests {
         let load = measure([&start, &begin, &end], 0).expect("load");
         assert_eq!((load.before_per_s, load.during_per_s, load.worst_per_s), (100.0, 92.0, 60.0));
         assert_eq!((load.share(), load.worst_share()), (0.92, Some(0.6)));
+    }
+
+    #[test]
+    fn seconds_without_any_worker_are_seconds_without_requests() {
+        let mut end = run(&[100; 18]);
+        end.history.retain(|point| !(9..11).contains(&point.second));
+        let load = measure([&run(&[100; 3]), &run(&[100; 8]), &end], 0).expect("load");
+        assert_eq!((load.during_per_s, load.worst_share()), (80.0, Some(0.0)));
     }
 
     /// Eight seconds before the drill, and eight in it. `missing` is of 100 planned in the drill.

@@ -1,6 +1,6 @@
 //! The data that all handlers share.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use actix_web::web;
@@ -13,6 +13,7 @@ use crate::cluster_handle::{ClusterHandle, ControlError};
 use crate::custom_routes::admission::Admission;
 use crate::failure::Failure;
 use crate::feed::Broadcaster;
+use crate::last_fault::LastFault;
 use crate::limits;
 use crate::preparations::Preparations;
 use crate::security::Security;
@@ -29,6 +30,7 @@ pub(super) struct ConcurrencyLimits {
     /// WebSockets of hosts that may be opened.
     pub(super) hosts: Arc<Semaphore>,
     pub(super) custom_routes: Arc<Admission>,
+    pub(super) last_fault: Arc<Mutex<LastFault>>,
     /// Documents that may be made.
     documents: Arc<Semaphore>,
     /// Changes of the masters' scenario: one, because each begins with what the one before has left.
@@ -41,7 +43,15 @@ impl ConcurrencyLimits {
         let chunks = Arc::new(Semaphore::new(limits::WEB_CHUNKS_AT_ONCE_MAX));
         let documents = Arc::new(Semaphore::new(limits::WEB_DOCUMENTS_AT_ONCE_MAX));
         let (hosts, custom_routes) = (Arc::new(Semaphore::new(limits::WEB_HOSTS_MAX)), Arc::new(Admission::new()));
-        Self { starts, chunks, hosts, custom_routes, documents, scenario: Arc::new(Semaphore::new(1)) }
+        Self {
+            starts,
+            chunks,
+            hosts,
+            custom_routes,
+            last_fault: Arc::default(),
+            documents,
+            scenario: Arc::new(Semaphore::new(1)),
+        }
     }
 
     /// Has another thread make a document once it is its turn, for which it waits so long. The turn lasts as long as the

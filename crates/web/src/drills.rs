@@ -1,6 +1,7 @@
 //! Drills: faults that masters and workers do to themselves, and what they have cost.
 
-use std::time::Duration;
+use std::sync::PoisonError;
+use std::time::{Duration, Instant};
 
 use actix_web::http::StatusCode;
 use actix_web::web::{Data, Path, Payload};
@@ -22,8 +23,8 @@ use crate::{forward, limits, runs};
 
 type Answer = Result<HttpResponse, Failure>;
 
-/// Has a master or worker do something to itself. The leader passes it on to another master, so that one order is enough
-/// the master that is asked.
+/// Has a master or worker do something to itself. The leader passes it on to another master, so that a client
+/// needs only one address.
 pub(super) async fn suffer(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let fault: Fault = relayed.parsed()?;
@@ -43,6 +44,9 @@ impl AppState {
                 let reason = "this fault was requested before, and may have been injected";
                 return Err(Failure::new(StatusCode::CONFLICT, "not_repeated", reason).into());
             }
+            let admitted =
+                self.turns.last_fault.lock().unwrap_or_else(PoisonError::into_inner).admit(&fault, Instant::now());
+            admitted.map_err(ControlError::Impossible)?;
             self.cluster().note_request(relayed.request_key()).await?;
         }
         let members = self.cluster().status().await?.members;

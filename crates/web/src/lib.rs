@@ -28,6 +28,7 @@ mod health;
 mod host_socket;
 mod https;
 mod idempotency;
+mod last_fault;
 mod latencies;
 mod library;
 mod library_control;

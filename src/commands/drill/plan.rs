@@ -31,7 +31,8 @@ impl Plan {
             Drill::KillWorker => {
                 // Without a run, only an idle worker: any other belongs to a run that was not named.
                 let run = run.map(|run| run.to_string());
-                let worker = status.workers.iter().find(|worker| worker.is_present() && worker.run == run);
+                let eligible = status.workers.iter().filter(|worker| worker.is_present() && worker.run == run);
+                let worker = eligible.min_by_key(|worker| worker.users == 0);
                 let missing =
                     || format!("there is no worker {}", run.as_ref().map_or("without a run", |_| "in the run"));
                 (vec![worker.with_context(missing)?.name.clone()], Some(FaultKind::Die))

@@ -131,10 +131,11 @@ impl DrillRunner {
 
     /// `None` if the plan was out of date before its fault.
     async fn attempt(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<Option<DrillOutcome>> {
+        if let Some(run) = run {
+            self.await_load(run).await?;
+        }
         let status = await_whole(&self.client).await?;
         let leader = status.leader.as_ref().map(|leader| leader.name.clone()).context("there is no leader")?;
-        // An earlier drill may have outlasted the run.
-        run.map_or(Ok(None), |run| choose_run(&status, Some(run)))?;
         let plan = Plan::new(drill, &status, &leader, run)?;
         self.check(&plan).await?;
         let measured =
@@ -209,6 +210,24 @@ impl DrillRunner {
             outcome.balancer = Some(probe.finish(since).await);
         }
         Ok(Some(outcome))
+    }
+
+    /// Waits until the run has statistics, and no worker is still joining it, as after an earlier drill.
+    async fn await_load(&self, run: RunId) -> anyhow::Result<()> {
+        let (since, id) = (Instant::now(), Some(run.to_string()));
+        loop {
+            let status = self.client.status().await?;
+            // An earlier drill may have outlasted the run.
+            choose_run(&status, Some(run))?;
+            let joining = status.workers.iter().find(|worker| worker.run == id && worker.state == "preparing");
+            let has_settled = self.take_checkpoint(Some(run)).await?.is_some_and(|at| at.has_settled());
+            match joining {
+                None if has_settled => return Ok(()),
+                _ if since.elapsed() <= WHOLE_WAIT => sleep(POLL_INTERVAL).await,
+                Some(worker) => bail!("worker {} is still preparing run {run}", worker.name),
+                None => bail!("run {run} has no statistics yet"),
+            }
+        }
     }
 
     async fn take_checkpoint(&self, run: Option<RunId>) -> anyhow::Result<Option<Checkpoint>> {

@@ -20,11 +20,15 @@ pub(crate) fn points(run: &Run) -> Vec<HistoryPoint> {
 /// on, and what does not are never joined.
 fn joined<'a>(points: impl Iterator<Item = (u64, &'a Point)>, since_us: u64) -> Vec<(u64, Point)> {
     let counts = |point: &Point| point.from_us >= since_us;
-    let peer_status = |left: &Point, right: &Point| left.to_us == right.from_us && counts(left) == counts(right);
+    let are_adjacent = |left: &Point, right: &Point| left.to_us == right.from_us && counts(left) == counts(right);
     let mut joined: Vec<(u64, Point)> = Vec::new();
     for (second, point) in points {
+        // A paused worker's interval begins in one second, where its requests are, and lasts through later ones.
+        if let Some((_, last)) = joined.last_mut().filter(|(_, last)| last.from_us < point.from_us) {
+            last.to_us = last.to_us.min(point.from_us);
+        }
         match joined.last_mut() {
-            Some((_, last)) if peer_status(last, point) && (is_edge(point) || is_edge(last)) => {
+            Some((_, last)) if are_adjacent(last, point) && (is_edge(point) || is_edge(last)) => {
                 *last = if is_edge(last) { point.joined(last) } else { last.joined(point) };
             }
             Some(_) | None => joined.push((second, *point)),
@@ -83,6 +87,12 @@ mod tests {
         let (cut, next) = (point(1_970_000, 2_000_000, 0), point(2_000_000, 3_000_000, 10));
         let spans = spans(&[warm_up, rest, cut, next], 1_970_000);
         assert_eq!(spans, [(0, 1_970_000, 19), (1_970_000, 3_000_000, 10)]);
+    }
+
+    #[test]
+    fn the_long_interval_of_a_paused_worker_does_not_lower_the_rate_of_its_first_second() {
+        let points = [point(0, 3_000_000, 40), point(1_000_000, 2_000_000, 20)];
+        assert_eq!(spans(&points, 0), [(0, 1_000_000, 40), (1_000_000, 2_000_000, 20)]);
     }
 
     #[test]
