@@ -23,7 +23,8 @@ pub(super) fn execute(masters: Vec<MasterUrl>, command: ClusterCommand) -> anyho
 async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result<Exit> {
     match command {
         ClusterCommand::Status { json } => {
-            let status = client.status().await?;
+            let mut status = client.status().await?;
+            status.warnings.extend(client.check_balancer().await.err().map(|conflict| conflict.to_string()));
             let text = if json {
                 format!("{:#}\n", serde_json::to_value(&status)?)
             } else {

@@ -39,21 +39,26 @@ pub(super) fn examine(arguments: &DoctorArgs) -> anyhow::Result<Exit> {
         None => None,
     };
     let masters = masters(arguments, node.as_ref());
-    let (heard, leader) = actix_rt::System::new().block_on(ask(masters));
+    let system = actix_rt::System::new();
+    let (conflict, (heard, leader)) = system.block_on(async {
+        let client = ClusterClient::new(masters, RetryPolicy { total: Duration::ZERO, ..RetryPolicy::default() });
+        (client.check_balancer().await, ask(&client).await)
+    });
     let mut findings = match &node {
         Some(Node::Master(config)) => of_master(config, &heard),
         Some(Node::Worker(config)) => of_worker(config, &heard),
         None => of_host(USERS),
     };
     findings.extend(cluster::check(&heard, leader.as_ref()));
+    let advice = "remove the masters of the other cluster from the load balancer";
+    findings.extend(conflict.err().map(|conflict| Finding::fail("cluster", conflict.to_string(), advice)));
     let shown = if arguments.json { format!("{:#}\n", listing::json(&findings)) } else { listing::text(&findings) };
     print_all(shown)?;
     Ok(if listing::is_fit(&findings) { Exit::Passed } else { Exit::Failed { code: 1 } })
 }
 
 /// What each master reports by itself, and the leader's status if only followers were reached, which forward to it.
-async fn ask(masters: Vec<MasterUrl>) -> (Vec<MasterReport>, Option<ClusterStatus>) {
-    let client = ClusterClient::new(masters, RetryPolicy { total: Duration::ZERO, ..RetryPolicy::default() });
+async fn ask(client: &ClusterClient) -> (Vec<MasterReport>, Option<ClusterStatus>) {
     let each = client.each().await;
     let roles = || each.iter().filter_map(|(_, answer)| Some(answer.as_ref().ok()?.0.role));
     let is_needed = roles().any(|role| role == MasterRole::Follower) && roles().all(|role| role != MasterRole::Leader);

@@ -1,51 +1,61 @@
 //! Decides which cluster a client uses when the masters that it was given belong to several.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a master reports of its cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Membership {
     pub(super) cluster_id: String,
     pub(super) members: usize,
+    /// Its name. Several addresses may be of one master.
+    pub(super) master: String,
 }
 
 /// The masters that have reported their cluster, by its id.
 #[derive(Debug)]
 pub(super) struct Clusters {
-    /// With the size of the cluster.
-    addresses: BTreeMap<String, (Vec<String>, usize)>,
+    by_id: BTreeMap<String, Cluster>,
     /// All masters of the client, also those that have not answered.
     given: usize,
 }
 
+#[derive(Debug, Default)]
+struct Cluster {
+    addresses: Vec<String>,
+    /// The names of the masters at those addresses.
+    masters: BTreeSet<String>,
+    size: usize,
+}
+
 impl Clusters {
     pub(super) fn new(addresses: impl IntoIterator<Item = String>, memberships: &[Option<Membership>]) -> Self {
-        let mut clusters = Self { addresses: BTreeMap::new(), given: memberships.len() };
+        let mut clusters = Self { by_id: BTreeMap::new(), given: memberships.len() };
         for (address, membership) in addresses.into_iter().zip(memberships) {
-            let Some(Membership { cluster_id, members }) = membership else { continue };
-            let (addresses, size) = clusters.addresses.entry(cluster_id.clone()).or_default();
-            addresses.push(address);
-            *size = (*size).max(*members);
+            let Some(Membership { cluster_id, members, master }) = membership else { continue };
+            let cluster = clusters.by_id.entry(cluster_id.clone()).or_default();
+            clusters.given -= usize::from(!cluster.masters.insert(master.clone()));
+            cluster.addresses.push(address);
+            cluster.size = cluster.size.max(*members);
         }
         clusters
     }
 
     /// Whether more than half of the given masters are of one cluster, so that no further answer changes the choice.
     pub(super) fn is_decided(&self) -> bool {
-        self.addresses.values().any(|(addresses, _)| 2 * addresses.len() > self.given)
+        self.by_id.values().any(|cluster| 2 * cluster.masters.len() > self.given)
     }
 
     /// The only cluster, or that of most answers. Those must also be a majority of the given masters or of that cluster:
     /// a few masters of a lost cluster must not win while those of the current one are down.
     pub(super) fn choose(&self) -> Option<&str> {
-        let answers: usize = self.addresses.values().map(|(addresses, _)| addresses.len()).sum();
+        let answers: usize = self.by_id.values().map(|cluster| cluster.masters.len()).sum();
         let is_chosen = |count: usize, size: usize| count == answers || 2 * count > answers.max(size.min(self.given));
-        self.addresses.iter().find(|(_, (addresses, size))| is_chosen(addresses.len(), *size)).map(|(id, _)| &**id)
+        self.by_id.iter().find(|(_, cluster)| is_chosen(cluster.masters.len(), cluster.size)).map(|(id, _)| &**id)
     }
 
     /// Which is which, if there are several.
     pub(super) fn describe_conflict(&self) -> Option<String> {
-        let each = self.addresses.iter().map(|(id, (addresses, _))| format!("{id}: {}", addresses.join(", ")));
+        let each = self.by_id.iter().map(|(id, cluster)| format!("{id}: {}", cluster.addresses.join(", ")));
         let each = Vec::from_iter(each);
         (each.len() > 1).then(|| format!("the masters belong to {} clusters ({})", each.len(), each.join("; ")))
     }
@@ -57,8 +67,21 @@ mod tests {
 
     /// An empty id stands for a master that does not answer.
     fn clusters(ids: &[&str], members: usize) -> Clusters {
-        let membership = |id: &&str| (!id.is_empty()).then(|| Membership { cluster_id: (*id).to_owned(), members });
-        Clusters::new((1..).map(|number| format!("m{number}")), &Vec::from_iter(ids.iter().map(membership)))
+        let membership = |(at, id): (usize, &&str)| {
+            (!id.is_empty()).then(|| Membership { cluster_id: (*id).to_owned(), members, master: at.to_string() })
+        };
+        Clusters::new((1..).map(|number| format!("m{number}")), &Vec::from_iter(ids.iter().enumerate().map(membership)))
+    }
+
+    #[test]
+    fn a_master_counts_once_whatever_its_addresses() {
+        let of = |id: &str, master: &str| {
+            Some(Membership { cluster_id: id.to_owned(), members: 3, master: master.to_owned() })
+        };
+        let choose = |all: &[_]| Clusters::new((1..).map(|at| format!("m{at}")), all).choose().map(str::to_owned);
+        assert_eq!(choose(&[of("old", "a"), of("old", "a"), of("new", "a")]), None);
+        let outvoted = [of("old", "a"), of("old", "a"), of("old", "a"), of("new", "a"), of("new", "b")];
+        assert_eq!(choose(&outvoted).as_deref(), Some("new"));
     }
 
     #[test]

@@ -204,7 +204,7 @@ impl ClusterClient {
     /// When no master answers.
     pub async fn status(&self) -> Result<ClusterStatus, ClientError> {
         // Fetch the leader's status through any master, and each master's local status.
-        let (of_cluster, by_itself) = (get(paths::CLUSTER), get(&format!("{}?local=true", paths::CLUSTER)));
+        let (of_cluster, by_itself) = (get(paths::CLUSTER), get_local_status());
         let asked = (self.masters.send_to_each(&of_cluster), self.masters.send_to_each(&by_itself));
         let (heard, each) = join(asked.0, asked.1).await;
         let mut statuses = Vec::new();
@@ -233,13 +233,21 @@ impl ClusterClient {
             // The best estimate is that the master read its clock halfway through the request.
             status.clock_unix_ms.cast_signed() - began_unix_ms - took.as_millis() as i64 / 2
         };
-        let answers = self.masters.send_to_each(&get(&format!("{}?local=true", paths::CLUSTER))).await;
+        let answers = self.masters.send_to_each(&get_local_status()).await;
         let read = |answer: Answer| {
             let status: ClusterStatus = understood(&answer)?;
             let ahead_ms = ahead(&status, answer.took);
             Ok((status, ahead_ms))
         };
         self.masters.addresses().zip(answers.into_iter().map(|answer| answer.and_then(read))).collect()
+    }
+
+    /// Compares the clusters of the masters behind a single address, as far as a few requests reach them.
+    ///
+    /// # Errors
+    /// If they differ.
+    pub async fn check_balancer(&self) -> Result<(), ClientError> {
+        self.masters.check_balancer().await
     }
 
     /// Hands leadership to another master.
@@ -309,6 +317,7 @@ impl ClusterClient {
     /// # Errors
     /// When no master answers.
     pub async fn snapshot(&self) -> Result<Bytes, ClientError> {
+        self.check_balancer().await?;
         self.masters.choose_cluster(false).await?;
         let digests = self.masters.send_to_each(&get(paths::CLUSTER_DIGEST)).await;
         let applied = |answer: &Result<Answer, ApiError>| {
@@ -362,6 +371,11 @@ fn list_warnings(other: ClusterStatus, best: &ClusterStatus) -> Vec<String> {
 pub(super) fn get(path: &str) -> Request {
     let (answer_wait, answer_bytes_max) = (limits::CLIENT_ANSWER_WAIT, WEB_ANSWER_BYTES_MAX);
     Request { method: Method::GET, path: path.to_owned(), body: None, answer_wait, answer_bytes_max }
+}
+
+/// What a master knows by itself, which it does not ask the leader for.
+pub(super) fn get_local_status() -> Request {
+    get(&format!("{}?local=true", paths::CLUSTER))
 }
 
 pub(super) fn parsed<T: DeserializeOwned>(answer: &Answer) -> Result<T, ClientError> {

@@ -25,6 +25,9 @@ pub enum ClientError {
     /// The masters belong to several clusters, and none has a majority of them. Nothing was asked.
     #[error("{0}, and none has a majority of them: name the masters of one with --masters")]
     SeveralClusters(String),
+    /// A load balancer reaches masters of several clusters.
+    #[error("{0}: correct the load balancer, or name the masters of one with --masters")]
+    MixedBalancer(String),
     /// The cluster refuses.
     #[error("{error}")]
     Refused {

@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
-use akrida_api::{ApiError, IDEMPOTENCY_KEY, INSECURE, MasterUrl, paths};
+use akrida_api::{ApiError, IDEMPOTENCY_KEY, INSECURE, MasterUrl};
 use awc::http::Method;
 use awc::http::header::{AUTHORIZATION, CONTENT_TYPE};
 use bytes::Bytes;
@@ -14,7 +14,7 @@ use serde_json::Value;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::cluster_choice::{Clusters, Membership};
-use crate::cluster_client::get;
+use crate::cluster_client::get_local_status;
 use crate::error::ClientError;
 use crate::fault::Fault;
 use crate::http_client::http_client;
@@ -171,16 +171,38 @@ impl Masters {
         if self.memberships.borrow()[place].is_some() {
             return Ok(());
         }
-        let master = &self.all[place];
-        let status = match self.ask_one(master, &get(&format!("{}?local=true", paths::CLUSTER)), None).await {
+        let membership = self.fetch_membership(&self.all[place]).await?;
+        self.memberships.borrow_mut()[place] = membership;
+        Ok(())
+    }
+
+    /// Fails if the only address is that of a load balancer with masters of several clusters behind it.
+    pub(super) async fn check_balancer(&self) -> Result<(), ClientError> {
+        let [only] = &self.all[..] else { return Ok(()) };
+        let mut found = Vec::new();
+        for _ in 0..limits::CLIENT_BALANCER_SAMPLES {
+            // The request itself reports a master that does not answer.
+            let Ok(membership) = self.fetch_membership(only).await else { break };
+            if !found.contains(&membership) {
+                found.push(membership);
+            }
+        }
+        let describe =
+            |one: &Option<Membership>| format!("{} behind {only}", one.as_ref().map_or("", |one| &one.master));
+        let conflict = Clusters::new(found.iter().map(describe), &found).describe_conflict();
+        conflict.map_or(Ok(()), |conflict| Err(ClientError::MixedBalancer(conflict)))
+    }
+
+    async fn fetch_membership(&self, master: &MasterUrl) -> Result<Option<Membership>, Fault> {
+        let status = match self.ask_one(master, &get_local_status(), None).await {
             MasterResponse::Answered(answer) => serde_json::from_slice::<Value>(&answer.body).unwrap_or_default(),
             MasterResponse::Refused(error) => return Err(Fault::passing(format!("{master}: {error}"))),
             MasterResponse::MayPass(fault) => return Err(fault),
         };
         let members = status["members"].as_array().map_or(0, Vec::len);
         let id = status["cluster_id"].as_str().filter(|id| !id.is_empty());
-        self.memberships.borrow_mut()[place] = id.map(|id| Membership { cluster_id: id.to_owned(), members });
-        Ok(())
+        let master = status["name"].as_str().map_or_else(|| master.to_string(), str::to_owned);
+        Ok(id.map(|id| Membership { cluster_id: id.to_owned(), members, master }))
     }
 
     /// `None` while the master's cluster is not known, or none is chosen.

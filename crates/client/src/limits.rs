@@ -44,3 +44,6 @@ pub const HOST_LINK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The least time that one attempt of a host's link at all masters takes.
 pub const HOST_LINK_ROUND_MIN: Duration = Duration::from_millis(200);
+
+/// Requests to a single address that show the masters behind it: a load balancer has other clients in between.
+pub const CLIENT_BALANCER_SAMPLES: usize = 15;

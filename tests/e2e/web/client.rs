@@ -138,6 +138,17 @@ async fn a_master_of_another_cluster_gets_no_request() {
 }
 
 #[actix_rt::test]
+async fn no_backup_is_taken_through_a_balancer_with_masters_of_two_clusters() {
+    const OLD: &str =
+        "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 31\r\n\r\n{\"cluster_id\":\"old\",\"name\":\"a\"}";
+    const NEW: &str =
+        "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 31\r\n\r\n{\"cluster_id\":\"new\",\"name\":\"b\"}";
+    let (port, _) = scripted(&[NEW, NEW, OLD]);
+    let refused = client(&[port], 0).snapshot().await.unwrap_err().to_string();
+    assert!(refused.contains(&format!("new: b behind 127.0.0.1:{port}; old: a behind")), "{refused}");
+}
+
+#[actix_rt::test]
 async fn what_is_refused_is_not_repeated() {
     let leader = Master::leader();
     let client = client(&[leader.port], 30);
