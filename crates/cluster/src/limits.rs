@@ -90,6 +90,9 @@ pub const RETIRE_STOP_MAX: Duration = Duration::from_secs(15);
 /// How long a leader waits for participants to get ready for a run.
 pub const READY_WAIT: Duration = Duration::from_secs(60);
 
+/// How many times as long it waits for a script: k6 takes minutes to initialise thousands of VUs.
+pub const SCRIPT_READY_FACTOR: u32 = 10;
+
 /// How long a teardown waits for a worker when none is left, as after a restart of the only one.
 pub const TEARDOWN_WORKER_WAIT: Duration = Duration::from_secs(30);
 

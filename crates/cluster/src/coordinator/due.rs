@@ -126,8 +126,11 @@ impl Coordinator {
     /// Has it noted that this leader became leader in mid-run, as soon as it knows when that was.
     fn note_takeover(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
         let (id, took_over) = (run.id(), self.control(run.id(), at).took_over);
-        let Some(at_us) = self.plan_us(id, self.led_us).filter(|_| took_over) else { return Vec::new() };
-        self.propose(Command::NoteElection { run: id, at_us: at_us.max(0) as u64 })
+        let is_due = took_over && self.plan_us(id, self.led_us).is_some();
+        // As for a stop: a lower bound leaves out an outage, and would date the election before it.
+        let Some(now_us) = self.stop_instant_us(run, at).filter(|_| is_due) else { return Vec::new() };
+        let at_us = now_us.saturating_sub(at.now.mono_us.saturating_sub(self.led_us));
+        self.propose(Command::NoteElection { run: id, at_us })
     }
 
     fn give_up_the_unready(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {
@@ -150,10 +153,12 @@ impl Coordinator {
         late.iter().flat_map(|worker| self.exclude(run.id(), worker, Arc::clone(&reason))).collect()
     }
 
-    /// How long participants may take to get ready: longer if they have to get large files first.
+    /// How long participants may take to get ready: longer if they have to get large files first, or to initialise the
+    /// VUs of a script.
     pub(super) fn ready_wait(&self, run: &Run) -> Duration {
         let file_bytes = run.spec().bundle.as_ref().map_or(0, |bundle| bundle.large_bytes());
-        self.settings.ready_wait + Duration::from_secs(file_bytes / limits::FILES_BYTES_PER_S_MIN)
+        let factor = if run.spec().is_segmented() { limits::SCRIPT_READY_FACTOR } else { 1 };
+        self.settings.ready_wait * factor + Duration::from_secs(file_bytes / limits::FILES_BYTES_PER_S_MIN)
     }
 
     pub(super) fn launch_if_all_are_ready(&mut self, run: &Run, at: At<'_>) -> Vec<Output> {

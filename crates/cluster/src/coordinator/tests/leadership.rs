@@ -8,8 +8,7 @@ fn a_failover_looks_like_no_loss_and_is_noted_once() {
     let mut leader = Leader::running(&["a", "b"], endless());
     leader.advance_with(&["a", "b"], 10);
     leader.fail_over();
-    leader.advance(LOST_AFTER - SECOND);
-    leader.commit_all();
+    leader.advance_with(&[], LOST_AFTER.as_secs() - 1);
     assert!(leader.run().losses().is_empty());
     assert_eq!(leader.run().elections_us().len(), 1);
     leader.advance(SECOND / 2);
@@ -28,6 +27,16 @@ fn the_note_says_when_the_leader_changed_and_survives_a_lost_proposal() {
     leader.advance(Duration::from_millis(50));
     leader.commit_all();
     assert_eq!(leader.run().elections_us(), [9_000_000]);
+}
+
+#[test]
+fn without_workers_the_note_is_dated_by_the_wall_clock() {
+    let mut leader = Leader::running(&["a", "b"], endless());
+    leader.advance(10 * SECOND);
+    leader.fail_over();
+    leader.advance(LOST_AFTER / 3);
+    leader.commit_all();
+    assert_eq!(Vec::from_iter(leader.run().elections_us().iter().map(|at_us| at_us / 1_000_000)), [10]);
 }
 
 #[test]
