@@ -133,7 +133,7 @@ mod tests {
     fn the_report_shows_samples_as_text() {
         let page = html::report(&view(), None, html::Theme::System).unwrap();
         assert!(page.contains("&lt;script&gt;alert(1)") && !page.contains("<script") && !page.contains("\"><b>"));
-        assert!(page.contains(&format!("<a href=\"https:&#x2f;&#x2f;traces.test&#x2f;{:032}?", 7)), "{page}");
+        assert!(page.contains(&format!("<a href=\"https://traces.test/{:032}?", 7)), "{page}");
         for (row, has_samples) in [(0, true), (1, false), (2, true)] {
             let anchors = [format!("href=\"#samples-{row}\""), format!("id=\"samples-{row}\"")];
             assert_eq!(anchors.map(|anchor| page.contains(&anchor)), [has_samples; 2]);

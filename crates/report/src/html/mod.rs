@@ -87,14 +87,19 @@ pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<St
     let overview = Serde(overview::content(view));
     let samples = Serde(crate::samples::to_json(view));
     let sampled_rows: Vec<usize> = crate::samples::failures(view).into_keys().collect();
-    let template = TEMPLATES.get_template("report.html")?;
     let (search, thresholds_title) = (view.search.as_ref().map(search::section), load_text::thresholds_title(view));
     let series = series::section(view);
     let (findings, comparison) =
         (Serde(analysis::findings(view, &sampled_rows)), Serde(view.comparison().map(analysis::comparison)));
     let observed: Vec<_> = observed::figures(view).into_iter().map(minijinja::Value::from_safe_string).collect();
-    Ok(template.render(context! { overview, findings, comparison, observed,
-    page, charts, series, samples, sampled_rows, search, thresholds_title, ratios, theme => theme.as_str() })?)
+    let values = context! { overview, findings, comparison, observed,
+    page, charts, series, samples, sampled_rows, search, thresholds_title, ratios, theme => theme.as_str() };
+    render("report.html", &values)
+}
+
+/// Slashes need no escaping in text or in quoted attributes, and scripts search reports for paths.
+fn render(template: &str, values: &minijinja::Value) -> Result<String, RenderError> {
+    Ok(TEMPLATES.get_template(template)?.render(values)?.replace("&#x2f;", "/"))
 }
 
 /// The page of a comparison.
@@ -103,7 +108,7 @@ pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<St
 /// The template cannot be rendered.
 pub fn comparison(comparison: &Comparison) -> Result<String, RenderError> {
     let (comparison, theme) = (Serde(analysis::comparison(comparison)), Theme::default().as_str());
-    Ok(TEMPLATES.get_template("comparison_page.html")?.render(context! { comparison, theme })?)
+    render("comparison_page.html", &context! { comparison, theme })
 }
 
 /// The page of `akrida drill`, from the values that its template names.
@@ -112,5 +117,5 @@ pub fn comparison(comparison: &Comparison) -> Result<String, RenderError> {
 /// The template cannot be rendered.
 pub fn drills(page: &Value) -> Result<String, RenderError> {
     let (page, theme) = (Serde(page), Theme::default().as_str());
-    Ok(TEMPLATES.get_template("drills.html")?.render(context! { page, theme })?)
+    render("drills.html", &context! { page, theme })
 }

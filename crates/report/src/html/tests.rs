@@ -41,16 +41,16 @@ fn a_run_has_all_sections_of_locusts_report_and_ours() {
     let expected = [
         "<dt>Profile</dt><dd>nightly</dd>",
         ">2026-11-24 21:57:56 – 21:58:56 UTC (1 minute) · run",
-        "<dt>Host</dt><dd>http:&#x2f;&#x2f;127.0.0.1:8000</dd>",
+        "<dt>Host</dt><dd>http://127.0.0.1:8000</dd>",
         "<dt>Scenario</dt><dd>shop.yml</dd>",
         "<dd>closed: up to 100 users, spawned at 10 per second, for 1 minute</dd>",
         "<h2>Request statistics</h2>",
         "<h2>Response time percentiles",
         "<h2>Thresholds</h2>",
-        "<code>rps &gt; 100</code> <span class=\"muted\">was 261.7&#x2f;s</span>",
-        "<span class=\"badge bad\">failed</span> <code>p95(&#x2f;) &lt; 5ms for 30s</code>",
+        "<code>rps &gt; 100</code> <span class=\"muted\">was 261.7/s</span>",
+        "<span class=\"badge bad\">failed</span> <code>p95(/) &lt; 5ms for 30s</code>",
         "was 6.40 ms, violated from 21 s to 51 s",
-        "<span class=\"badge bad\">no data</span> <code>p99(&#x2f;a) &lt; 1s</code> <span class=\"muted\">no requests<",
+        "<span class=\"badge bad\">no data</span> <code>p99(/a) &lt; 1s</code> <span class=\"muted\">no requests<",
         "<h2>Phases <small>ms</small></h2>",
         "<h2>Failures</h2>",
         "<h2>Exceptions</h2>",
@@ -164,7 +164,7 @@ fn texts_from_outside_are_escaped() {
     let trees = json!({"per_class": {hostile: {"ratio": 1.0}}, "total": {hostile: {"ratio": 1.0}}});
     let html = report(&sample_view::hostile(), Some(&trees), Theme::System).unwrap();
     assert!(!html.contains("<script"), "{html}");
-    let escaped = html.matches("&lt;script&gt;alert(1)&lt;&#x2f;script&gt;").count();
+    let escaped = html.matches("&lt;script&gt;alert(1)&lt;/script&gt;").count();
     assert!(escaped >= 15, "only {escaped} places show the text");
     assert!(!html.contains("NaN") && !html.contains(">inf"), "{html}");
 }
@@ -172,8 +172,8 @@ fn texts_from_outside_are_escaped() {
 #[test]
 fn long_names_may_break_between_the_parts_of_their_path() {
     let html = page(&sample_view::busy());
-    assert!(html.contains("<th scope=\"row\" class=\"name\">&#x2f;basket</th>"));
-    assert!(html.contains("&#x2f;api&#x2f;<wbr>v1&#x2f;<wbr>products&#x2f;<wbr>[id]</th>"));
+    assert!(html.contains("<th scope=\"row\" class=\"name\">/basket</th>"));
+    assert!(html.contains("/api/<wbr>v1/<wbr>products/<wbr>[id]</th>"));
 }
 
 #[test]
