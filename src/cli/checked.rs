@@ -205,7 +205,11 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
             is_drop_in: environment.is_named_locust,
             is_default_file: selection.locustfile.is_none(),
         },
-        script: ScriptOptions { program: selection.k6.clone(), variables: selection.env.clone() },
+        script: ScriptOptions {
+            program: selection.k6.clone(),
+            variables: selection.env.clone(),
+            arguments: Vec::new(),
+        },
         project: ProjectOptions {
             directory: selection.project.clone(),
             installs_requirements: cluster.install_requirements,

@@ -151,7 +151,7 @@ fn is_option(word: &str) -> bool {
 }
 
 /// The name of the option that a word starts with: `--model` of `--model=small`, and `-m` of `-msmall`.
-fn name_of(word: &str) -> Option<&str> {
+pub(super) fn name_of(word: &str) -> Option<&str> {
     let end = if word.starts_with("--") { word.find('=') } else { word.char_indices().nth(2).map(|(at, _)| at) };
     is_option(word).then(|| &word[..end.unwrap_or(word.len())])
 }
@@ -161,7 +161,7 @@ fn text_of(argument: OsString) -> String {
 }
 
 /// The scenario that the command line names, also where something else is wrong with it.
-fn named_by(arguments: &[OsString]) -> Option<OsString> {
+pub(super) fn named_by(arguments: &[OsString]) -> Option<OsString> {
     let texts: Vec<_> = arguments.iter().map(|argument| argument.to_string_lossy()).collect();
     let mut named = texts.iter().enumerate().filter_map(|(at, text)| match &**text {
         "-f" | "--locustfile" | "--scenario" => texts.get(at + 1).map(|next| next.to_string()),

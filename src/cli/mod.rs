@@ -30,6 +30,7 @@ mod scenario_args;
 mod scenario_save;
 pub mod scenario_source;
 mod schedule_args;
+mod script_options;
 mod short_help;
 mod start_mode;
 mod subcommand;
@@ -300,6 +301,7 @@ fn parse_layers(
     source: &Source,
     claims: Claims,
 ) -> Result<Invocation, CliError> {
+    let (arguments, of_script) = script_options::set_aside(arguments);
     let (Reading { settings, mut problems, .. }, of_locustfile) = match source {
         Source::File | Source::FileForCluster => locustfile_options::read(arguments, environment, claims)?,
         Source::Program(_) | Source::ProgramForCluster(_) => (layers::read(arguments, environment, &|_| false)?, None),
@@ -333,7 +335,8 @@ fn parse_layers(
         Role::UNKNOWN
     });
     match checked::check(&flags, &effective, environment, source, role) {
-        Ok(options) if problems.is_empty() => {
+        Ok(mut options) if problems.is_empty() => {
+            options.script.arguments = of_script;
             let options = with_those_of_locustfile(options, of_locustfile.unwrap_or_default(), role, &flags);
             asked_for(role, file, &flags, options, &effective, environment).map_err(|problem| reject(&[problem]))
         }

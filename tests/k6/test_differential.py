@@ -1,5 +1,6 @@
 """The real k6 gives each expected value."""
 
+import json
 import subprocess
 
 import pytest
@@ -200,3 +201,58 @@ def test_defaults_of_the_load(shared, options):
 def test_the_teardown_has_the_last_value_of_a_gauge(shared):
     text = "const level = new Gauge('level');" + HOOKS % ("level.add(9)", "level.add(5)", "level.add(1)")
     assert compare(shared, shared.script(text, thresholds={"level": ["value>2"]}), verdicts)[0].returncode == 99
+
+
+def list_order(group):
+    return [one["name"] for one in group["checks"]], [(one["name"], list_order(one)) for one in group["groups"]]
+
+
+def test_the_summary_has_unjudged_submetrics_and_the_order_of_the_script(shared):
+    text = """export function setup() { check(1, { 'of setup': () => true }); return { id: 7 }; }
+    export default () => {
+        check(get('/load'), { zebra: () => true, apple: () => true });
+        group('second', () => { group('z', () => {}); group('a', () => check(1, { y: () => true, x: () => true })); });
+        group('first', () => {});
+    }"""
+    thresholds = {"http_reqs{status:200}": [], "http_reqs{status:503}": []}
+
+    def view(done):
+        return list_order(done.data["root_group"]), [
+            done.data["metrics"][name]["values"]["count"] for name in thresholds
+        ]
+
+    theirs, (local, _) = compare(shared, shared.script(text, vus=3, iterations=6, thresholds=thresholds), view)
+    assert local.data["setup_data"] == theirs.data["setup_data"] == {"id": 7}
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        "--vus 3 --iterations 6 -e PAGE=given --tag team=shop",
+        "-i 2 --no-thresholds",
+        "--config k6.json",
+        "-i 1 --secret-source mock=page=hidden",
+    ],
+)
+def test_the_command_line_of_k6(shared, arguments):
+    shared.write("k6.json", json.dumps({"iterations": 5, "tags": {"team": "shop"}}))
+    text = """import secrets from 'k6/secrets';
+    export default async () => { get('/' + await secrets.get('page').catch(() => __ENV.PAGE)); }"""
+    file = shared.script(text, thresholds={"http_reqs{team:shop}": ["count>4"]})
+    compare(shared, file, lambda done: (counts(done), verdicts(done)), *arguments.split())
+
+
+def test_the_exported_summary_and_an_output(shared):
+    def read(way):
+        text = "export default () => { group('g', () => check(get('/load'), { ok: () => true })); }"
+        file = shared.script(text, iterations=3, thresholds={"http_reqs": ["count>3", "count>2"]})
+        shared.run(way, file, "--summary-export", "export.json", "--out", "json=samples.json")
+        exported = json.loads((shared.directory / "export.json").read_text())
+        metrics = exported["metrics"]
+        lines = [json.loads(line) for line in (shared.directory / "samples.json").read_text().splitlines()]
+        (shared.directory / "samples.json").unlink()
+        requests = sum(line["type"] == "Point" and line["metric"] == "http_reqs" for line in lines)
+        keys = {name: sorted(metric) for name, metric in metrics.items() if not name.startswith("vus")}
+        return exported["root_group"], metrics["checks"], metrics["http_reqs"]["thresholds"], keys, requests
+
+    assert read("local") == read("k6")

@@ -262,8 +262,28 @@ def test_the_options_of_a_script_apply_to_the_requests_of_its_summary(shared):
 
 
 def test_variables_without_effect_are_named(shared, monkeypatch):
-    for name in ("SHOP_URL", "K6_NO_THRESHOLDS"):
+    for name in ("SHOP_URL", "K6_WEB_DASHBOARD"):
         monkeypatch.setitem(shared.environment, name, "true")
     file = shared.script("const { SHOP_URL } = __ENV; export default () => { get('/load'); }")
-    assert "K6_NO_THRESHOLDS has no effect" in shared.run("local", file).stderr
+    assert "K6_WEB_DASHBOARD has no effect" in shared.run("local", file).stderr
     assert "--env SHOP_URL sends" in shared.run("cluster", file).stderr
+
+
+@pytest.mark.parametrize(("element", "is_warned"), [("Math.random()", True), ("7", False)])
+def test_a_shared_array_that_differs_between_processes_is_warned_of(shared, element, is_warned):
+    text = f"""import {{ SharedArray }} from "k6/data"; const ids = new SharedArray('ids', () => [{element}]);
+    export function setup() {{}} export default () => {{ get('/' + ids[0]); }}"""
+    for way in "local", "cluster":
+        log = shared.run(way, shared.script(text)).stderr
+        assert ('SharedArray "ids" differs' in log, "could not be checked" in log) == (is_warned, False)
+
+
+def test_too_many_metrics_are_warned_of_before_the_load(shared):
+    text = "for (let at = 0; at < 90; at++) new Trend('t' + at); export default () => { get('/load'); }"
+    assert "declares 90 metrics" in shared.run("local", shared.script(text)).stderr
+
+
+def test_an_option_of_k6_that_cannot_be_passed_on_is_refused_by_name(shared):
+    for arguments in ["--paused"], ["--", "--paused"]:
+        done = shared.run("local", shared.script(LOOP), *arguments)
+        assert (done.returncode, done.counts, "--paused" in done.stderr) == (2, {}, True)

@@ -31,6 +31,7 @@ fn measurements() -> Measurements {
     row.without_waits.record(1_000);
     row.with_waits.record(900_000);
     measured.script.hooks_us = 7;
+    measured.script.positions.insert(8, 9);
     for (name, freshness) in [("cpu", Freshness::Fresh), ("queue", Freshness::Stale)] {
         let results = measured.observed.query_mut(&Arc::from(name));
         (results.incomplete, results.freshness) = (Some("a store is down".into()), freshness);

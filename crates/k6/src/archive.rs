@@ -76,11 +76,30 @@ impl Archive {
         self.main_path.as_mut_os_string().push(SUFFIX);
     }
 
+    /// Has the local modules import this source in place of one of k6's modules. Returns whether any imports it.
+    pub(crate) fn replace_module(&mut self, name: &str, source: &str) -> bool {
+        let (path, mut is_used) = (format!("/akrida-{}.js", name.replace('/', "-")), false);
+        let modules = self.files.iter_mut().filter(|(path, _)| is_local_module(path)).map(|(_, content)| content);
+        for content in modules.chain([&mut self.main]) {
+            let Ok(text) = str::from_utf8(content) else { continue };
+            let replace = |text: String, quote| text.replace(&format!("{quote}{name}{quote}"), &format!("'{path}'"));
+            let replaced = ['"', '\''].into_iter().fold(text.to_owned(), replace);
+            is_used |= replaced != text;
+            *content = replaced.into_bytes();
+        }
+        self.files.push((format!("file{path}").into(), source.into()));
+        is_used
+    }
+
     /// The text of the local modules.
     pub(crate) fn sources(&self) -> impl Iterator<Item = &str> {
-        let modules = self.files.iter().filter(|(path, _)| path.starts_with("file") && crate::is_script(path));
+        let modules = self.files.iter().filter(|(path, _)| is_local_module(path));
         modules.map(|(_, content)| content).chain([&self.main]).filter_map(|content| str::from_utf8(content).ok())
     }
+}
+
+fn is_local_module(path: &Path) -> bool {
+    path.starts_with("file") && crate::is_script(path)
 }
 
 /// False only if a module cannot export the name. That saves starting k6 for a hook that does not exist.

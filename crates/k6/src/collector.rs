@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use akrida_kind::runtime::RuntimeError;
-use akrida_model::hooks::HookValues;
+use akrida_model::hooks::{Hook, HookValues};
 use akrida_model::one_line::one_line;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
@@ -22,6 +22,7 @@ use crate::log::{LogLine, MARKED_AS_FAILED};
 use crate::outline::{Outline, strip_tags};
 use crate::output::OutputLine;
 use crate::pauses::Pauses;
+use crate::seen_order::SeenOrder;
 use crate::setup_secrets;
 
 /// Gauges of one process, whose values cannot be merged.
@@ -39,12 +40,16 @@ pub(crate) struct Collector {
     pub(crate) clock: Option<PlanClock>,
     /// Whether this process runs the whole load.
     pub(crate) is_alone: bool,
-    /// Its gauges have the run's last values.
-    pub(crate) is_teardown: bool,
+    /// The hook that this process runs, if it runs no load.
+    pub(crate) hook: Option<Hook>,
     recorder: Recorder,
     report: ScriptReport,
     /// The metrics that have a threshold, with their tags.
     judged: BTreeSet<Arc<str>>,
+    /// Further submetrics to keep.
+    unjudged: BTreeSet<Arc<str>>,
+    /// The checks and groups that have had a sample.
+    order: SeenOrder,
     metrics: HashMap<Vec<u8>, Metric>,
     tags: TagCache,
     pauses: Pauses,
@@ -73,7 +78,13 @@ struct Metric {
     kind: MetricKind,
     /// Whether a threshold counts all its samples, whatever their tags.
     is_judged: bool,
-    submetrics: Vec<(MetricId, BTreeMap<String, String>)>,
+    submetrics: Vec<Submetric>,
+}
+
+struct Submetric {
+    id: MetricId,
+    filter: BTreeMap<String, String>,
+    is_judged: bool,
 }
 
 struct Request {
@@ -101,8 +112,9 @@ struct TagSet {
 
 impl Collector {
     pub(crate) fn new(outline: &Outline, masker: Masker, max_names: Option<u32>) -> Self {
-        let judged = outline.thresholds.iter().map(|one| one.metric.as_str()).chain([EXPECTED_DURATION]);
-        let mut collector = Self { masker, judged: judged.map(Arc::from).collect(), ..Self::default() };
+        let judged = outline.thresholds.iter().map(|one| one.metric.as_str().into()).collect();
+        let unjudged = outline.split_unjudged().0.iter().map(String::as_str).chain([EXPECTED_DURATION]);
+        let mut collector = Self { masker, judged, unjudged: unjudged.map(Arc::from).collect(), ..Self::default() };
         collector.recorder.max_names = max_names;
         collector
     }
@@ -218,9 +230,13 @@ impl Collector {
         let metrics = &mut self.recorder.metrics;
         let submetrics = self
             .judged
-            .iter()
+            .union(&self.unjudged)
             .filter(|tagged| tagged.contains('{') && strip_tags(tagged) == name)
-            .map(|tagged| (metrics.metric(tagged, kind), parse_filter(&tagged[name.len() + 1..])))
+            .map(|tagged| Submetric {
+                id: metrics.metric(tagged, kind),
+                filter: parse_filter(&tagged[name.len() + 1..]),
+                is_judged: self.judged.contains(tagged),
+            })
             .collect();
         self.metrics.insert(
             name.into(),
@@ -236,7 +252,7 @@ impl Collector {
         if PROCESS_GAUGES.iter().any(|gauge| gauge.as_bytes() == name) && !(self.is_alone && self.clock.is_some()) {
             return Some(());
         }
-        let Self { recorder, masker, request, clock, is_teardown, report, scenarios, .. } = self;
+        let Self { recorder, masker, request, clock, hook, report, scenarios, order, .. } = self;
         let now_us = clock.map_or(0, |clock| clock.now_us());
         let (metric, set) = (self.metrics.get(name)?, self.tags.find(tags)?);
         // A hook runs no iterations.
@@ -249,21 +265,22 @@ impl Collector {
             _ => to_fixed(value),
         };
         let at_us = match metric.kind {
-            MetricKind::Gauge if *is_teardown => u64::MAX,
+            // A teardown has the last values of the run.
+            MetricKind::Gauge if *hook == Some(Hook::Teardown) => u64::MAX,
             MetricKind::Gauge => now_us,
             _ => 0,
         };
         let matching = metric
             .submetrics
             .iter()
-            .filter(|(_, filter)| filter.iter().all(|(key, value)| set.tags.get(key) == Some(value)));
-        let is_covered = || u64::from(metric.is_judged || matching.clone().next().is_some());
+            .filter(|one| one.filter.iter().all(|(key, value)| set.tags.get(key) == Some(value)));
+        let is_covered = || u64::from(metric.is_judged || matching.clone().any(|one| one.is_judged));
         match (name, value == 0.0) {
             (b"http_req_failed", false) => report.covered_failures += is_covered(),
             (b"checks", true) => report.covered_checks += is_covered(),
             _ => {}
         }
-        matching.map(|(id, _)| *id).chain([metric.id]).for_each(|id| recorder.metrics.record(id, number, at_us));
+        matching.map(|one| one.id).chain([metric.id]).for_each(|id| recorder.metrics.record(id, number, at_us));
 
         let time_us = (value * 1e3 + 0.5) as u64;
         let sample = |endpoint| Sample {
@@ -287,15 +304,18 @@ impl Collector {
             (b"http_req_waiting", Some(open)) => open.sample.phases.first_byte_us = phase_us,
             (b"group_duration", _) => {
                 let endpoint = set.group.unwrap_or_else(|| {
-                    recorder.endpoint(&EndpointKey::group(
-                        &masker.mask_values(set.get("group").map_or("(unnamed)", |path| path.trim_start_matches("::"))),
-                    ))
+                    let name =
+                        masker.mask_values(set.get("group").map_or("(unnamed)", |path| path.trim_start_matches("::")));
+                    order.note(&format!("::{name}::"), *hook, report);
+                    recorder.endpoint(&EndpointKey::group(&name))
                 });
                 recorder.record(&sample(*set.group.insert(endpoint)));
             }
             (b"checks", _) => {
                 let id = set.check.unwrap_or_else(|| {
-                    recorder.metrics.metric(&one_line(&masker.mask_values(&set.name_check())), MetricKind::Rate)
+                    let name = one_line(&masker.mask_values(&set.name_check()));
+                    order.note(&format!("::{}", &name[CHECK_PREFIX.len()..]), *hook, report);
+                    recorder.metrics.metric(&name, MetricKind::Rate)
                 });
                 recorder.metrics.record(*set.check.insert(id), number, 0);
             }

@@ -16,7 +16,7 @@ const SEGMENT: ProcessNumbers = ProcessNumbers { first: 999, total: 1_000 };
 
 pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut cancelled: Acknowledgement) -> HookOutcome {
     let started = tokio::select! {
-        started = runner.start(SEGMENT, Some(HOOK_NAMES_MAX)) => started,
+        started = runner.start(SEGMENT, Some(HOOK_NAMES_MAX), &[]) => started,
         () = &mut cancelled => return HookEnd::Interrupted.into(),
     };
     let mut process = match started {
@@ -24,7 +24,7 @@ pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut canc
         Err(error) => return HookEnd::Failed(error.message.into()).into(),
     };
     process.collector.lock().add_setup_secrets(&values);
-    process.collector.lock().is_teardown = hook == Hook::Teardown;
+    process.collector.lock().hook = Some(hook);
     // A setup may use or print a token before it returns it.
     if hook == Hook::Setup {
         process.collector.lock().hold_lines();
@@ -41,6 +41,9 @@ pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut canc
     let took_us = began.elapsed().as_micros() as u64;
     if let Some(Ok(returned)) = &result {
         process.collector.lock().add_setup_secrets(returned);
+        if hook == Hook::Setup {
+            runner.script.setup_values.get_or_init(|| returned.clone());
+        }
     }
     process.collector.lock().release_lines();
     let Some(result) = result else { return HookEnd::Interrupted.into() };

@@ -73,7 +73,8 @@ impl FileKind for K6Kind {
     }
 
     fn check(&self, file: &Path, _: Option<&Path>) -> anyhow::Result<Checked> {
-        let options = ScriptOptions { program: std::env::var_os("AKRIDA_K6").map(Into::into), variables: Vec::new() };
+        let options =
+            ScriptOptions { program: std::env::var_os("AKRIDA_K6").map(Into::into), ..ScriptOptions::default() };
         let script = Script::from_file(file, &options, None, None)?;
         let mut scenario = script.outline.to_scenario(&file.display().to_string())?;
         Arc::make_mut(&mut scenario).remarks = script.find_cluster_caveats();
@@ -101,6 +102,11 @@ impl ScriptFile {
 impl Test for ScriptFile {
     fn load(&self, options: &RunOptions, purpose: Purpose, _: &[(&str, Value)]) -> anyhow::Result<Loaded> {
         ensure!(purpose != Purpose::Debug, "--debug-user is not supported for a k6 script; use 'k6 run --http-debug'");
+        if let Some(file) = &self.open(options)?.summary_export {
+            ensure!(purpose != Purpose::Inspect, "--summary-export needs a command that waits for the run");
+            // A pipeline must not find that of an earlier run.
+            std::fs::write(file, "").with_context(|| format!("--summary-export: cannot write {}", file.display()))?;
+        }
         Ok(Loaded { options: options.clone(), process: None })
     }
 
@@ -113,7 +119,7 @@ impl Test for ScriptFile {
     }
 
     fn advise(&self, options: &RunOptions, _: &Scenario) -> anyhow::Result<Vec<String>> {
-        Ok(self.open(options)?.find_ignored_variables())
+        Ok(self.open(options)?.find_caveats(false))
     }
 
     fn create_runner(
@@ -128,7 +134,9 @@ impl Test for ScriptFile {
     fn pack(&self, options: &RunOptions) -> anyhow::Result<Packed> {
         let script = self.open(options)?;
         let mut packed = script.pack(&options.scenario.display().to_string())?;
-        if !options.project.stays_here {
+        if options.project.stays_here {
+            packed.notes.warnings = script.find_caveats(false).into_iter().chain(script.warn_of_setup_data()).collect();
+        } else {
             packed.notes.warnings = script.find_cluster_caveats();
             packed.notes.listing.push(
                 "a k6 script is divided once: its load cannot be edited, and no worker joins or takes over later"
@@ -143,7 +151,7 @@ impl Test for ScriptFile {
         if view.script.is_none() || *view.run.scenario != options.scenario.display().to_string() {
             return Ok(());
         }
-        crate::summary::handle(self.open(options)?, view, options).context("handleSummary did not run")
+        crate::summary::write(self.open(options)?, view, options)
     }
 }
 

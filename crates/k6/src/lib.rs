@@ -1,9 +1,11 @@
 //! k6 scripts as a kind of test. Each worker drives the user's own `k6` through one execution segment.
 
 mod archive;
+mod arguments;
 mod caveats;
 mod collector;
 mod control;
+mod declarations;
 mod hooks;
 mod interruptions;
 mod kind;
@@ -16,9 +18,12 @@ mod process;
 mod program;
 mod runner;
 mod script;
+mod seen_order;
 mod segment;
 mod setup_secrets;
 mod summary;
+mod summary_export;
 mod threshold;
 
+pub use self::arguments::takes_value;
 pub use self::kind::{K6Kind, WithK6, is_script};

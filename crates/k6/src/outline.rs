@@ -7,7 +7,7 @@ use std::time::Duration;
 use akrida_model::bundle::Bundle;
 use akrida_model::duration::{self, Syntax};
 use akrida_model::hooks::{HookPlan, TIMEOUT_DEFAULT};
-use akrida_model::limits::SPAWN_RATE_MAX_PER_S;
+use akrida_model::limits::{SCRIPT_SERIES_MAX, SPAWN_RATE_MAX_PER_S};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::script_rules::K6;
 use akrida_scenario::model::{Load, LoadModel, Scenario, TaskOrder, UserStage, WaitTime};
@@ -30,6 +30,9 @@ pub(crate) struct Outline {
     pub(crate) flags: (u64, Option<Duration>),
     pub(crate) hooks: HookPlan,
     pub(crate) thresholds: Vec<ScriptThreshold>,
+    /// The metrics whose list of thresholds is empty, which puts them into the summary. With their tags.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unjudged: Vec<String>,
     /// The counters that have a threshold on their `rate`.
     pub(crate) counters: BTreeSet<String>,
     /// Whether its options hold a credential.
@@ -62,8 +65,9 @@ impl Outline {
             options["executionSegment"].is_null(),
             "remove the option executionSegment: Akrida assigns the segments"
         );
-        let mut thresholds = Vec::new();
+        let (mut thresholds, mut unjudged) = (Vec::new(), Vec::new());
         for (metric, list) in options["thresholds"].as_object().into_iter().flatten() {
+            unjudged.extend(list.as_array().is_none_or(Vec::is_empty).then(|| trim_tags(metric)));
             for entry in list.as_array().into_iter().flatten() {
                 let expression =
                     entry.as_str().or(entry["threshold"].as_str()).context("a threshold has no expression")?;
@@ -88,8 +92,16 @@ impl Outline {
                 teardown_timeout_ms: timeout_ms("teardown", "noTeardown")?,
             },
             thresholds,
+            unjudged,
             ..Self::default()
         })
+    }
+
+    /// Those of `unjudged` for which the judged submetrics leave room, and the others.
+    pub(crate) fn split_unjudged(&self) -> (&[String], &[String]) {
+        let judged = BTreeSet::from_iter(self.thresholds.iter().map(|one| &one.metric));
+        // k6's summary always has one more.
+        self.unjudged.split_at(SCRIPT_SERIES_MAX.saturating_sub(judged.len() + 1).min(self.unjudged.len()))
     }
 
     pub(crate) fn from_bundle(bundle: &Bundle) -> anyhow::Result<Self> {

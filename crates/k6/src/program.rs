@@ -15,8 +15,10 @@ use crate::log::{LogLine, explain_exit};
 pub(crate) const LOAD_VARIABLES: [&str; 5] = ["K6_VUS", "K6_DURATION", "K6_ITERATIONS", "K6_STAGES", "K6_SYSTEM_TAGS"];
 
 /// With these, each process would report its part as the whole.
-pub(crate) const OUTPUT_VARIABLES: [&str; 5] =
-    ["K6_OUT", "K6_WEB_DASHBOARD", "K6_SUMMARY_EXPORT", "K6_SUMMARY_MODE", "K6_NO_SUMMARY"];
+pub(crate) const IGNORED_VARIABLES: [&str; 3] = ["K6_WEB_DASHBOARD", "K6_SUMMARY_MODE", "K6_NO_SUMMARY"];
+
+/// Akrida reads these as it reads their options.
+const OPTION_VARIABLES: [&str; 3] = ["K6_OUT", "K6_SUMMARY_EXPORT", "K6_NO_THRESHOLDS"];
 
 /// Unless the user sets these, k6 does not download another k6 for an extension.
 const DOWNLOAD_VARIABLES: [&str; 2] = ["K6_AUTO_EXTENSION_RESOLUTION", "K6_BINARY_PROVISIONING"];
@@ -52,7 +54,7 @@ impl Program {
         let mut command = Command::new(&self.path);
         command.args([subcommand, "--quiet", "--log-format=json", "--log-output=stderr", "--include-system-env-vars"]);
         remove_own_variables(&mut command);
-        OUTPUT_VARIABLES.into_iter().for_each(|name| _ = command.env_remove(name));
+        IGNORED_VARIABLES.into_iter().chain(OPTION_VARIABLES).for_each(|name| _ = command.env_remove(name));
         command.envs(
             DOWNLOAD_VARIABLES.into_iter().filter(|name| env::var_os(name).is_none()).map(|name| (name, "false")),
         );
@@ -65,7 +67,7 @@ impl Program {
         let mut command = self.command(subcommand);
         let given = metadata["env"].as_object().into_iter().flatten().map(|(name, _)| name.as_str());
         // The environment would win over the archive.
-        given.chain(LOAD_VARIABLES).for_each(|name| _ = command.env_remove(name));
+        given.chain(LOAD_VARIABLES).chain(["K6_CONFIG"]).for_each(|name| _ = command.env_remove(name));
         command.args(["--type=archive", "-"]).stdin(archive.to_file(metadata)?);
         Ok(command)
     }

@@ -57,6 +57,7 @@ impl Runner {
         &self,
         ProcessNumbers { first, total }: ProcessNumbers,
         max_names: Option<u32>,
+        outputs: &[String],
     ) -> Result<Process, RuntimeError> {
         let mut metadata = self.script.metadata();
         let options = &mut metadata["options"];
@@ -74,9 +75,11 @@ impl Runner {
             tags.extend(["expected_response", "vu"].map(Into::into));
         }
         let Self { script, is_insecure, .. } = self.clone();
+        let outputs = Vec::from_iter(outputs.iter().map(|output| format!("--out={output}")));
         let command = tokio::task::spawn_blocking(move || {
             let mut command = script.program.command_on("run", &script.archive, &metadata)?;
             command.args(["--no-setup", "--no-teardown", "--no-thresholds", script.program.no_summary_flag()]);
+            command.args(outputs).args(script.per_process.list_secret_flags());
             command.args(is_insecure.then_some("--insecure-skip-tls-verify"));
             Ok(command)
         });
@@ -126,7 +129,8 @@ impl ExternalRunner for Runner {
             {
                 return Err("a threshold on vus or vus_max needs --workers 1: k6 counts them for each process".into());
             }
-            let process = runner.start(numbers, max_names).await.map_err(|error| error.message)?;
+            let outputs = &runner.script.per_process.outputs;
+            let process = runner.start(numbers, max_names, outputs).await.map_err(|error| error.message)?;
             Ok(Box::new(Segment::new(process, numbers.first, outline.duration_max, services.setup_values(), ended))
                 as _)
         })

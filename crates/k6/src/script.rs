@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::env;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use akrida_kind::WorkerRun;
@@ -11,24 +12,34 @@ use akrida_kind::options::{RunOptions, ScriptOptions};
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::environment::EnvironmentVariable;
+use akrida_model::hooks::{HookPlan, HookValues};
 use akrida_os::file::read_up_to;
 use akrida_samples::mask::Masker;
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 
 use crate::archive::Archive;
+use crate::arguments::{Arguments, ProcessOptions};
 use crate::caveats;
+use crate::declarations::Declarations;
 use crate::limits::ARCHIVE_BYTES_MAX;
-use crate::log::INVALID_CONFIGURATION;
+use crate::log::{INVALID_CONFIGURATION, LogLine};
 use crate::outline::{Outline, strip_tags};
 use crate::program::{LOAD_VARIABLES, Program, complete};
 
 const ARCHIVE: &str = "archive.tar";
 
+/// The variable in which [`ProcessOptions`] travel: they may hold credentials. The script does not see it.
+const PROCESS_OPTIONS: &str = "AKRIDA_K6_OPTIONS";
+
 pub(crate) struct Script {
     pub(crate) program: Program,
     pub(crate) archive: Archive,
     pub(crate) outline: Outline,
+    pub(crate) per_process: ProcessOptions,
+    pub(crate) summary_export: Option<PathBuf>,
+    /// What its setup has returned, if that ran in this process.
+    pub(crate) setup_values: OnceLock<HookValues>,
     variables: BTreeMap<String, String>,
 }
 
@@ -45,7 +56,8 @@ impl Script {
         duration: Option<Duration>,
     ) -> anyhow::Result<Self> {
         let pack = || {
-            let variables = collect_variables(file, &k6.variables)?;
+            let arguments = Arguments::parse(&k6.arguments, |name| env::var(name).ok())?;
+            let variables = collect_variables(file, &[&k6.variables[..], &arguments.variables].concat())?;
             let program = Program::find(k6.program.as_deref())?;
             let mut command = program.command("archive");
             command.args(["--exclude-env-vars", "--archive-out=-"]).arg(std::path::absolute(file)?);
@@ -57,11 +69,18 @@ impl Script {
             command
                 .args(vus.map(|vus| format!("--vus={vus}")))
                 .args(duration.map(|time| format!("--duration={}ms", time.as_millis())));
+            command.args(&arguments.stored).args(arguments.per_process.list_secret_flags());
+            command.args(arguments.has_no_thresholds.then_some("--no-thresholds"));
             let masker = Masker::from_environment(variables.clone());
             let (bytes, _) = complete(&mut command)
                 .map_err(|error| RuntimeError { message: masker.mask_values(&error.message), ..error })?;
             ensure!(bytes.len() <= ARCHIVE_BYTES_MAX, "with its files it has more than {ARCHIVE_BYTES_MAX} bytes");
-            let mut script = Self { program, archive: Archive::read(&bytes)?, outline: Outline::default(), variables };
+            let Arguments { per_process, summary_export, has_no_thresholds, .. } = arguments;
+            let (mut archive, outline, setup_values) = (Archive::read(&bytes)?, Outline::default(), OnceLock::new());
+            if has_no_thresholds {
+                archive.metadata["options"]["thresholds"] = Value::Null;
+            }
+            let mut script = Self { program, archive, outline, per_process, summary_export, setup_values, variables };
             script.outline = Outline { flags: (vus.unwrap_or(1), duration), ..script.describe()? };
             Ok(script)
         };
@@ -72,17 +91,26 @@ impl Script {
         let variables = run.bundle.files.iter().filter_map(|(name, value)| {
             Some((EnvironmentVariable::parse(name)?.name.to_owned(), String::from_utf8_lossy(&value.0).into_owned()))
         });
+        let mut variables = BTreeMap::from_iter(variables);
+        let per_process = variables.remove(PROCESS_OPTIONS).map(|text| serde_json::from_str(&text)).transpose()?;
         Ok(Self {
             program: Program::find(run.options.script.program.as_deref())?,
             archive: Archive::read(&file_in(run.bundle, ARCHIVE, run.read_large)?)?,
             outline: Outline::from_bundle(run.bundle)?,
-            variables: variables.collect(),
+            per_process: per_process.unwrap_or_default(),
+            summary_export: None,
+            setup_values: OnceLock::new(),
+            variables,
         })
     }
 
     /// The variables travel beside the archive, as secrets.
     pub(crate) fn pack(&self, name: &str) -> anyhow::Result<Packed> {
-        let variables = self.variables.iter().map(|(name, value)| {
+        let mut variables = self.variables.clone();
+        if self.per_process != ProcessOptions::default() {
+            variables.insert(PROCESS_OPTIONS.to_owned(), serde_json::to_string(&self.per_process)?);
+        }
+        let variables = variables.iter().map(|(name, value)| {
             (EnvironmentVariable { name, default: None }.key().into(), FileContent(value.as_bytes().into()))
         });
         let (mut inline, mut large, mut bytes) = (BTreeMap::from_iter(variables), BTreeMap::new(), Vec::new());
@@ -108,15 +136,45 @@ impl Script {
         caveats::find_of_segments(&Vec::from_iter(self.archive.sources()), &self.archive.metadata["options"])
     }
 
-    pub(crate) fn find_ignored_variables(&self) -> Vec<String> {
-        caveats::find_ignored(&self.variables, |name| env::var_os(name).is_some())
+    /// What differs from `k6 run` wherever it runs. With `is_divided`, several workers may run it.
+    pub(crate) fn find_caveats(&self, is_divided: bool) -> Vec<String> {
+        let has_hooks = self.outline.hooks != HookPlan::default();
+        let mut found = caveats::find_ignored(&self.variables, |name| env::var_os(name).is_some());
+        if let [first, rest @ ..] = self.outline.split_unjudged().1 {
+            found.push(format!("there are too many submetrics: the summary lacks {first} and {} more", rest.len()));
+        }
+        if has_hooks && !self.per_process.outputs.is_empty() {
+            found.push("--out does not get the samples of setup() and teardown()".to_owned());
+        }
+        let Some(instrumented) = Declarations::instrument(&self.archive) else { return found };
+        let read = || self.inspect(&instrumented, self.metadata()).map(|(_, log)| Declarations::from_log(&log));
+        let of_declarations = read().and_then(|first| {
+            let is_built_again = first.has_arrays() && (has_hooks || is_divided);
+            let of_arrays = if is_built_again { first.warn_of_arrays(&read()?) } else { Vec::new() };
+            Ok(of_arrays.into_iter().chain(first.warn_of_metrics()).collect())
+        });
+        let describe = |error: RuntimeError| {
+            let reason = self.create_masker().mask_values(&error.message);
+            vec![format!("the metrics and shared arrays of the script could not be checked: {reason}")]
+        };
+        [found, of_declarations.unwrap_or_else(describe)].concat()
     }
 
-    /// Both of those, and the variables that workers do not get.
+    /// Its setup runs in another process than the one that writes its summary.
+    pub(crate) fn warn_of_setup_data(&self) -> Option<String> {
+        let is_read = self.archive.sources().any(|text| text.contains("setup_data"));
+        is_read.then(|| "handleSummary gets setup_data only with --headless on one machine".to_owned())
+    }
+
+    /// All caveats, and the variables that workers do not get.
     pub(crate) fn find_cluster_caveats(&self) -> Vec<String> {
         let is_unsent = |name: &str| !self.variables.contains_key(name) && env::var_os(name).is_some();
         let unsent = caveats::find_unsent(&Vec::from_iter(self.archive.sources()), is_unsent);
-        [self.find_segment_caveats(), self.find_ignored_variables(), unsent].concat()
+        let of_outputs = (!self.per_process.outputs.is_empty()).then(|| {
+            "--out applies on each worker, with its share of the samples, and its files stay there".to_owned()
+        });
+        let further = self.warn_of_setup_data().into_iter().chain(of_outputs).collect();
+        [self.find_segment_caveats(), self.find_caveats(true), unsent, further].concat()
     }
 
     /// The archive's metadata, with the variables.
@@ -131,7 +189,7 @@ impl Script {
     }
 
     fn describe(&self) -> anyhow::Result<Outline> {
-        let text = String::from_utf8(self.inspect(self.metadata())?)?;
+        let text = String::from_utf8(self.inspect(&self.archive, self.metadata())?.0)?;
         let options: Value = serde_json::from_str(&text).context("unexpected output of k6 inspect")?;
         let mut outline = Outline::from_options(&options, &self.archive.main)?;
         outline.has_secrets = !options["tlsAuth"].is_null() || self.create_masker().mask_values(&text) != text;
@@ -151,21 +209,20 @@ impl Script {
         }
         let mut metadata = self.metadata();
         metadata["options"]["thresholds"] = json!({ metric: ["count>0"] });
-        match self.inspect(metadata) {
+        match self.inspect(&self.archive, metadata) {
             Err(error) if error.exit_code == INVALID_CONFIGURATION => Ok(false),
             result => result.map(|_| true),
         }
     }
 
-    fn inspect(&self, mut metadata: Value) -> Result<Vec<u8>, RuntimeError> {
+    fn inspect(&self, archive: &Archive, mut metadata: Value) -> Result<(Vec<u8>, Vec<LogLine>), RuntimeError> {
         // `k6 run` has this default, and `k6 inspect` lacks it.
         let options = &mut metadata["options"];
         if options["vus"].is_null() && options["scenarios"].is_null() {
             options["vus"] = 1.into();
         }
-        let mut command =
-            self.program.command_on("inspect", &self.archive, &metadata).map_err(RuntimeError::from_cause)?;
-        Ok(complete(command.args(["--execution-requirements", "--no-thresholds=false"]))?.0)
+        let mut command = self.program.command_on("inspect", archive, &metadata).map_err(RuntimeError::from_cause)?;
+        complete(command.arg("--execution-requirements").args(self.per_process.list_secret_flags()))
     }
 }
 

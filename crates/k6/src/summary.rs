@@ -1,6 +1,6 @@
-//! Calls a script's `handleSummary` with the merged result, in k6's format.
+//! The merged result in the format of k6's summary, for a script's `handleSummary`.
 
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 use std::io::{self, IsTerminal};
 use std::process::Stdio;
 
@@ -9,6 +9,7 @@ use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_model::stats::script::CHECK_PREFIX;
 use akrida_os::stdio::print_to_stderr;
 use akrida_results::view::RunView;
+use anyhow::Context;
 use md5::{Digest, Md5};
 use serde_json::{Map, Value, json};
 
@@ -16,12 +17,27 @@ use crate::archive::may_export;
 use crate::outline::{Outline, ScriptThreshold, strip_tags};
 use crate::program::complete;
 use crate::script::Script;
+use crate::seen_order::find_position;
+use crate::summary_export;
 
-pub(crate) fn handle(script: &Script, view: &RunView, options: &RunOptions) -> anyhow::Result<()> {
+/// Writes `--summary-export`, and what `handleSummary` returns.
+pub(crate) fn write(script: &Script, view: &RunView, options: &RunOptions) -> anyhow::Result<()> {
+    let mut data = describe_run(view, &script.outline, &script.archive.metadata["options"]);
+    let returned = script.setup_values.get().and_then(|values| serde_json::from_str::<Value>(&values.0).ok());
+    if let Some(setup_data) = returned.as_ref().and_then(|values| values.get("data")) {
+        data["setup_data"] = setup_data.clone();
+    }
+    let exported = script.summary_export.as_ref().map_or(Ok(()), |file| {
+        let text = serde_json::to_string_pretty(&summary_export::convert(&data))?;
+        std::fs::write(file, text).with_context(|| format!("--summary-export: cannot write {}", file.display()))
+    });
+    handle(script, &data, options).context("handleSummary did not run").and(exported)
+}
+
+fn handle(script: &Script, data: &Value, options: &RunOptions) -> anyhow::Result<()> {
     if !may_export(&script.archive.main, "handleSummary") {
         return Ok(());
     }
-    let data = describe_run(view, &script.outline, &script.archive.metadata["options"]);
     let mut archive = script.archive.clone();
     archive.wrap(|url| {
         format!(
@@ -40,6 +56,7 @@ pub(crate) fn handle(script: &Script, view: &RunView, options: &RunOptions) -> a
     }
     let mut command = script.program.command_on("run", &archive, &metadata)?;
     command.args(["--vus=1", "--iterations=1", "--paused=false", "--address="]);
+    command.args(script.per_process.list_secret_flags());
     command.args(options.network.tls.insecure.then_some("--insecure-skip-tls-verify"));
     command.stdout(if options.outputs.json_stdout { io::stderr().into() } else { Stdio::inherit() });
     let (masker, (_, log)) = (script.create_masker(), complete(&mut command)?);
@@ -61,6 +78,10 @@ fn describe_run(view: &RunView, outline: &Outline, options: &Value) -> Value {
             [&one.metric, strip_tags(&one.metric)].map(|name| (name, MetricValues::new(infer_kind(one, outline)))),
         );
     }
+    for name in outline.split_unjudged().0 {
+        let kind = view.metrics.0.get(strip_tags(name)).map(MetricValues::kind);
+        metrics.extend(kind.map(|kind| (name.as_str(), MetricValues::new(kind))));
+    }
     let mut described = Map::new();
     for (name, values) in metrics {
         described.entry(name).or_insert_with(|| describe_metric(name, &values, view, &options["summaryTrendStats"]));
@@ -69,15 +90,16 @@ fn describe_run(view: &RunView, outline: &Outline, options: &Value) -> Value {
     for (one, result) in outline.thresholds.iter().zip(&view.thresholds) {
         described[&one.metric]["thresholds"][&one.expression] = json!({"ok": result.verdict.is_kept()});
     }
-    let checks: Vec<_> =
+    let position = |path: &str| find_position(view.script.as_ref(), path);
+    let mut checks: Vec<_> =
         checks.into_iter().map(|(name, values)| (format!("::{}", &name[CHECK_PREFIX.len()..]), values)).collect();
-    let paths = view
-        .groups
-        .iter()
-        .map(|group| format!("::{}::", group.name))
-        .chain(checks.iter().map(|(path, _)| path.clone()));
-    let groups =
-        paths.flat_map(|path| Vec::from_iter(path.match_indices("::").map(|(at, _)| path[..at].to_owned()))).collect();
+    checks.sort_by_cached_key(|(path, _)| position(path));
+    let of_groups = view.groups.iter().map(|group| format!("::{}::", group.name));
+    let mut paths = Vec::from_iter(of_groups.chain(checks.iter().map(|(path, _)| path.clone())));
+    paths.sort_by_cached_key(|path| position(path));
+    let mut known = HashSet::new();
+    let groups = paths.iter().flat_map(|path| path.match_indices("::").map(|(at, _)| &path[..at]));
+    let groups = Vec::from_iter(groups.filter(|group| known.insert(*group)));
     json!({
         "metrics": described,
         "root_group": describe_group("", &groups, &checks),
@@ -143,7 +165,7 @@ fn add_passes(object: &mut Value, rate: &MetricValues) {
     object["fails"] = rate.count().saturating_sub(passes).into();
 }
 
-fn describe_group(path: &str, groups: &BTreeSet<String>, checks: &[(String, MetricValues)]) -> Value {
+fn describe_group(path: &str, groups: &[&str], checks: &[(String, MetricValues)]) -> Value {
     let is_child = |other: &str| other.rsplit_once("::").is_some_and(|(parent, _)| parent == path);
     let identify = |path: &str| {
         let id = format!("{:032x}", u128::from_be_bytes(Md5::digest(path).into()));

@@ -257,4 +257,6 @@ pub struct ScriptOptions {
     pub program: Option<PathBuf>,
     /// Each is `KEY=VALUE`, or the name of a variable of this process.
     pub variables: Vec<String>,
+    /// Options of that program, with their values.
+    pub arguments: Vec<String>,
 }

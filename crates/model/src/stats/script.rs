@@ -13,6 +13,9 @@ pub const CHECK_PREFIX: &str = "check ";
 /// The exit code for a segment that did not run to its end, such as after a crash.
 pub const SEGMENT_FAILED: u8 = 1;
 
+/// Checks and groups whose order is kept.
+pub const POSITIONS_MAX: usize = 500;
+
 /// Merged over all processes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct ScriptReport {
@@ -32,6 +35,9 @@ pub struct ScriptReport {
     /// How long its setup and teardown ran. Their samples are among the totals, so rates are over this time too.
     #[serde(default)]
     pub hooks_us: u64,
+    /// By a hash of the name of a check or group: a number that is higher the later its first sample came.
+    #[serde(default)]
+    pub positions: BTreeMap<u64, u32>,
 }
 
 crate::layout!(ScriptReport {
@@ -39,7 +45,7 @@ crate::layout!(ScriptReport {
 } since 6 {
     covered_failures, ended_segments, covered_checks
 } since 7 {
-    hooks_us
+    hooks_us, positions
 });
 
 impl ScriptReport {
@@ -52,6 +58,12 @@ impl ScriptReport {
         for (code, reason) in &other.exits {
             let known = self.exits.entry(*code).or_default();
             *known = Arc::clone(reason.max(known));
+        }
+        for (key, position) in &other.positions {
+            if self.positions.len() < POSITIONS_MAX || self.positions.contains_key(key) {
+                let known = self.positions.entry(*key).or_insert(*position);
+                *known = (*known).min(*position);
+            }
         }
         for name in &other.times {
             if self.times.len() < METRICS_MAX {

@@ -6,8 +6,8 @@ pub mod scenario_file;
 use std::path::Path;
 use std::sync::Arc;
 
-pub use akrida_k6::is_script;
 use akrida_k6::{K6Kind, WithK6};
+pub use akrida_k6::{is_script, takes_value as k6_takes_value};
 use akrida_kind::bundle_file::ReadLarge;
 use akrida_kind::{Features, FileKind, TestKind, UserSource};
 use akrida_locustfile::LocustfileKind;

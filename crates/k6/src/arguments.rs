@@ -1,0 +1,226 @@
+//! The options of `k6 run` that Akrida takes, and where each has its effect.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail, ensure};
+use serde_json::Value;
+
+/// Where an option has its effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Effect {
+    /// `k6 archive` stores it among the script's options.
+    Stored,
+    Variable,
+    Output,
+    SecretSource,
+    SummaryExport,
+    NoThresholds,
+    /// k6 always runs like this here.
+    Implied,
+}
+
+/// With each option, its short name and whether it takes a value.
+const OPTIONS: [(&str, &str, bool, Effect); 35] = [
+    ("--vus", "-u", true, Effect::Stored),
+    ("--duration", "-d", true, Effect::Stored),
+    ("--iterations", "-i", true, Effect::Stored),
+    ("--stage", "-s", true, Effect::Stored),
+    ("--tag", "", true, Effect::Stored),
+    ("--config", "-c", true, Effect::Stored),
+    ("--batch", "", true, Effect::Stored),
+    ("--batch-per-host", "", true, Effect::Stored),
+    ("--blacklist-ip", "", true, Effect::Stored),
+    ("--block-hostnames", "", true, Effect::Stored),
+    ("--compatibility-mode", "", true, Effect::Stored),
+    ("--dns", "", true, Effect::Stored),
+    ("--max-redirects", "", true, Effect::Stored),
+    ("--min-iteration-duration", "", true, Effect::Stored),
+    ("--rps", "", true, Effect::Stored),
+    ("--summary-time-unit", "", true, Effect::Stored),
+    ("--summary-trend-stats", "", true, Effect::Stored),
+    ("--system-tags", "", true, Effect::Stored),
+    ("--user-agent", "", true, Effect::Stored),
+    ("--discard-response-bodies", "", false, Effect::Stored),
+    ("--http-debug", "", false, Effect::Stored),
+    ("--insecure-skip-tls-verify", "", false, Effect::Stored),
+    ("--no-connection-reuse", "", false, Effect::Stored),
+    ("--no-setup", "", false, Effect::Stored),
+    ("--no-teardown", "", false, Effect::Stored),
+    ("--no-vu-connection-reuse", "", false, Effect::Stored),
+    ("--throw", "-w", false, Effect::Stored),
+    ("--env", "-e", true, Effect::Variable),
+    ("--out", "-o", true, Effect::Output),
+    ("--secret-source", "", true, Effect::SecretSource),
+    ("--summary-export", "", true, Effect::SummaryExport),
+    ("--no-thresholds", "", false, Effect::NoThresholds),
+    ("--include-system-env-vars", "", false, Effect::Implied),
+    ("--no-usage-report", "", false, Effect::Implied),
+    ("--quiet", "-q", false, Effect::Implied),
+];
+
+/// Whether an option of k6 takes a value; `None` if Akrida does not take the option.
+#[must_use]
+pub fn takes_value(name: &str) -> Option<bool> {
+    find(name).map(|(_, _, takes_value, _)| takes_value)
+}
+
+fn find(name: &str) -> Option<(&'static str, &'static str, bool, Effect)> {
+    OPTIONS.into_iter().find(|(long, short, ..)| !name.is_empty() && [*long, *short].contains(&name))
+}
+
+/// What the words and the variables of a command ask for.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct Arguments {
+    /// For `k6 archive`.
+    pub(crate) stored: Vec<String>,
+    /// The values of `--env`.
+    pub(crate) variables: Vec<String>,
+    pub(crate) per_process: ProcessOptions,
+    pub(crate) summary_export: Option<PathBuf>,
+    pub(crate) has_no_thresholds: bool,
+}
+
+/// What an archive cannot hold, and each worker's k6 gets.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(default)]
+pub(crate) struct ProcessOptions {
+    pub(crate) outputs: Vec<String>,
+    pub(crate) secret_sources: Vec<String>,
+}
+
+impl Arguments {
+    /// As in k6, the words override `read_variable`, and that the configuration file.
+    pub(crate) fn parse(words: &[String], read_variable: impl Fn(&str) -> Option<String>) -> anyhow::Result<Self> {
+        let (mut parsed, mut no_thresholds, mut rest) = (Self::default(), None, words.iter());
+        let mut config = read_variable("K6_CONFIG");
+        while let Some(word) = rest.next() {
+            let (name, attached) = split_option(word);
+            let Some((name, _, takes_value, effect)) = find(name) else {
+                bail!("{name} is no option of k6 that Akrida can pass on; allowed: {}", list_names())
+            };
+            let value = match attached {
+                None if takes_value => rest.next().with_context(|| format!("{name} needs a value"))?.clone(),
+                value => value.unwrap_or_default().to_owned(),
+            };
+            config = if name == "--config" { Some(value.clone()) } else { config };
+            match effect {
+                Effect::Stored if attached.is_none() && !takes_value => parsed.stored.push(name.to_owned()),
+                Effect::Stored => parsed.stored.push(format!("{name}={value}")),
+                Effect::Variable => parsed.variables.push(value),
+                Effect::Output => parsed.per_process.outputs.push(value),
+                Effect::SecretSource => parsed.per_process.secret_sources.push(value),
+                Effect::SummaryExport => parsed.summary_export = Some(value.into()),
+                Effect::NoThresholds => no_thresholds = Some(attached.unwrap_or("true").to_owned()),
+                Effect::Implied => ensure!(attached.is_none_or(|on| on == "true"), "{word}: it cannot be turned off"),
+            }
+        }
+        let read = |name| read_variable(name).filter(|value| !value.is_empty());
+        parsed.summary_export = parsed.summary_export.or_else(|| read("K6_SUMMARY_EXPORT").map(PathBuf::from));
+        parsed.has_no_thresholds =
+            no_thresholds.or_else(|| read("K6_NO_THRESHOLDS")).map_or(Ok(false), parse_switch)?;
+        let ProcessOptions { outputs, secret_sources } = &mut parsed.per_process;
+        if secret_sources.is_empty() {
+            secret_sources.extend(read("K6_SECRET_SOURCE"));
+        }
+        if outputs.is_empty() {
+            let listed = read("K6_OUT").map(|all| all.split(',').map(str::to_owned).collect());
+            *outputs = listed.or_else(|| read_outputs(Path::new(&config?))).unwrap_or_default();
+        }
+        parsed.per_process.check()?;
+        Ok(parsed)
+    }
+}
+
+impl ProcessOptions {
+    pub(crate) fn check(&self) -> anyhow::Result<()> {
+        for output in &self.outputs {
+            let (kind, place) = output.split_once('=').unwrap_or((output, ""));
+            // Akrida reads the samples there, and would count them twice.
+            let is_printed = (kind, place) == ("json", "") || place == "-" || place.starts_with("/dev/std");
+            ensure!(!is_printed, "--out {output}: name a file, as in --out {kind}=samples.{kind}");
+            ensure!(
+                !["cloud", "web-dashboard"].contains(&kind),
+                "--out {kind} would show each process as a whole test"
+            );
+        }
+        Ok(())
+    }
+
+    pub(crate) fn list_secret_flags(&self) -> impl Iterator<Item = String> {
+        self.secret_sources.iter().map(|source| format!("--secret-source={source}"))
+    }
+}
+
+/// `--vus=3` and `-u3` have their values attached.
+fn split_option(word: &str) -> (&str, Option<&str>) {
+    match word.split_at_checked(2) {
+        Some(("--", _)) => word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value))),
+        Some((name, value)) if name.starts_with('-') && !value.is_empty() => {
+            (name, Some(value.strip_prefix('=').unwrap_or(value)))
+        }
+        _ => (word, None),
+    }
+}
+
+fn parse_switch(text: String) -> anyhow::Result<bool> {
+    match text.to_lowercase().as_str() {
+        "true" | "t" | "1" => Ok(true),
+        "false" | "f" | "0" => Ok(false),
+        _ => bail!("--no-thresholds or K6_NO_THRESHOLDS: found {text:?}; allowed: true, false"),
+    }
+}
+
+/// k6 itself reports what is wrong with the file.
+fn read_outputs(config: &Path) -> Option<Vec<String>> {
+    let mut config: Value = serde_json::from_slice(&std::fs::read(config).ok()?).ok()?;
+    serde_json::from_value(config.get_mut("out")?.take()).ok()
+}
+
+fn list_names() -> String {
+    OPTIONS.map(|(name, ..)| name).join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(line: &str, variables: &[(&str, &str)]) -> anyhow::Result<Arguments> {
+        let read = |name: &str| variables.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned());
+        Arguments::parse(&Vec::from_iter(line.split_whitespace().map(str::to_owned)), read)
+    }
+
+    #[test]
+    fn every_spelling_is_read() {
+        let parsed = parse("-u3 -d 5s --stage=1s:2 -i=4 -w --http-debug=full -eA=1 -e B=2 -q", &[]).expect("valid");
+        assert_eq!(
+            parsed.stored,
+            ["--vus=3", "--duration=5s", "--stage=1s:2", "--iterations=4", "--throw", "--http-debug=full"]
+        );
+        assert_eq!(parsed.variables, ["A=1", "B=2"]);
+    }
+
+    #[test]
+    fn words_override_variables() {
+        let variables = [("K6_OUT", "json=a,csv=b"), ("K6_NO_THRESHOLDS", "1")];
+        let read = |line| parse(line, &variables).map(|one| (one.per_process.outputs.join(" "), one.has_no_thresholds));
+        assert_eq!(read("").expect("valid"), ("json=a csv=b".to_owned(), true));
+        assert_eq!(read("-o json=c --no-thresholds=false").expect("valid"), ("json=c".to_owned(), false));
+    }
+
+    #[test]
+    fn what_cannot_be_honoured_is_refused_by_name() {
+        for (line, words) in [
+            ("--paused", "--paused is no option"),
+            ("other.js", "other.js is no option"),
+            ("--vus", "--vus needs a value"),
+            ("--out json", "name a file"),
+            ("--out csv=-", "name a file"),
+            ("--out cloud", "each process"),
+            ("--no-thresholds=maybe", "allowed: true, false"),
+            ("--include-system-env-vars=false", "cannot be turned off"),
+        ] {
+            let error = parse(line, &[]).expect_err(line).to_string();
+            assert!(error.contains(words), "{line}: {error}");
+        }
+    }
+}
