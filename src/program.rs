@@ -10,7 +10,7 @@ use akrida_kind::{Purpose, Test};
 use akrida_node::master;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_os::transient_error::TransientError;
-use akrida_run::kinds;
+use akrida_run::{kinds, locust_log};
 
 use crate::cli::{self, CliError, Environment, Exit, Invocation, RunsCommand};
 use crate::{commands, stale_reports};
@@ -63,10 +63,12 @@ fn purpose_of(invocation: &Invocation) -> Purpose {
     }
 }
 
-pub(crate) fn concluded_by(invocation: Invocation, test: &Arc<dyn Test>) -> ExitCode {
+pub(crate) fn concluded_by(mut invocation: Invocation, test: &Arc<dyn Test>) -> ExitCode {
     akrida_telemetry::monitoring::set_commit(env!("AKRIDA_BUILT_FROM"));
     clear_reports(&invocation);
+    let is_drop_in = invocation.options_mut().is_some_and(|options| options.locust.is_drop_in);
     let exit = commands::execute(invocation, test);
+    exit.iter().for_each(|exit| locust_log::log_shutdown(is_drop_in, exit.code()));
     akrida_telemetry::logging::finish();
     concluded(exit)
 }

@@ -203,6 +203,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
             processes: processes(load.processes.unwrap_or(Processes::Count(NonZeroUsize::MIN)), environment),
             client: connection.locust_client.unwrap_or_default(),
             is_drop_in: environment.is_named_locust,
+            stats_settings: Default::default(),
             is_default_file: selection.locustfile.is_none(),
         },
         script: ScriptOptions {

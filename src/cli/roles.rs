@@ -13,7 +13,7 @@ use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
 use akrida_kind::option_problem::{Origin, Problem};
 use akrida_kind::options::{Log, ProjectOptions, RunOptions, StartMode};
 use akrida_model::text_file;
-use akrida_node::role::{MasterRole, OptionalDefaults, WorkerRole};
+use akrida_node::role::{MasterRole, WorkerRole};
 use akrida_os::file::read_up_to;
 use akrida_state::limits::LOST_AFTER;
 
@@ -188,15 +188,17 @@ pub(super) fn with_role(
                 options,
                 runs_users: true,
                 keeps_data,
-                optional: OptionalDefaults::default(),
+                is_for_one_run: false,
+                is_web_port_optional: false,
             })))
         }
         Role::Master => {
-            let is_for_one_run = file.is_none() && options.mode == StartMode::Headless;
-            let optional = OptionalDefaults {
-                data_dir: is_for_one_run && flags.cluster.data_dir.is_none(),
-                web_port: is_for_one_run && flags.cluster.web_port.is_none(),
-            };
+            let exits_with_run =
+                matches!(options.mode, StartMode::Headless | StartMode::Autostart { autoquit: Some(_) });
+            let is_for_one_run = exits_with_run && file.is_none();
+            let keeps_data = !is_for_one_run || flags.cluster.data_dir.is_some();
+            let is_web_port_optional =
+                file.is_none() && options.mode == StartMode::Headless && flags.cluster.web_port.is_none();
             let file = match file {
                 Some(ConfigFile::Master(file)) => *file,
                 Some(ConfigFile::Worker(_)) | None => MasterFile::default(),
@@ -205,15 +207,15 @@ pub(super) fn with_role(
                 .resolve(master_overrides(flags), surroundings)
                 .map_err(|error| master_problem(&error, effective))?;
             let options = RunOptions { log: log(&config.logging, flags), ..options };
-            let (runs_users, keeps_data) = (false, true);
             Ok(Invocation::Master(Box::new(MasterRole {
                 config,
                 config_file: flags.scenario.config.clone().filter(|file| is_cluster_file(file)),
                 scenario,
                 options,
-                runs_users,
+                runs_users: false,
                 keeps_data,
-                optional,
+                is_for_one_run,
+                is_web_port_optional,
             })))
         }
         Role::Worker => {

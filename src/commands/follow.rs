@@ -41,7 +41,7 @@ pub(super) async fn follow(client: &Rc<ClusterClient>, run: RunId, arguments: &F
     if view.gate.as_ref() != Some(&gate) {
         view.verdict = evaluate(&view, &gate, view.locustfile_code());
     }
-    print_summary(&view);
+    print_summary(&view, &akrida_report::percentiles::Columns::default());
     Ok(announce(&view.verdict))
 }
 

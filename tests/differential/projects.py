@@ -64,11 +64,11 @@ class Project:
         )
         return self.processes[-1]
 
-    def start_master(self, program, line):
+    def start_master(self, program, line, **more):
         """Returns it, and the options of a worker."""
         port = free_port()
         addresses = f"--master-bind-host 127.0.0.1 --master-bind-port {port} --web-host 127.0.0.1"
-        master = self.start(program, f"--master --headless {addresses} {line}")
+        master = self.start(program, f"--master --headless {addresses} {line}", **more)
         until(lambda: is_listening(port))
         return master, f"--worker --master-port {port}"
 

@@ -2,12 +2,16 @@
 
 import csv
 import os
+import re
+import signal
 
+import psutil
 import pytest
-from projects import LOCUSTFILE, STOCK, WAIT_S
+from projects import LOCUSTFILE, STOCK, WAIT_S, until
 
 pytestmark = pytest.mark.skipif(os.environ.get("AKRIDA") == "locust", reason="they choose the program themselves")
 BOTH = pytest.mark.parametrize("program", ["akrida", STOCK])
+NAMED_LOCUST = pytest.mark.parametrize("program", ["locust", STOCK])
 DEFAULTS = """
 @events.init_command_line_parser.add_listener
 def set_defaults(parser):
@@ -35,10 +39,14 @@ class Visitor(User):
 
 def run(project, program, code, line):
     """Returns the exit code and the log."""
-    (project.directory / "locustfile.py").write_text(LOCUSTFILE + code)
+    write(project, code)
     with (project.directory / "log").open("w") as log:
         exit_code = project.start(program, f"--headless {line}", stderr=log).wait(WAIT_S)
     return exit_code, (project.directory / "log").read_text()
+
+
+def write(project, code):
+    (project.directory / "locustfile.py").write_text(LOCUSTFILE + code)
 
 
 def read_rows(project):
@@ -109,7 +117,7 @@ def test_resetting_each_entry_ends_a_warm_up(project, program):
     [
         ("stats.get('first', 'GET').reset()", ""),
         pytest.param("del stats.entries['first', 'GET']", "", marks=pytest.mark.extended),
-        pytest.param("stats.get('tokens', 'FIGURE').log(7, 0)", "--processes 2", marks=pytest.mark.extended),
+        pytest.param("stats.get('first', 'GET').log(7, 0)", "--processes 2", marks=pytest.mark.extended),
     ],
 )
 def test_a_change_of_a_single_entry_is_warned_of(project, change, more):
@@ -126,3 +134,123 @@ class Visitor(Visitor):
     exit_code, log = run(project, "akrida", code, "-u 2 -r 10 -t 60 --processes 2")
     assert (exit_code, "sys.exit(3) on a worker" in log) == (1, True)
     assert project.notes("init").count("WorkerRunner None") == 2
+
+
+@BOTH
+@pytest.mark.parametrize("more", ["", pytest.param("--processes 2", marks=pytest.mark.extended)])
+def test_a_figure_that_is_logged_to_one_entry_stays_out_of_the_total(project, program, more):
+    change = "stats.get('tokens', 'FIGURE').log(50000, 0)"
+    _, log = run(project, program, LOGGING.format(change=change), f"-t 8 --csv out {more}")
+    rows = read_rows(project)
+    assert [float(rows[name]["Max Response Time"]) for name in ("tokens", "Aggregated")] == [50000, 5000]
+    assert int(rows["Aggregated"]["Request Count"]) == 2 * int(rows["first"]["Request Count"])
+    assert "single entries" not in log
+
+
+@NAMED_LOCUST
+def test_the_percentiles_have_the_columns_of_the_file_and_the_rank_of_locust(project, program):
+    code = """
+import locust.stats
+locust.stats.PERCENTILES_TO_REPORT = [0.55, 0.95, 0.975]
+
+class Visitor(Visitor):
+    def on_start(self):
+        for number in range(100):
+            self.environment.stats.log_request("GET", "page", 10 if number < 95 else 5000, 0)
+"""
+    _, log = run(project, program, code, "-t 3 --csv out")
+    assert list(read_rows(project)["page"].items())[-3:] == [("55%", "10"), ("95%", "5000"), ("97.5%", "5000")]
+    assert re.search(r"55% +95% +97.5% # reqs", log)
+
+
+@NAMED_LOCUST
+def test_the_lines_of_progress_come_in_the_order_of_locust(project, program):
+    with (project.directory / "log").open("w") as log:
+        master, worker = project.start_master(program, "-u 2 -r 10 -t 3 --only-summary", stderr=log)
+        project.start(program, worker)
+        assert master.wait(WAIT_S) == 0
+    lines = ["(index 0) reported as ready", '{"Visitor": 2} (2 total', "limit reached", "(exit code 0)", "Aggregated"]
+    text = (project.directory / "log").read_text()
+    assert sorted(lines, key=text.index) == lines
+    assert text.count("reported as ready") == text.count("Shutting down") == 1
+
+
+@BOTH
+def test_a_file_that_edits_argv_gets_those_options(project, program):
+    code = """
+import sys
+sys.argv.remove("--its-own")
+sys.argv += ["--region", "east", "--users", "2"]
+"""
+    assert run(project, program, code, "--its-own -r 10 -t 2")[0] == 0
+    assert project.notes("user") == ["east None"] * 2
+
+
+@BOTH
+def test_the_handlers_of_the_file_get_signals(project, program):
+    code = """
+import signal
+@events.init.add_listener
+def handle(environment, **_):
+    signal.signal(signal.SIGUSR1, lambda *_: note("signal", "user"))
+    signal.signal(signal.SIGTERM, lambda *_: note("signal", "replaced by Locust"))
+"""
+    write(project, code)
+    process = project.start(program, "--headless")
+    until(lambda: project.notes("task"))
+    process.send_signal(signal.SIGUSR1)
+    until(lambda: project.notes("signal"))
+    process.terminate()
+    assert (process.wait(WAIT_S), project.notes("signal")) == (0, ["user"])
+
+
+@BOTH
+def test_the_init_of_a_master_can_wait_for_its_workers(project, program):
+    code = """
+import time
+from locust.runners import MasterRunner
+
+@events.init.add_listener
+def share(environment, **_):
+    runner = environment.runner
+    if isinstance(runner, MasterRunner):
+        while not runner.clients.ready:
+            time.sleep(0.1)
+        time.sleep(1)
+        runner.send_message("data", 7)
+    else:
+        runner.register_message("data", lambda msg, **_: note("order", msg.data))
+        events.test_start.add_listener(lambda **_: note("order", "start"))
+"""
+    write(project, code)
+    master, worker = project.start_master(program, "-t 2")
+    project.start(program, worker)
+    assert (master.wait(WAIT_S), project.notes("order")) == (0, ["7", "start"])
+
+
+def test_an_init_that_never_returns_is_one_error(project):
+    code = """
+import time, akrida_runtime.initialization
+akrida_runtime.initialization.TIMEOUT_S = 1
+events.init.add_listener(lambda **_: time.sleep(1000))
+"""
+    exit_code, log = run(project, "akrida", code, "-t 1")
+    assert (exit_code, log.count("init has not returned after 1 s"), project.notes("task")) == (1, 1, [])
+
+
+@NAMED_LOCUST
+@pytest.mark.parametrize("region", ["first", pytest.param("second", marks=pytest.mark.extended)])
+def test_a_killed_master_leaves_nothing_that_changes_the_next_run(project, program, region):
+    master, worker = project.start_master(program, "--region first -t 600")
+    killed = [master, project.start(program, worker)]
+    until(lambda: project.notes("task"))
+    children = [child for one in killed for child in one.children(recursive=True)]
+    for process in killed:
+        process.kill()
+    psutil.wait_procs([*killed, *children], WAIT_S)
+    (project.directory / "notes").write_text("")
+    master, worker = project.start_master(program, f"--region {region} -t {600 if region == 'first' else 2}")
+    project.start(program, worker)
+    until(lambda: project.notes("task"))
+    master.terminate()
+    assert (master.wait(WAIT_S), project.notes("user")) == (0, [f"{region} None"])

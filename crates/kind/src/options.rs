@@ -121,8 +121,19 @@ pub struct LocustOptions {
     pub client: LocustClient,
     /// Whether the program was started as `locust`, and so follows Locust where their command lines conflict.
     pub is_drop_in: bool,
+    /// What the file has set in `locust.stats`.
+    pub stats_settings: StatsSettings,
     /// Whether no option names the file. A worker that has only found one runs scenario files, too.
     pub is_default_file: bool,
+}
+
+/// Settings of `locust.stats`; `None` where they have their defaults.
+#[derive(Clone, Debug, Default, PartialEq, serde::Deserialize)]
+pub struct StatsSettings {
+    /// The percentiles of the console and the CSV files, from 0 to 1.
+    pub percentiles: Option<Vec<f64>>,
+    pub console_interval_s: Option<f64>,
+    pub csv_interval_s: Option<f64>,
 }
 
 /// How this process connects to targets.

@@ -11,6 +11,9 @@ const PRINTED: &str = "akrida_locust::printed";
 const BETWEEN_TRACEBACKS: [&str; 2] =
     ["During handling of the above exception", "The above exception was the direct cause"];
 
+/// Lines of Locust that are about its process alone. Akrida logs its own.
+const REPLACED: [&str; 2] = ["locust.main: Starting web interface", "locust.main: Shutting down"];
+
 /// Logs a process's output line by line.
 #[derive(Debug, Default)]
 pub struct LogLines {
@@ -18,9 +21,15 @@ pub struct LogLines {
     last: Option<Level>,
     /// Whether the lines of a traceback are not over.
     is_in_traceback: bool,
+    /// Whether Locust's own lines of progress keep their level.
+    shows_progress: bool,
 }
 
 impl LogLines {
+    pub(crate) fn new(shows_progress: bool) -> Self {
+        Self { shows_progress, ..Self::default() }
+    }
+
     /// Logs these lines with the level that they name: `[2026-01-01 10:00:00,000] host/INFO/locust.main: …`. A traceback
     /// has that of the line before it, and is an error if that names none.
     pub fn log(&mut self, process: &str, lines: &str) {
@@ -47,7 +56,8 @@ impl LogLines {
 
     /// `None` if it has none.
     fn level_of(&mut self, line: &str) -> Option<Level> {
-        let named = named_level(line);
+        let is_shown = self.shows_progress && !REPLACED.iter().any(|text| line.contains(text));
+        let named = named_level(line, if is_shown { Level::INFO } else { Level::DEBUG });
         let begins = line.starts_with("Traceback (") || BETWEEN_TRACEBACKS.iter().any(|text| line.starts_with(text));
         if named.is_some() {
             (self.last, self.is_in_traceback) = (named, false);
@@ -64,13 +74,13 @@ impl LogLines {
 }
 
 /// The level that a line of Locust's log has; `None` for all other lines.
-fn named_level(line: &str) -> Option<Level> {
+fn named_level(line: &str, of_progress: Level) -> Option<Level> {
     let head = line.split(": ").next().unwrap_or_default();
     let levels = [
         ("/ERROR/", Level::ERROR),
         ("/CRITICAL/", Level::ERROR),
         ("/WARNING/", Level::WARN),
-        ("/INFO/locust.", Level::DEBUG),
+        ("/INFO/locust.", of_progress),
         ("/INFO/", Level::INFO),
         ("/DEBUG/", Level::DEBUG),
     ];

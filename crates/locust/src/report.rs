@@ -6,11 +6,11 @@
 //! Locust does not report which times belong to failed requests. Processes that we start do; for other processes,
 //! failures get an even share of all times.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use akrida_model::limits::{LATENCY_DIGITS, USERS_MAX};
-use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::errors::{ErrorCount, ErrorKey};
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::measurements::{EndpointMeasurements, ExceptionCount, ExceptionKey, Measurements, Untimed};
@@ -31,13 +31,15 @@ pub fn measurements(report: &Report, now_us: u64) -> Measurements {
     let mut measured = Measurements::default();
     let is_rounded = report.response_time_digits.is_none_or(|digits| digits < LATENCY_DIGITS);
     let failed_times = failed_times(report);
+    let side_entries = BTreeSet::from_iter(report.side_entries.iter().map(|(name, method)| (&**name, &**method)));
     for entry in &report.stats {
         let named = (&*entry.name, &*entry.method);
         let failed = failed_times.as_ref().map(|told| told.get(&named).cloned().unwrap_or_default());
         let endpoint = endpoint(entry, failed.as_ref());
         let rounded = if is_rounded { endpoint.requests().saturating_sub(endpoint.untimed.count()) } else { 0 };
         measured.add(&ROUNDED_LATENCIES, rounded);
-        measured.endpoints.entry(key(&entry.method, &entry.name)).or_default().merge(&endpoint);
+        let kind = if side_entries.contains(&named) { EndpointKind::Group } else { EndpointKind::Request };
+        measured.endpoints.entry(EndpointKey { kind, ..key(&entry.method, &entry.name) }).or_default().merge(&endpoint);
     }
     for failure in report.errors.values() {
         let count = ErrorCount::at(now_us, failure.occurrences);

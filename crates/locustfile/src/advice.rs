@@ -8,8 +8,11 @@ use anyhow::bail;
 
 use super::outline_in;
 
-/// How Locust's settings of the percentiles in its reports begin.
-const PERCENTILES: &str = "PERCENTILES_TO_";
+/// Locust's settings of the percentiles on its pages.
+const OF_PAGES: [&str; 2] = ["PERCENTILES_TO_STATISTICS", "PERCENTILES_TO_CHART"];
+
+/// It applies to the console and to `--csv`.
+const OF_FILES: &str = "PERCENTILES_TO_REPORT";
 
 /// Warnings of a run of this scenario.
 ///
@@ -30,9 +33,9 @@ pub(crate) fn for_run(outline: &Outline, scenario: &Scenario) -> anyhow::Result<
 }
 
 fn of_report_settings(outline: &Outline, name: &str) -> Option<String> {
-    let used = outline.used_of_masters.iter().map(String::as_str).filter(|used| used.starts_with(PERCENTILES));
+    let used = outline.used_of_masters.iter().map(String::as_str).filter(|used| OF_PAGES.contains(used));
     let used = used.collect::<Vec<_>>().join(", ");
-    (!used.is_empty()).then(|| format!("{name} uses {used}: that changes no report here, nor the columns of CSV files"))
+    (!used.is_empty()).then(|| format!("{name} uses {used}: that changes no page or report here"))
 }
 
 /// The same for a scenario that is sent to others.
@@ -57,7 +60,13 @@ pub(crate) fn for_form(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<V
     let of_shape = outline
         .broken_shape()
         .map(|problem| format!("{name}: {problem}; runs start without it, or with options that suit it"));
-    Ok(of_shape.into_iter().chain(for_run(&Outline { shapes: Vec::new(), ..outline }, scenario)?).collect())
+    let of_downloads = (outline.used_of_masters.iter().any(|used| used == OF_FILES))
+        .then(|| format!("{name} uses {OF_FILES}: CSV files from the web UI keep their usual columns"));
+    Ok(of_shape
+        .into_iter()
+        .chain(of_downloads)
+        .chain(for_run(&Outline { shapes: Vec::new(), ..outline }, scenario)?)
+        .collect())
 }
 
 #[cfg(test)]
@@ -100,10 +109,10 @@ mod tests {
 
     #[test]
     fn changed_percentiles_are_warned_of_and_what_an_outline_of_the_first_release_lists_is_not() {
-        let used_of_masters = vec!["MasterRunner".to_owned(), "PERCENTILES_TO_REPORT".to_owned()];
+        let used_of_masters = vec!["MasterRunner".to_owned(), "PERCENTILES_TO_CHART".to_owned()];
         let bundle = bundle_of(Outline { used_of_masters, ..Outline::default() });
         let warnings = for_cluster(&bundle, &bundled(&bundle).expect("a scenario")).expect("it can run");
-        assert!(warnings.len() == 1 && warnings[0].starts_with("l.py uses PERCENTILES_TO_REPORT:"), "{warnings:?}");
+        assert!(warnings.len() == 1 && warnings[0].starts_with("l.py uses PERCENTILES_TO_CHART:"), "{warnings:?}");
     }
 
     #[test]

@@ -24,7 +24,7 @@ pub(super) fn inspect(file: &Path, python: Option<&Path>, outline: OutlineReques
         role: Role::Local,
         is_headless: true,
         otel: false,
-        console: Console { log_level: "WARNING", shares_stdout: false },
+        console: Console { log_level: "WARNING", shares_stdout: false, shows_progress: false },
         client: ClientOptions::default(),
         inits_at_once: false,
         outline,
@@ -103,7 +103,11 @@ pub(super) fn console(options: &RunOptions) -> Console {
         LogLevel::Warning => "WARNING",
         LogLevel::Error | LogLevel::Critical => "ERROR",
     };
-    Console { log_level, shares_stdout: !options.outputs.json_stdout && !has_live_view }
+    Console {
+        log_level,
+        shares_stdout: !options.outputs.json_stdout && !has_live_view,
+        shows_progress: options.locust.is_drop_in,
+    }
 }
 
 /// Adds source locations: Locust names an unrecognized option, but not the line of the file that sets it.

@@ -15,6 +15,7 @@ pub(super) fn list_given(options: &RunOptions) -> Vec<&'static str> {
         ("run_time", params.run_time.is_some()),
         ("stop_timeout", !params.stop_timeout.is_zero()),
         ("host", options.host.is_some()),
+        ("user_classes", !options.user_classes.is_empty()),
         ("tags", !options.tags.is_empty()),
         ("exclude_tags", !options.exclude_tags.is_empty()),
         ("html_file", outputs.html.is_some()),
@@ -31,6 +32,13 @@ pub(super) fn apply_defaults(Outline { defaults, ignored_defaults, .. }: &Outlin
     options.load_flags.extend(defaults.spawn_rate_per_s.map(|_| "--spawn-rate"));
     for option in ignored_defaults {
         tracing::warn!("the default that the locustfile gives {option} has no effect: give the option instead");
+    }
+}
+
+pub(super) fn apply_stats_settings(outline: &Outline, options: &mut RunOptions) {
+    options.locust.stats_settings = outline.stats_settings.clone();
+    for name in &outline.ignored_settings {
+        tracing::warn!("the value that the locustfile gives locust.stats.{name} changes no report here");
     }
 }
 

@@ -96,6 +96,9 @@ impl Test for Locustfile {
                 controller.outline.user_classes.clear();
             }
         }
+        option_changes::apply_stats_settings(&controller.outline, &mut options);
+        // Locust's master logs the progress that scripts watch.
+        controller.outline.has_master_side |= options.locust.is_drop_in && loading::inits_at_once(purpose);
         let outline = self.outline.get_or_init(|| controller.outline.clone());
         if options.locust.is_drop_in && !outline.shapes.is_empty() {
             // Locust follows a shape to its end. The file still sees the option.

@@ -14,17 +14,14 @@ use akrida_report::live::{KeyAction, LiveView, edit_of};
 use akrida_results::view::{RunView, Status};
 use anyhow::Context;
 use tokio::sync::mpsc;
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::{Interval, MissedTickBehavior, interval};
 
-use crate::outputs::Outputs;
+use crate::outputs::{Outputs, TABLE_EVERY};
 use crate::progress::Progress;
 use crate::run_group::RunGroup;
 
-/// How often the table is printed, as in Locust.
-const TABLE_EVERY: Duration = Duration::from_secs(2);
-
-/// How often the growing files are brought up to date.
-const FILES_EVERY: Duration = Duration::from_secs(1);
+/// How often a run is exported, and checked for what to warn of.
+const CHECK_EVERY: Duration = Duration::from_secs(1);
 
 /// How a run is shown while it lasts.
 #[derive(Debug)]
@@ -58,17 +55,15 @@ pub async fn follow(
     mut display: Display,
 ) -> anyhow::Result<Option<Arc<RunView>>> {
     let mut views = group.views();
-    let (mut table, mut files) = (interval(TABLE_EVERY), interval(FILES_EVERY));
-    table.set_missed_tick_behavior(MissedTickBehavior::Skip);
-    files.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let [mut table, mut files, mut checks] = [outputs.table_every, outputs.csv_every, CHECK_EVERY].map(create_ticker);
     let (mut progress, mut stopping) = (Progress::default(), false);
     let mut excluded = BTreeSet::new();
     let mut failed_refreshes = 0;
     let ended = loop {
         tokio::select! {
             view = ended(&mut views) => break Some(view?),
-            _ = files.tick() => if let Some(view) = latest(&views) {
-                outputs.update(&view);
+            _ = files.tick() => latest(&views).iter().for_each(|view| outputs.update(view)),
+            _ = checks.tick() => if let Some(view) = latest(&views) {
                 outputs.export(&view, group);
                 warn_of_excluded(&view, &mut excluded);
                 warn_of_failed_refresh(&view, &mut failed_refreshes);
@@ -100,8 +95,7 @@ pub async fn follow(
 
 /// Prints the tables of a run until it has ended, and gives no orders: a signal ends this process, and not the run.
 pub async fn watch(mut views: ViewReceiver, prints_tables: bool) -> anyhow::Result<Arc<RunView>> {
-    let (mut table, mut progress) = (interval(TABLE_EVERY), Progress::default());
-    table.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let (mut table, mut progress) = (create_ticker(TABLE_EVERY), Progress::default());
     let view = loop {
         tokio::select! {
             view = ended(&mut views) => break view?,
@@ -110,6 +104,12 @@ pub async fn watch(mut views: ViewReceiver, prints_tables: bool) -> anyhow::Resu
     };
     progress.finish();
     Ok(view)
+}
+
+fn create_ticker(period: Duration) -> Interval {
+    let mut ticker = interval(period);
+    ticker.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    ticker
 }
 
 /// A run that lasts hours must not keep it to its end that it lacks a worker.

@@ -6,14 +6,16 @@
 //! - [`run_spec`]: the run that is made of a test and its options
 //! - [`hosting`], [`own_file`]: who runs its master-side code
 //! - [`local_run`]: a headless run on this machine
-//! - [`follow`], [`outputs`], [`outcome`]: show a run of a [`run_group`], write its files, and evaluate it
+//! - [`follow`], [`outputs`], [`conclusion`]: show a run of a [`run_group`], write its files, and evaluate it
 
 pub mod awaited_workers;
+pub mod conclusion;
 pub mod follow;
 pub mod hangup;
 pub mod hosting;
 pub mod kinds;
 pub mod local_run;
+pub mod locust_log;
 pub mod open_model;
 pub mod outcome;
 pub mod outputs;

@@ -18,17 +18,17 @@ use akrida_os::preflight;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::{LiveView, LogLines};
-use akrida_results::view::RunView;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::select::Selected;
 use akrida_state::master_side::HostKind;
 use anyhow::ensure;
 use tokio::sync::mpsc;
 
+use crate::conclusion::Conclusion;
 use crate::follow::{Display, follow};
-use crate::outputs::{self, Outputs};
+use crate::outputs::Outputs;
 use crate::standalone::Standalone;
-use crate::{hangup, hosting, outcome, run_spec};
+use crate::{hangup, hosting, run_spec};
 
 /// Keys that wait to be acted on.
 const KEYS_WAITING_MAX: usize = 64;
@@ -101,57 +101,8 @@ async fn run_scenario(
     hosting::attach(host, &group, run, None).await?;
     let Some(view) = follow(&group, Signals::listen()?, &mut outputs, display).await? else { return Ok(None) };
     // No other client knows of the run, so only this process can have stopped it.
-    write_for_listeners(host, &view, scenario, true, &mut outputs, options);
-    let said = hosting::judge(host, &view).await;
-    conclude(&view, scenario, said, true, &mut outputs, options).map(Some)
-}
-
-/// Writes the reports that Locust has when `quitting` fires. [`conclude`] writes them again, with the file's exit code
-/// in their verdict, and reports any error.
-pub fn write_for_listeners(
-    host: Option<&dyn Host>,
-    view: &RunView,
-    scenario: &Scenario,
-    is_stopped_from_here: bool,
-    outputs: &mut Outputs,
-    options: &RunOptions,
-) {
-    if host.is_some() {
-        let view = add_verdict(view, scenario, None, is_stopped_from_here, options);
-        outputs.update(&view);
-        let _ = outputs::write_html(&view, scenario, options);
-    }
-}
-
-fn add_verdict(
-    view: &RunView,
-    scenario: &Scenario,
-    said: Option<u8>,
-    is_stopped_from_here: bool,
-    options: &RunOptions,
-) -> RunView {
-    let mut gate = run_spec::gate(scenario, &options.params);
-    gate.may_be_stopped |= is_stopped_from_here;
-    RunView { verdict: outcome::complete_verdict(view, &gate, said), ..view.clone() }
-}
-
-/// Prints, writes and evaluates the result. `said` is the exit code that a locustfile's code set for the run.
-/// `is_stopped_from_here` is whether this program stopped the run, if it was stopped.
-pub fn conclude(
-    view: &RunView,
-    scenario: &Scenario,
-    said: Option<u8>,
-    is_stopped_from_here: bool,
-    outputs: &mut Outputs,
-    options: &RunOptions,
-) -> anyhow::Result<Exit> {
-    let view = &add_verdict(view, scenario, said, is_stopped_from_here, options);
-    if options.params.seed.is_some() && view.seed.is_none() {
-        tracing::warn!("--seed had no effect: it needs masters of version 0.3.0 or later");
-    }
-    outputs::print_summary(view);
-    outputs.finish(view, scenario, options)?;
-    Ok(outcome::announce(&view.verdict))
+    let conclusion = Conclusion { view: &view, scenario, is_stopped_from_here: true, outputs: &mut outputs, options };
+    conclusion.conclude(host, hosting::judge(host, &view)).await.map(Some)
 }
 
 /// How a run is shown while it lasts, and which follows this load shape.

@@ -2,21 +2,27 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use akrida_kind::Test;
-use akrida_kind::options::RunOptions;
+use akrida_kind::options::{RunOptions, SPAN_MAX};
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_push::otlp::Exporter;
 use akrida_report::csv::CsvWriter;
 use akrida_report::file::{check_writable, replace};
 use akrida_report::fit::Layout;
 use akrida_report::html::{self, Theme};
+use akrida_report::percentiles::Columns;
 use akrida_report::{console, json, junit, markdown, summary};
 use akrida_results::view::{RunInfo, RunView};
 use akrida_scenario::model::Scenario;
 use akrida_scenario::ratio::Ratios;
 
 use crate::run_group::RunGroup;
+
+/// How often a table is printed and the CSV files are written, as in Locust.
+pub(crate) const TABLE_EVERY: Duration = Duration::from_secs(2);
+const CSV_EVERY: Duration = Duration::from_secs(1);
 
 /// Writes what the options ask for.
 pub struct Outputs {
@@ -27,6 +33,9 @@ pub struct Outputs {
     otlp: Option<Exporter>,
     /// Logged with the first view: a master opens its outputs before its log.
     otlp_warnings: Vec<String>,
+    pub(crate) columns: Columns,
+    pub(crate) table_every: Duration,
+    pub(crate) csv_every: Duration,
 }
 
 impl Outputs {
@@ -45,8 +54,20 @@ impl Outputs {
         ];
         at_the_end.into_iter().flatten().try_for_each(|file| check_writable(file))?;
         let csv = wanted.csv_prefix.as_deref();
-        let csv = csv.map(|prefix| CsvWriter::create(prefix, wanted.csv_full_history)).transpose()?;
-        Ok(Self { test: Arc::clone(test), csv, otlp, otlp_warnings: wanted.otlp.warnings() })
+        let settings = &options.locust.stats_settings;
+        let quantiles = settings.percentiles.clone().unwrap_or(Columns::default().quantiles);
+        let columns = Columns { quantiles, has_locusts_rank: options.locust.is_drop_in };
+        let csv = csv.map(|prefix| CsvWriter::create(prefix, wanted.csv_full_history, columns.clone())).transpose()?;
+        let to_interval = |seconds: f64| Duration::from_secs_f64(seconds.clamp(1.0, SPAN_MAX.as_secs_f64()));
+        Ok(Self {
+            test: Arc::clone(test),
+            csv,
+            otlp,
+            otlp_warnings: wanted.otlp.warnings(),
+            columns,
+            table_every: settings.console_interval_s.map_or(TABLE_EVERY, to_interval),
+            csv_every: settings.csv_interval_s.map_or(CSV_EVERY, to_interval),
+        })
     }
 
     /// Whether anything is written or exported while the run is active.
@@ -155,8 +176,8 @@ pub(crate) fn print_progress(view: &RunView) {
 }
 
 /// The tables that are printed at the end.
-pub fn print_summary(view: &RunView) {
-    print_to_stderr(&console::summary(view, Layout::of_stderr()));
+pub fn print_summary(view: &RunView, columns: &Columns) {
+    print_to_stderr(&console::summary_with(view, columns, Layout::of_stderr()));
 }
 
 #[cfg(test)]

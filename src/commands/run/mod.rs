@@ -21,8 +21,9 @@ use akrida_os::shutdown::Signals;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::live::LogLines;
 use akrida_results::view::RunView;
+use akrida_run::conclusion::Conclusion;
 use akrida_run::follow::follow as follow_to_the_end;
-use akrida_run::local_run::{conclude, display, has_live_view, write_for_listeners};
+use akrida_run::local_run::{display, has_live_view};
 use akrida_run::outputs::Outputs;
 use akrida_run::{awaited_workers, hangup, hosting, kinds, run_spec};
 use akrida_scenario::model::Scenario;
@@ -181,9 +182,8 @@ pub(super) async fn run_scenario(
     match follow_to_the_end(&followed, signals, &mut outputs, display).await {
         Ok(Some(view)) => {
             let is_stopped_from_here = followed.is_stopped_from_here();
-            write_for_listeners(host, &view, scenario, is_stopped_from_here, &mut outputs, options);
-            let said = hosting::judge(host, &view).await;
-            let exit = conclude(&view, scenario, said, is_stopped_from_here, &mut outputs, options)?;
+            let conclusion = Conclusion { view: &view, scenario, is_stopped_from_here, outputs: &mut outputs, options };
+            let exit = conclusion.conclude(host, hosting::judge(host, &view)).await?;
             Ok(RunEnd { exit, view: Some(view), is_stopped_from_here })
         }
         Ok(None) => {

@@ -22,6 +22,7 @@ fn defaults_are_those_of_locust() {
         script: Default::default(),
         locust: LocustOptions {
             is_drop_in: false,
+            stats_settings: Default::default(),
             is_default_file: true,
             python: None,
             arguments: Vec::new(),

@@ -21,7 +21,7 @@ pub struct Observation {
     leads: bool,
     intended: Option<IntendedRun>,
     /// Workers that have contacted this leader. Stale entries that a crash left in the state do not count.
-    workers: usize,
+    pub workers: usize,
 }
 
 impl Observation {

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import os
 import sys
+from difflib import SequenceMatcher
 from typing import Any, Callable, NoReturn
 
 from locust import argument_parser
@@ -81,6 +82,25 @@ def find_typed_options(typed: list[str], present: list[str]) -> list[str]:
     return words
 
 
+def compare_words(before: list[str], after: list[str]) -> tuple[list[str], list[str]]:
+    """The words that were added, and those that were removed."""
+    changes = [one for one in SequenceMatcher(None, before[1:], after[1:]).get_opcodes() if one[0] != "equal"]
+    added = [word for _, _, _, start, end in changes for word in after[1:][start:end]]
+    return added, [word for _, start, end, _, _ in changes for word in before[1:][start:end]]
+
+
+def split_words(words: list[str], wanted: list[str]) -> tuple[list[str], list[str]]:
+    """Those that are wanted, each as often as it is, and the others."""
+    left, taken, others = list(wanted), [], []
+    for word in words:
+        if word in left:
+            left.remove(word)
+            taken.append(word)
+        else:
+            others.append(word)
+    return taken, others
+
+
 def fits_a_field(value: object) -> bool:
     values = value if isinstance(value, (list, tuple)) else [value]
     return not any(isinstance(one, (dict, list, tuple)) for one in values)
@@ -103,8 +123,9 @@ class CommandLine:
         # Gets the parser and the options.
         self.on_parsed: Callable[[Any, Any], None] = lambda *_: None
         refuse_stock_options(self.arguments)
-        # For the file's code alone: Locust's parsers never get it.
+        # For the file's code alone: Locust's parsers get only what the file changes of it.
         sys.argv = ["locust", *arguments, *stock, *find_typed_options(typed, [*arguments, *stock])]
+        self.argv = list(sys.argv)
         argument_parser.get_parser.__defaults__ = ([],)
         argument_parser.get_empty_argument_parser.__defaults__ = (True, [])
         wrap(argument_parser.LocustArgumentParser, "parse_known_args", self.parse_known)
@@ -126,9 +147,14 @@ class CommandLine:
             for item in parser._actions + parser._mutually_exclusive_groups:
                 item.required = False
         self.parser = parser
-        self.arguments = without_flag_values(parser, self.expand([*self.claim(self.contested), *self.arguments]))
-        self.contested = []
-        options = original(parser, [*self.arguments, *self.stock], **keywords)
+        added, removed = compare_words(self.argv, sys.argv)
+        if added:
+            before, after = (vars(parser.parse_known_args(words)[0]) for words in ([], added))
+            parser.set_defaults(**{name: value for name, value in after.items() if value != before.get(name)})
+        hidden, kept = split_words(self.arguments, removed)
+        words = without_flag_values(parser, self.expand([*self.claim(self.contested), *kept]))
+        self.arguments, self.contested = [*words, *hidden], []
+        options = original(parser, [*words, *self.stock], **keywords)
         # The process keeps all classes: each run chooses among them.
         self.user_classes, options.user_classes = options.user_classes or [], []
         self.on_parsed(parser, options)

@@ -17,6 +17,7 @@ from locust import log, stats
 
 from . import entry_changes, listeners
 from .channel import CONTROL, Channel, parse_command
+from .initialization import Initialization
 from .patching import is_users_frame, wrap
 from .recorder import Recorder
 from .routes import Routes
@@ -24,6 +25,8 @@ from .settings import Settings
 from .users import exit_if_user
 
 logger = logging.getLogger("akrida")
+# For the lines of Locust's `main`, whose steps this module takes.
+main_logger = logging.getLogger("locust.main")
 
 # The rate of a stop. The parent caps it.
 AT_ONCE_PER_S = 1e9
@@ -44,7 +47,9 @@ class Controller(ABC):
         self.is_mismatch_reported = False
         self.routes = Routes(environment.web_ui)
         self.is_headless = environment.web_ui is None
+        self.initialization = Initialization(self.runner, self.warn)
         self.init_error: str | None = None
+        self.deliver_signal: Callable[[int], None] = lambda _: None
         self.has_run = self.is_resetting = False
         # Whether arrivals start the users of the run, and the runner has none of its own.
         self.is_open = False
@@ -84,20 +89,33 @@ class Controller(ABC):
     def configure(self, settings: dict[str, Any]) -> None:
         """Called before init."""
         self.settings.apply_before_init(settings)
+        options, shape = self.environment.parsed_options, self.environment.shape_class
+        flags = {"run_time": "--run-time", "num_users": "--users", "spawn_rate": "--spawn-rate"}
+        ignored = [flag for name, flag in flags.items() if getattr(options, name)]
+        if self.ignores_run_time and ignored and shape and not getattr(shape, "use_common_options", False):
+            main_logger.warning(
+                "--run-time, --users or --spawn-rate have no impact on LoadShapes that do not read them"
+            )
+            main_logger.warning("The following option(s) will be ignored: %s", ", ".join(ignored))
 
     def serve(self, init: Callable[[], None]) -> NoReturn:
         try:
             init()
-            gevent.spawn(stats.stats_history, self.runner)
-            for address, body in self.channel.receive():
-                if address == CONTROL:
-                    name, argument = parse_command(body)
-                    getattr(self, f"command_{name}")(argument)
-                else:
-                    self.receive(address, body)
+            # Another greenlet takes the commands.
+            Event().wait()
         except SystemExit as error:
             # gevent raises it here, whichever greenlet called sys.exit.
             self.exit(error)
+        raise AssertionError("the channel ends by an exception")
+
+    def accept_commands(self) -> NoReturn:
+        gevent.spawn(stats.stats_history, self.runner)
+        for address, body in self.channel.receive():
+            if address == CONTROL:
+                name, argument = parse_command(body)
+                getattr(self, f"command_{name}")(argument)
+            else:
+                self.receive(address, body)
         raise AssertionError("the channel ends by an exception")
 
     def exit(self, error: SystemExit) -> NoReturn:
@@ -124,7 +142,7 @@ class Controller(ABC):
         else:
             self.report_listener_error(event, error)
 
-    # Commands of the parent. They run in the main greenlet, and must not block.
+    # Commands of the parent. They must not block.
 
     def command_begin(self, run: dict[str, Any]) -> None:
         self.settings.apply_to_run(run["settings"])
@@ -162,6 +180,9 @@ class Controller(ABC):
     def command_quit(self, _: None) -> None:
         gevent.spawn(self.shut_down)
 
+    def command_signal(self, number: int) -> None:
+        self.deliver_signal(number)
+
     def command_route(self, request: dict[str, Any]) -> None:
         gevent.spawn(lambda: self.channel.emit("response", self.routes.answer(request)))
 
@@ -172,14 +193,22 @@ class Controller(ABC):
         options.num_users = 1 if options.num_users is None else options.num_users
         options.spawn_rate = 1 if options.spawn_rate is None else options.spawn_rate
         self.is_started.set()
+        if options.run_time:
+            main_logger.info("Run time limit set to %d seconds", options.run_time)
+        elif not self.environment.shape_class:
+            main_logger.info("No run time limit set, use CTRL+C to interrupt")
         if self.is_open:
             self.start_users(self.stock_start, 0, 1.0)
         elif self.environment.shape_class:
             self.runner.start_shape()
             # As in Locust, the run ends with its shape, also if that fails or the code stops it.
-            self.runner.shape_greenlet.link(lambda _: self.begin_stop("quit"))
+            self.runner.shape_greenlet.link(self.on_shape_end)
         else:
             self.runner.start(options.num_users, options.spawn_rate)
+
+    def on_shape_end(self, _: object) -> None:
+        main_logger.info("Shape test completed, %s", "shutting down" if self.is_headless else "stopping test")
+        self.begin_stop("quit")
 
     def kill_starter(self) -> None:
         if self.starter is not None:
@@ -226,7 +255,7 @@ class Controller(ABC):
         raise UsualExit(code) if is_usual else SystemExit(code)
 
     def check_entries(self) -> None:
-        if not self.is_mismatch_reported and (text := entry_changes.describe_mismatch(self.environment.stats)):
+        if not self.is_mismatch_reported and (text := self.recorder.side_entries.describe_mismatch()):
             self.is_mismatch_reported = True
             self.warn(text)
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import logging
 import os
-import signal
 import traceback
 from typing import Any, Callable, NoReturn
 
@@ -22,11 +21,11 @@ from .local_modules import local_modules
 from .master import MasterController, replace_transport
 from .option_changes import Defaults, InitChanges
 from .patching import wrap
+from .signals import SignalHandlers, ignore_sigterm
 
 
 def run(parent: int, configuration: dict[str, Any]) -> None:
-    # A service manager signals all processes. This one exits with its parent, which first needs its results.
-    signal.signal(signal.SIGTERM, lambda *_: None)
+    ignore_sigterm()
     Loader(Channel(parent), configuration).run()
 
 
@@ -35,6 +34,7 @@ class Loader:
         self.channel, self.configuration = channel, configuration
         self.request = configuration["request"]
         self.is_loaded = self.lacks_classes = False
+        self.signals = SignalHandlers(lambda number: channel.emit("signal_handler", int(number)))
 
     def run(self) -> None:
         configuration = self.configuration
@@ -60,7 +60,11 @@ class Loader:
             os._exit(1)
 
     def take_defaults(self, parser: Any, options: Any) -> None:
-        self.defaults = Defaults(parser, options, self.request["given"])
+        self.defaults = Defaults(parser, options, self.request["given"], self.command_line.argv)
+        if "user_classes" in self.request["given"] and self.command_line.user_classes == parser.get_default(
+            "user_classes"
+        ):
+            self.command_line.user_classes = []
 
     def filter_log(self, record: logging.LogRecord) -> bool:
         self.lacks_classes |= "No User class found" in record.getMessage()
@@ -84,22 +88,33 @@ class Loader:
         is_master = self.configuration["role"] == "master"
         controller: Controller = (MasterController if is_master else LocalController)(self.channel, environment)
         controller.ignores_run_time = self.request["ignores_run_time"]
+        controller.deliver_signal = self.signals.deliver
         Debugger(controller)
+        controller.serve(
+            lambda: self.init(controller, settings, lambda: fire_init(environment=environment, **arguments))
+        )
 
-        def init() -> None:
-            controller.configure(settings)
-            changes = InitChanges(environment)
-            fire_init(environment=environment, **arguments)
-            if log.unhandled_greenlet_exception:
-                self.channel.emit("error", controller.init_error or "a greenlet of the locustfile has failed")
-                raise SystemExit(1)
+    def init(self, controller: Controller, settings: dict[str, Any], fire_init: Callable[[], None]) -> None:
+        environment, initialization = controller.environment, controller.initialization
+        controller.configure(settings)
+        changes = InitChanges(environment)
+
+        def announce() -> None:
             controller.settings.keep_changes_of_init()
             for text in (*controller.routes.warnings(), *changes.find_warnings()):
                 controller.warn(text)
             described = self.describe(environment, is_initialized=True)
             self.channel.emit("outline", {**described, "init_changes": changes.find_followed()})
+            controller.accept_commands()
 
-        controller.serve(init)
+        error = initialization.fire(fire_init, announce)
+        if error or log.unhandled_greenlet_exception:
+            self.channel.emit("error", error or controller.init_error or "a greenlet of the locustfile has failed")
+            raise SystemExit(1)
+        self.signals.end_init()
+        initialization.is_done.set()
+        if not initialization.is_overtaken:
+            announce()
 
     def describe(self, environment: Any, is_initialized: bool) -> dict[str, Any]:
         options = dict(vars(environment.parsed_options))

@@ -20,6 +20,7 @@ from . import listeners
 from .arguments import RUN_OPTIONS, stock_names
 from .channel import Channel
 from .controller import Controller, load_of
+from .option_changes import InitChanges
 from .patching import is_json, module_of, wrap
 from .server import Server
 
@@ -99,6 +100,8 @@ class MasterController(Controller):
         self.is_in_test = False
         self.workers: list[dict[str, Any]] = []
         self.shape_ramps = Group()
+        # Of an `init` that is still waiting for workers when the run begins.
+        self.late_changes: InitChanges | None = None
         # Files for Akrida 0.1.0 read it in init without asking for the role. -1 is Locust's value for "none yet".
         self.runner.worker_index = -1
         wrap(self.runner, "log_exception", self.log_exception)
@@ -107,6 +110,9 @@ class MasterController(Controller):
     def configure(self, settings: dict[str, Any]) -> None:
         super().configure(settings)
         options = self.environment.parsed_options
+        if "master_bind_port" in settings["options"]:
+            # A master of Akrida logs its workers when they connect, which is before their processes start.
+            runners.logger.addFilter(lambda record: "reported as ready" not in str(record.msg))
         self.runner.master_bind_host, self.runner.master_bind_port = options.master_bind_host, options.master_bind_port
 
     def log_exception(self, original: Callable[..., None], node_id: str, msg: str, formatted_tb: str) -> None:
@@ -132,6 +138,7 @@ class MasterController(Controller):
 
     def command_begin(self, run: dict[str, Any]) -> None:
         super().command_begin(run)
+        self.late_changes = None if self.initialization.is_done.is_set() else InitChanges(self.environment)
         if getattr(self.environment, "dispatcher_class", dispatch.UsersDispatcher) is not dispatch.UsersDispatcher:
             self.warn("environment.dispatcher_class has no effect with workers: Akrida assigns the users")
 
@@ -149,6 +156,9 @@ class MasterController(Controller):
         self.starter = gevent.spawn(self.resume_test, run)
 
     def start_test(self) -> None:
+        self.initialization.is_done.wait()
+        for text in self.late_changes.find_late_warnings() if self.late_changes else ():
+            self.warn(text)
         self.wait_for_workers()
         super().start_test()
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 from typing import Any
 
 from .arguments import option_name, stock_parser
@@ -26,6 +25,8 @@ FOLLOWED = {
 }
 # Locust has acted on these before `init`.
 FIXED_BEFORE_INIT = ("csv_prefix", "reset_stats", "equal_weights")
+# The master side passes these on after `test_start`.
+READ_AT_LAUNCH = ("users", "spawn_rate_per_s", "run_time_s", "host")
 # Locust reads these after `init`, and Akrida before.
 IGNORED_IN_INIT = (
     "autoquit",
@@ -64,9 +65,9 @@ def read_followed(environment: Any) -> dict[str, Any]:
 class Defaults:
     """The defaults that the file has set, of those options that the user has not."""
 
-    def __init__(self, parser: Any, options: Any, given: list[str]) -> None:
+    def __init__(self, parser: Any, options: Any, given: list[str], argv: list[str]) -> None:
         """Takes the parsed options before Locust acts on them. `given` also names those from files and variables."""
-        typed, stock = {option_name(word) for word in sys.argv}, stock_parser()
+        typed, stock = {option_name(word) for word in argv}, stock_parser()
         self.names: list[str] = []
         self.ignored: list[str] = []
         for action in stock._actions:
@@ -105,3 +106,8 @@ class InitChanges:
         changed = [name for name in IGNORED_IN_INIT if options.get(name) != self.options.get(name)]
         text = "a listener of init has changed parsed_options.{}, which has no effect: give --{} instead"
         return [text.format(name, name.replace("_", "-")) for name in changed]
+
+    def find_late_warnings(self) -> list[str]:
+        """For listeners that go on while the run is prepared."""
+        text = "a listener of init has changed the option {} after it waited for workers, which is too late"
+        return [text.format(name) for name in self.find_followed() if name not in READ_AT_LAUNCH]

@@ -6,21 +6,16 @@ import logging
 from typing import Any
 
 import locust
-from locust import stats
 from locust.event import EventHook
 from locust.user.task import filter_tasks_by_tags
 
-from . import rows
+from . import rows, stats_settings
 from .patching import is_users_code
 from .settings import Snapshot, available_classes
 
 # Events that never fire on a master by themselves.
 WORKER_EVENTS = ("request", "user_error", "report_to_master", "heartbeat_received", "init_command_line_parser")
 END_EVENTS = ("test_stopping", "test_stop", "quitting", "quit")
-
-REPORT_SETTINGS = ("PERCENTILES_TO_REPORT", "PERCENTILES_TO_STATISTICS", "PERCENTILES_TO_CHART")
-# Read before the locustfile is loaded.
-REPORT_DEFAULTS = {name: list(getattr(stats, name)) for name in REPORT_SETTINGS if hasattr(stats, name)}
 
 # Stands for the tasks of a class that has none before its users start.
 LATE_TASK = {"name": "(assigned at run time)", "weight": 1}
@@ -105,5 +100,5 @@ def describe(environment: Any, options: dict[str, Any]) -> dict[str, Any]:
         "data": rows.declared,
         "has_master_side": listens(*master_events) or bool(environment.available_shape_classes),
         "listens_to_end": listens(*END_EVENTS),
-        "used_of_masters": [name for name, default in REPORT_DEFAULTS.items() if list(getattr(stats, name)) != default],
+        **stats_settings.describe(),
     }

@@ -6,6 +6,7 @@ import functools
 import logging
 import math
 import operator
+import sys
 import time
 from typing import Any, Callable
 
@@ -17,6 +18,7 @@ from .client import features
 from .client.link import link
 from .client.tally import tally
 from .deferred_stats import Batch, Failures, batches, has_logged_in
+from .entry_changes import REPORT_KEY, SideEntries
 from .loop_lag import LoopLag
 from .patching import module_of
 from .report_parts import (
@@ -53,6 +55,7 @@ class Recorder:
         self.samples: dict[Any, Samples] = {}
         self.errors: dict[Any, Any] = {}
         self.sampler = Sampler()
+        self.side_entries = SideEntries(environment)
         self.reported_at = time.monotonic()
         self.is_open_model = False
         self.stock_log = stats.StatsEntry.log
@@ -82,11 +85,15 @@ class Recorder:
     def hook_entries(self) -> None:
         """These run for each request, so they avoid generic wrappers."""
         log, log_error = self.stock_log, stats.StatsEntry.log_error
-        environment, samples = self.environment, self.samples
+        environment, samples, note = self.environment, self.samples, self.side_entries.note
+        of_requests = stats.RequestStats.log_request.__code__
 
         def record(entry: Any, response_time: Any, content_length: Any) -> None:
             log(entry, response_time, content_length)
-            if entry.stats is environment.stats and entry is not entry.stats.total:
+            if entry.stats is not environment.stats:
+                return
+            note(entry, sys._getframe(1).f_code is of_requests)
+            if entry is not entry.stats.total:
                 pending = samples.get(entry) or samples.setdefault(entry, Samples())
                 pending.times.append(response_time)
                 pending.content_length += content_length
@@ -118,6 +125,8 @@ class Recorder:
         entries = (statistics.entries.get((name, method)), statistics.total)
         pending = self.samples.get(entries[0])
         if pending is None or self.is_open_model or not self.may_defer or type(statistics) is not stats.RequestStats:
+            return None
+        if (name, method) in self.side_entries:
             return None
         if not (has_logged_in(entries[0], now_s) and has_logged_in(entries[1], now_s) and self.is_unpatched()):
             return None
@@ -233,6 +242,7 @@ class Recorder:
         def record_error(statistics: Any, method: Any, name: Any, error: Any) -> None:
             log_error(statistics, method, name, error)
             if statistics is self.environment.stats:
+                self.side_entries.of_requests.add((name, method))
                 key = (str(method), str(name), stats.StatsError.parse_error(error))
                 (self.errors.get(key) or self.errors.setdefault(key, stats.StatsError(*key))).occurred()
 
@@ -268,10 +278,13 @@ class Recorder:
         link.await_cancellations()
         deferred_stats.flush()
         scratch = stats.RequestStats(use_response_times_cache=False)
-        entries, failed, phases = [], [], []
+        entries, failed, phases, side = [], [], [], []
         for live, pending in self.samples.items():
             entry = entry_of(scratch, live, pending)
-            scratch.total.extend(entry)
+            if (live.name, live.method) in self.side_entries:
+                side.append([entry.name, entry.method])
+            else:
+                scratch.total.extend(entry)
             entries.append(entry.serialize())
             if of_entry := phases_of(pending):
                 phases.append([entry.name, entry.method, of_entry])
@@ -291,6 +304,7 @@ class Recorder:
             "failed_response_times": failed,
             "response_time_digits": 3,
             "akrida_phases": phases,
+            REPORT_KEY: side,
             **take_tally(),
             # A long gap means that code blocked the event loop, and with it all users.
             "seconds_since_report": self.reported_at - before,

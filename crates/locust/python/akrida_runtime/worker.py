@@ -17,7 +17,7 @@ from gevent.event import Event
 from locust import argument_parser, env, log, main, runners
 from locust.rpc import Message, zmqrpc
 
-from . import entry_changes, listeners, messages
+from . import listeners, messages
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
 from .client import real_sockets
@@ -26,6 +26,7 @@ from .recorder import Recorder
 from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
 from .settings import protect_task_lists, set_options
+from .signals import SignalHandlers, ignore_sigterm
 from .users import STOP_GRACE_S, exit_if_user, let_requests_finish
 
 # How long test_stop waits for the master's. A lost master side must not hold up the end.
@@ -68,6 +69,7 @@ class Worker:
         typed, arguments = configuration["typed"], configuration["arguments"]
         self.command_line = CommandLine(typed, arguments, [], configuration["stock_arguments"], True)
         sys.argv += configuration["own_arguments"]
+        self.command_line.argv = list(sys.argv)
         # Locust calls this for each option of each spawn message, and builds its whole parser each time.
         stock = dict.fromkeys(stock_names() - set(RUN_OPTIONS))
         vars(argument_parser).update(default_args_dict=lambda: stock)
@@ -77,7 +79,9 @@ class Worker:
         )
         # Older versions complain of newer messages. Custom messages without a handler get a warning of their own.
         runners.logger.addFilter(lambda record: "Unknown message type received" not in record.getMessage())
-        wrap(gevent, "signal_handler", ignore_sigterm)
+        wrap(gevent, "signal_handler", skip_sigterm)
+        self.handled_signals: set[int] = set()
+        self.signals = SignalHandlers(self.handled_signals.add)
         wrap(zmqrpc.Client, "send", self.send)
         wrap(zmqrpc.Client, "recv", self.receive)
         wrap(runners.WorkerRunner, "stats_reporter", self.report_once_initialized)
@@ -116,7 +120,14 @@ class Worker:
         # Older versions would go on.
         if log.unhandled_greenlet_exception:
             sys.exit(1)
+        self.signals.end_init()
         self.is_initialized.set()
+        self.signals.on_handler = self.warn_of_handler
+        for number in self.handled_signals:
+            self.warn_of_handler(number)
+
+    def warn_of_handler(self, number: int) -> None:
+        self.warn(f"the locustfile's handler of {signal.Signals(number).name} gets no signal that is sent to a worker")
 
     def report_once_initialized(self, report_forever: Callable[[Any], None], runner: Any) -> None:
         """The first report tells the bridge that this process is ready for users."""
@@ -236,7 +247,7 @@ class Worker:
             gevent.sleep(0)
             self.runner.stop()
             self.runner._send_stats()
-            if text := entry_changes.describe_mismatch(self.runner.stats):
+            if text := self.recorder.side_entries.describe_mismatch():
                 self.warn(text)
         finally:
             self.stock_quit()
@@ -266,9 +277,8 @@ class Worker:
         self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
 
 
-def ignore_sigterm(install: Callable[..., Any], number: int, *handler: Any, **keywords: Any) -> Any:
-    """A service manager signals all processes. This one exits with its parent, which first needs its last report."""
-    return signal.signal(number, lambda *_: None) if number == signal.SIGTERM else install(number, *handler, **keywords)
+def skip_sigterm(install: Callable[..., Any], number: int, *handler: Any, **keywords: Any) -> Any:
+    return ignore_sigterm() if number == signal.SIGTERM else install(number, *handler, **keywords)
 
 
 def update_user_class(update: Callable[[Any, Any], None], environment: Any, settings: Any) -> None:

@@ -41,6 +41,8 @@ pub(crate) enum Command {
     End { figures: Option<Value>, is_unhosted: bool },
     /// Fire `quitting` and `quit`. Answered by `Exit`.
     Quit,
+    /// The parent has received this signal.
+    Signal(i32),
     /// Answer a request by the file's own routes.
     Route {
         id: u64,
@@ -61,6 +63,8 @@ pub(crate) enum Event {
     Error(String),
     /// Something for the log and the report of the run.
     Warning(String),
+    /// The code has installed a handler for this signal.
+    SignalHandler(i32),
     /// The code asks for a run while there is none.
     StartRun(Load),
     /// `test_start` is done on the master side.

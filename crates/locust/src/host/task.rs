@@ -1,6 +1,7 @@
 //! The loop of a host: it waits for requests, for its process, for the leader and for timeouts.
 
 mod ending;
+mod signals;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
@@ -15,6 +16,7 @@ use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
 use akrida_state::master_side::{HostAction, HostId};
 use akrida_wire::master_side::ToHost;
 use ending::Waiter;
+use signals::HandledSignals;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::sleep_until;
 
@@ -41,6 +43,7 @@ struct Task {
     warnings: BTreeSet<String>,
     routes: BTreeMap<u64, oneshot::Sender<RouteResponse>>,
     next_route: u64,
+    signals: HandledSignals,
 }
 
 #[derive(Default)]
@@ -76,6 +79,7 @@ pub(super) async fn run(
         warnings: controller.warnings.iter().cloned().collect(),
         routes: BTreeMap::new(),
         next_route: 0,
+        signals: HandledSignals::default(),
     };
     task.connect(controller);
     loop {
@@ -90,6 +94,7 @@ pub(super) async fn run(
                 task.take_incoming(incoming).await;
             }
             Some(message) = or_pending(link.map(mpsc::Receiver::recv)) => task.take_message(message).await,
+            number = task.signals.next() => task.command(&Command::Signal(number)),
             () = or_pending(timeout.map(|at| sleep_until(at.into()))) => {}
         }
         task.advance_ending();
@@ -300,6 +305,11 @@ impl Task {
                 self.process.exit = Some(code);
             }
             (Event::Warning(text) | Event::Error(text), _) => self.warn(text),
+            (Event::SignalHandler(number), _) => {
+                if let Err(error) = self.signals.listen(number) {
+                    self.warn(format!("the locustfile's handler will not get signal {number}: {error}"));
+                }
+            }
             (Event::StartRun(load), _) => self.request_run(load),
             (Event::Response { id, response }, _) => {
                 // The client may have gone.

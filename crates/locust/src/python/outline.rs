@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use akrida_kind::options::StatsSettings;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -58,6 +59,11 @@ pub struct Outline {
     /// Further such options, whose defaults have no effect.
     #[serde(default, skip_serializing)]
     pub ignored_defaults: Vec<String>,
+    #[serde(default, skip_serializing)]
+    pub stats_settings: StatsSettings,
+    /// Further settings of `locust.stats` that it changes, and that have no effect.
+    #[serde(default, skip_serializing)]
+    pub ignored_settings: Vec<String>,
     /// The settings of Locust's reports that it changes. In outlines of 0.1.0 also what it uses of Locust's master.
     #[serde(default)]
     pub used_of_masters: Vec<String>,

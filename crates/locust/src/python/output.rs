@@ -28,16 +28,11 @@ impl Output {
     /// Reads a pipe on a thread of its own. The receiver is disconnected at the end of the pipe.
     pub(super) fn read(
         process: &str,
+        log: LogLines,
         masker: Masker,
         pipe: impl Read + Send + 'static,
     ) -> io::Result<(Self, mpsc::Receiver<()>)> {
-        let lines = Lines {
-            process: process.to_owned(),
-            log: LogLines::default(),
-            masker,
-            held: Some(Vec::new()),
-            last: [].into(),
-        };
+        let lines = Lines { process: process.to_owned(), log, masker, held: Some(Vec::new()), last: [].into() };
         let (output, (is_open, closed)) = (Self(Arc::new(Mutex::new(lines))), mpsc::channel());
         let (writer, mut reader) = (output.clone(), BufReader::new(pipe));
         thread::Builder::new().name(format!("locust-{process}-log")).spawn(move || {

@@ -18,6 +18,7 @@ use super::output::Output;
 use super::{frames, sources};
 use crate::client::{ClientOptions, ClientThread};
 use crate::limits;
+use crate::log_line::LogLines;
 
 /// How often to poll whether a process has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -61,6 +62,8 @@ pub struct Console {
     pub log_level: &'static str,
     /// Whether `print` goes to our standard output. Otherwise it goes to the log.
     pub shares_stdout: bool,
+    /// Whether Locust's own lines of progress are logged as such. Otherwise they are for debugging.
+    pub shows_progress: bool,
 }
 
 /// How a process ended.
@@ -109,7 +112,9 @@ impl Process {
         let mut child = without_settings(&mut python).spawn()?;
         // They hold the child's ends open.
         drop((python, inherited));
-        let (output, closed) = Output::read(name, Masker::from_environment(list_options(&configuration)), lines)?;
+        let masker = Masker::from_environment(list_options(&configuration));
+        let log = LogLines::new(console.shows_progress);
+        let (output, closed) = Output::read(name, log, masker, lines)?;
         let ((kill, killed), last) = (mpsc::channel(), output.clone());
         thread::Builder::new().name(format!("locust-{name}")).spawn(move || {
             let status = wait(&mut child, &killed);

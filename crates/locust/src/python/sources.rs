@@ -49,6 +49,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "debug_exchanges",
         "deferred_stats",
         "entry_changes",
+        "initialization",
         "listeners",
         "loading",
         "local",
@@ -70,7 +71,9 @@ pub(super) fn runtime() -> serde_json::Value {
         "server",
         "settings",
         "shapes",
+        "signals",
         "snapshots",
+        "stats_settings",
         "trace_context",
         "users",
         "worker"

@@ -14,7 +14,7 @@ use crate::one_line::one_line;
 pub enum EndpointKind {
     /// Requests: they make up the totals.
     Request,
-    /// Transactions made of several steps: shown beside requests, not part of the totals.
+    /// Shown beside requests, not part of the totals: transactions, and what a locustfile logs to a single entry.
     Group,
 }
 
@@ -48,6 +48,12 @@ impl EndpointKey {
             EndpointKind::Request => Self::request("", limits::OTHER),
             EndpointKind::Group => Self::group(limits::OTHER),
         }
+    }
+
+    /// Whether it is one of [`Self::group`].
+    #[must_use]
+    pub fn is_transaction(&self) -> bool {
+        self.kind == EndpointKind::Group && &*self.method == "GROUP"
     }
 
     /// Whether it is [`Self::other`].

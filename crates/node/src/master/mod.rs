@@ -27,6 +27,7 @@ use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
 use akrida_push::otlp::{Exporter, Otlp};
 use akrida_report::live::LogLines;
+use akrida_run::locust_log;
 use akrida_storage::status::Phase;
 use akrida_storage::store::{Identity, LogStore};
 use akrida_storage::{RaftHandle, RaftThread};
@@ -50,7 +51,7 @@ use self::membership::members;
 pub use self::membership::members::member_of;
 use self::runs::autostart_run::RunMode;
 pub use self::runs::autostart_run::purpose;
-use self::runs::{distribution, large_files};
+use self::runs::{distribution, large_files, orphans};
 use self::startup::embedded_worker::EmbeddedWorker;
 use self::startup::links::{self, RaftInbound, RaftOutbound};
 pub use self::startup::placement::FILES;
@@ -105,7 +106,14 @@ async fn work(
     master: &Master,
     signals: &mut Signals,
 ) -> anyhow::Result<Exit> {
+    if role.is_for_one_run {
+        tokio::select! {
+            () = orphans::end_all(&master.control) => {}
+            () = signals.next() => return Ok(part.left()),
+        }
+    }
     part.bring(&master.control, build_spec(&role.config, &master.control, part)).await?;
+    locust_log::log_web_interface(&role.options, &welcome::find_url(&role.config.web, master.web.address().port()));
     if !role.runs_users {
         return part.play(&master.control, signals, None).await;
     }
@@ -145,7 +153,7 @@ impl Master {
         let (webhooks, otlp) = (Webhooks::load(&role.config.webhooks)?, otlp_of_detached_runs(role)?);
         let (home, store) = Placement::open(role)?;
         let (config, chunks) = (&home.config, home.files()?);
-        let ports = Ports::open(config, role.optional.web_port)?;
+        let ports = Ports::open(config, role.is_web_port_optional)?;
         let runtime = LinkRuntime::start().context(TransientError::new("cannot start the network thread"))?;
         let (secrets, tls) = (link_security::secrets(config)?, link_security::tls(config.tls.as_ref())?);
         let own = links::own_hello(&config.node, identity_in(&*store, config)?, part.command());

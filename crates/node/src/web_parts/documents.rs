@@ -62,7 +62,7 @@ fn text_of(document: Document, shown: &DocumentSource, bundled: &Bundled<'_>) ->
     let before = shown.view.is_none().then(RunView::before_the_first);
     let view = shown.view.as_deref().or(before.as_ref()).expect("one of them is there");
     Ok(match document {
-        Document::RequestsCsv => csv::stats(view),
+        Document::RequestsCsv => csv::stats(view, &akrida_report::percentiles::Columns::default()),
         Document::HistoryCsv => csv::history(view),
         Document::EndpointSeriesCsv => csv::endpoint_series(view),
         Document::WorkerSeriesCsv => csv::worker_series(view),

@@ -16,6 +16,7 @@ use akrida_results::view::RunView;
 
 use crate::fit::Layout;
 use crate::load_text::{LATENCY_FROM_DUE, SERVICE_TIME};
+use crate::percentiles::Columns;
 
 /// Which rates a table shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,9 +37,15 @@ pub fn periodic(view: &RunView, layout: Layout) -> String {
 /// Everything that is printed at the end of a run.
 #[must_use]
 pub fn summary(view: &RunView, layout: Layout) -> String {
+    summary_with(view, &Columns::default(), layout)
+}
+
+/// The same with other percentiles.
+#[must_use]
+pub fn summary_with(view: &RunView, columns: &Columns, layout: Layout) -> String {
     let mut text = tables::requests(&view.endpoints, Some(&view.total), Rates::WholeRun, layout);
     text += "\n";
-    text += &percentiles(view, layout);
+    text += &percentiles(view, columns, layout);
     text += "\n";
     if !view.errors.is_empty() {
         text += &tables::errors(&view.errors, layout);
@@ -47,13 +54,15 @@ pub fn summary(view: &RunView, layout: Layout) -> String {
     text + &closing::block(view, layout)
 }
 
-fn percentiles(view: &RunView, layout: Layout) -> String {
+fn percentiles(view: &RunView, columns: &Columns, layout: Layout) -> String {
     let (lines, total) = (&view.endpoints, Some(&view.total));
-    let from_due = tables::percentiles("Response time percentiles", lines, total, |line| Some(&line.latency), layout);
+    let from_due =
+        tables::percentiles("Response time percentiles", lines, total, |line| Some(&line.latency), columns, layout);
     if view.arrivals.is_none() {
         return from_due;
     }
-    let from_sent = tables::percentiles(SERVICE_TIME, lines, total, |line| line.service_latency.as_ref(), layout);
+    let from_sent =
+        tables::percentiles(SERVICE_TIME, lines, total, |line| line.service_latency.as_ref(), columns, layout);
     format!("{from_due}{LATENCY_FROM_DUE}\n\n{from_sent}")
 }
 

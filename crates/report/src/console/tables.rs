@@ -7,7 +7,7 @@ use super::{Rates, printable};
 use crate::fit::{Fit, Layout};
 use crate::milliseconds;
 use crate::numbers::finite;
-use crate::percentiles::{REPORTED, or_zero_us};
+use crate::percentiles::Columns;
 use crate::table::Column;
 
 /// Locust's width of the type column.
@@ -29,14 +29,15 @@ const PERCENTILES_FIT: Fit =
 pub(super) fn requests(lines: &[EndpointView], total: Option<&EndpointView>, rates: Rates, layout: Layout) -> String {
     const TITLES: [&str; 8] = ["# reqs", "# fails", "Avg", "Min", "Max", "Med", "req/s", "failures/s"];
     const WIDTHS: [usize; 8] = [7, 12, 7, 7, 7, 7, 7, 11];
-    let cells = |line: &EndpointView| request_cells(line, rates);
-    let table = Table::from_lines(lines.iter(), total, &TITLES, &WIDTHS, cells);
-    let [kind, reqs, fails, avg, min, max, med, rps, failed] = table.widths();
+    let cells = |line: &EndpointView| request_cells(line, rates).into();
+    let table = Table::from_lines(lines.iter(), total, TITLES.map(str::to_owned).into(), WIDTHS.into(), cells);
+    let widths = table.widths();
+    let [kind, reqs, fails, avg, min, max, med, rps, failed] = std::array::from_fn(|at| widths[at]);
     let others = kind + reqs + fails + avg + min + max + med + rps + failed + 11;
     let name = table.name_width(others, REQUESTS_NAME_WIDTH, layout);
     let separator = [kind, name, reqs, fails + 1, avg, min, max, med, rps + 1, failed].map(|width| "-".repeat(width));
     let text = table.to_text(name, &separator.join("|"), |label, cells| {
-        let [c_reqs, c_fails, c_avg, c_min, c_max, c_med, c_rps, c_failed] = cells;
+        let [c_reqs, c_fails, c_avg, c_min, c_max, c_med, c_rps, c_failed] = std::array::from_fn(|at| &cells[at]);
         format!(
             "{label} {c_reqs:>reqs$} {c_fails:>fails$} |{c_avg:>avg$} {c_min:>min$} {c_max:>max$}{c_med:>med$} | \
              {c_rps:>rps$} {c_failed:>failed$}"
@@ -51,17 +52,19 @@ pub(super) fn percentiles(
     lines: &[EndpointView],
     total: Option<&EndpointView>,
     latency: impl Fn(&EndpointView) -> Option<&Histogram>,
+    columns: &Columns,
     layout: Layout,
 ) -> String {
-    const COLUMNS: usize = REPORTED.len() + 1;
-    let mut titles = ["# reqs"; COLUMNS];
-    REPORTED.iter().zip(&mut titles).for_each(|((_, label), title)| *title = *label);
-    let mut widths = [6; COLUMNS];
+    let titles = Vec::from_iter(columns.titles().chain(["# reqs".to_owned()]));
+    let mut widths = vec![6; titles.len()];
     widths[0] = 8;
     let sampled = |line: &&EndpointView| latency(line).is_some_and(|latency| !latency.is_empty());
-    let cells = |line: &EndpointView| percentile_cells(line.requests, latency(line));
-    let table = Table::from_lines(lines.iter().filter(sampled), total.filter(sampled), &titles, &widths, cells);
-    let all: [usize; COLUMNS + 1] = table.widths();
+    let cells = |line: &EndpointView| {
+        let times = latency(line).into_iter().flat_map(|latency| columns.values_us(latency));
+        times.map(milliseconds::for_table).chain([line.requests.to_string()]).collect()
+    };
+    let table = Table::from_lines(lines.iter().filter(sampled), total.filter(sampled), titles, widths, cells);
+    let all = table.widths();
     let others = all.iter().map(|width| width + 1).sum::<usize>();
     let name = table.name_width(others, PERCENTILES_NAME_WIDTH, layout);
     let (kind, figures) = (all[0], &all[1..]);
@@ -121,51 +124,37 @@ fn mean_us(histogram: &Histogram) -> Option<u64> {
     histogram.mean_us().map(|us| us.round() as u64)
 }
 
-fn percentile_cells(requests: u64, latency: Option<&Histogram>) -> [String; REPORTED.len() + 1] {
-    let mut cells = [const { String::new() }; REPORTED.len() + 1];
-    for ((quantile, _), cell) in REPORTED.iter().zip(&mut cells) {
-        *cell = milliseconds::for_table(latency.map_or(0, |latency| or_zero_us(latency, *quantile)));
-    }
-    cells[REPORTED.len()] = requests.to_string();
-    cells
+/// Rows of a type, a name and values.
+struct Table {
+    titles: Vec<String>,
+    rows: Vec<Row>,
+    total: Option<Row>,
+    least_widths: Vec<usize>,
 }
 
-/// Rows of a type, a name and `N` values.
-struct Table<const N: usize> {
-    titles: [String; N],
-    rows: Vec<Row<N>>,
-    total: Option<Row<N>>,
-    least_widths: [usize; N],
-}
-
-struct Row<const N: usize> {
+struct Row {
     kind: String,
     name: String,
-    cells: [String; N],
+    cells: Vec<String>,
 }
 
-impl<const N: usize> Table<N> {
+impl Table {
     fn from_lines<'a>(
         lines: impl Iterator<Item = &'a EndpointView>,
         total: Option<&EndpointView>,
-        titles: &[&str; N],
-        least_widths: &[usize; N],
-        cells: impl Fn(&EndpointView) -> [String; N],
+        titles: Vec<String>,
+        least_widths: Vec<usize>,
+        cells: impl Fn(&EndpointView) -> Vec<String>,
     ) -> Self {
         let row = |line: &EndpointView| Row {
             kind: printable(&line.method),
             name: printable(&line.name),
             cells: cells(line),
         };
-        Self {
-            titles: titles.map(str::to_owned),
-            rows: lines.map(row).collect(),
-            total: total.map(row),
-            least_widths: *least_widths,
-        }
+        Self { titles, rows: lines.map(row).collect(), total: total.map(row), least_widths }
     }
 
-    fn all_rows(&self) -> impl Iterator<Item = &Row<N>> {
+    fn all_rows(&self) -> impl Iterator<Item = &Row> {
         self.rows.iter().chain(&self.total)
     }
 
@@ -180,12 +169,12 @@ impl<const N: usize> Table<N> {
 
     /// The same parts as [`Self::to_text`], in columns that are no wider than they need be.
     fn to_compact_text(&self, fit: Fit, layout: Layout) -> String {
-        let cells = |kind: &str, name: &str, cells: &[String; N]| -> Vec<String> {
+        let cells = |kind: &str, name: &str, cells: &[String]| -> Vec<String> {
             [kind.to_owned(), name.to_owned()].into_iter().chain(cells.iter().cloned()).collect()
         };
         let rows = self.all_rows().map(|row| cells(&row.kind, &row.name, &row.cells));
         let rows: Vec<_> = std::iter::once(cells("Type", "Name", &self.titles)).chain(rows).collect();
-        let columns = [[Column::TEXT; 2].as_slice(), &[Column::right(0, 2); N]].concat();
+        let columns = [[Column::TEXT; 2].as_slice(), &vec![Column::right(0, 2); self.titles.len()]].concat();
         let text = fit.render(&columns, &rows, layout);
         let mut lines: Vec<_> = text.lines().collect();
         let separator = "-".repeat(lines[0].len());
@@ -197,9 +186,9 @@ impl<const N: usize> Table<N> {
     }
 
     /// The width of the type column and of each value column: Locust's, or what the longest cell needs.
-    fn widths<const M: usize>(&self) -> [usize; M] {
+    fn widths(&self) -> Vec<usize> {
         let kind = self.all_rows().map(|row| row.kind.chars().count()).max().unwrap_or(0);
-        let mut widths = [kind.max(TYPE_WIDTH); M];
+        let mut widths = vec![kind.max(TYPE_WIDTH); self.titles.len() + 1];
         for (at, width) in widths.iter_mut().skip(1).enumerate() {
             let longest = self.all_rows().map(|row| row.cells[at].len()).max().unwrap_or(0);
             *width = longest.max(self.least_widths[at]);
@@ -208,9 +197,9 @@ impl<const N: usize> Table<N> {
     }
 
     /// Title, separator, rows, separator, total.
-    fn to_text(&self, name_width: usize, separator: &str, figures: impl Fn(&str, &[String; N]) -> String) -> String {
-        let kind_width = self.widths::<1>()[0];
-        let line = |kind: &str, name: &str, cells: &[String; N]| {
+    fn to_text(&self, name_width: usize, separator: &str, figures: impl Fn(&str, &[String]) -> String) -> String {
+        let kind_width = self.widths()[0];
+        let line = |kind: &str, name: &str, cells: &[String]| {
             figures(&format!("{kind:<kind_width$} {name:<name_width$}"), cells) + "\n"
         };
         let mut text = line("Type", "Name", &self.titles);

@@ -18,6 +18,7 @@ pub use rows::{exceptions, failures, history, history_header, history_rows, metr
 pub use series::{endpoint_series, full_history, worker_series};
 
 use crate::file::{self, WriteError};
+use crate::percentiles::Columns;
 use crate::utc;
 
 /// Every file that `--csv PREFIX` may write.
@@ -46,6 +47,7 @@ pub struct CsvWriter {
     /// Where the rows of its last second begin.
     last_second_at: u64,
     full_history: bool,
+    columns: Columns,
     last_unix_s: Option<u64>,
     /// Whether its last rows are those of a run that is over.
     is_over: bool,
@@ -58,17 +60,17 @@ impl CsvWriter {
     ///
     /// # Errors
     /// When the directory cannot be made or a file cannot be written.
-    pub fn create(prefix: &Path, full_history: bool) -> Result<Self, WriteError> {
+    pub fn create(prefix: &Path, full_history: bool, columns: Columns) -> Result<Self, WriteError> {
         let [stats, history, failures, exceptions, metrics, endpoint_series, worker_series] = list_files(prefix);
-        file::replace(&stats, rows::stats_header().as_bytes())?;
+        file::replace(&stats, rows::stats_header(&columns).as_bytes())?;
         file::replace(&failures, rows::failures_header().as_bytes())?;
         file::replace(&exceptions, rows::exceptions_header().as_bytes())?;
         let opened = File::create(&history).and_then(|mut opened| {
-            opened.write_all(history_header().as_bytes())?;
+            opened.write_all(history_header(&columns).as_bytes())?;
             Ok(opened)
         });
         let history_file = opened.map_err(|reason| WriteError::Io { file: history.clone(), reason })?;
-        let history_bytes = history_header().len() as u64;
+        let history_bytes = history_header(&columns).len() as u64;
         Ok(Self {
             stats,
             failures,
@@ -81,6 +83,7 @@ impl CsvWriter {
             history_bytes,
             last_second_at: history_bytes,
             full_history,
+            columns,
             last_unix_s: None,
             is_over: false,
         })
@@ -101,7 +104,7 @@ impl CsvWriter {
             self.history_bytes = self.last_second_at;
         }
         self.last_second_at = self.history_bytes;
-        self.append(&history_rows(view, self.full_history))?;
+        self.append(&history_rows(view, self.full_history, &self.columns))?;
         (self.last_unix_s, self.is_over) = (Some(unix_s), is_over);
         if is_over { self.write_series(view) } else { Ok(()) }
     }
@@ -111,11 +114,11 @@ impl CsvWriter {
     /// # Errors
     /// As [`Self::create`].
     pub fn write_past(prefix: &Path, view: &RunView, is_full: bool) -> Result<(), WriteError> {
-        let mut files = Self::create(prefix, false)?;
+        let mut files = Self::create(prefix, false, Columns::default())?;
         files.rewrite(view)?;
         files.write_series(view)?;
         let history = if is_full { full_history(view) } else { history(view) };
-        files.append(history.strip_prefix(&history_header()).unwrap_or(&history))
+        files.append(history.strip_prefix(&history_header(&files.columns)).unwrap_or(&history))
     }
 
     /// They may have megabytes, so they are not rewritten every second.
@@ -128,7 +131,7 @@ impl CsvWriter {
     }
 
     fn rewrite(&self, view: &RunView) -> Result<(), WriteError> {
-        file::replace(&self.stats, stats(view).as_bytes())?;
+        file::replace(&self.stats, stats(view, &self.columns).as_bytes())?;
         file::replace(&self.failures, failures(view).as_bytes())?;
         if !view.metrics.is_empty() {
             file::replace(&self.metrics, metrics(view).as_bytes())?;

@@ -8,27 +8,26 @@ use akrida_model::stats::histogram::Histogram;
 use akrida_results::view::{EndpointView, RunView};
 
 use crate::numbers::{finite, shortest};
-use crate::percentiles::{REPORTED, or_zero_us};
+use crate::percentiles::Columns;
 use crate::{milliseconds, utc};
 
 /// `PREFIX_stats.csv`: a row for each endpoint, and the aggregate.
 #[must_use]
-pub fn stats(view: &RunView) -> String {
+pub fn stats(view: &RunView, columns: &Columns) -> String {
     let rows = view.endpoints.iter().chain([&view.total]).map(|line| {
         let mut row = vec![cell(&line.method), cell(&line.name)];
         row.extend(totals(line));
         row.extend([shortest(line.total_rps), shortest(line.total_failures_per_s)]);
-        row.extend(percentiles(line.requests, &line.latency));
+        row.extend(percentiles(line.requests, &line.latency, columns));
         row
     });
-    stats_header() + &text(rows)
+    stats_header(columns) + &text(rows)
 }
 
 /// The column titles of [`stats`].
-pub(super) fn stats_header() -> String {
-    let titles =
-        ["Type", "Name"].into_iter().chain(TOTALS).chain(["Requests/s", "Failures/s"]).chain(percentile_titles());
-    header(titles)
+pub(super) fn stats_header(columns: &Columns) -> String {
+    let titles = ["Type", "Name"].into_iter().chain(TOTALS).chain(["Requests/s", "Failures/s"]);
+    header(titles.map(str::to_owned).chain(columns.titles()))
 }
 
 /// `PREFIX_failures.csv`: a row for each kind of failure of requests.
@@ -75,16 +74,16 @@ pub(super) fn exceptions_header() -> String {
 
 /// The column titles of `PREFIX_stats_history.csv`.
 #[must_use]
-pub fn history_header() -> String {
+pub fn history_header(columns: &Columns) -> String {
     let titles = ["Timestamp", "User Count", "Type", "Name", "Requests/s", "Failures/s"].into_iter();
     let totals = TOTALS.iter().map(|title| format!("Total {title}"));
-    header(titles.chain(percentile_titles()).map(str::to_owned).chain(totals))
+    header(titles.map(str::to_owned).chain(columns.titles()).chain(totals))
 }
 
 /// The rows of one moment: the aggregate, preceded by one for each endpoint if the history is full. As in Locust,
 /// percentiles are then those of the current window, and otherwise of the whole run.
 #[must_use]
-pub fn history_rows(view: &RunView, full: bool) -> String {
+pub fn history_rows(view: &RunView, full: bool, columns: &Columns) -> String {
     let endpoints = if full { &view.endpoints[..] } else { &[] };
     let rows = endpoints.iter().chain([&view.total]).map(|line| {
         let mut row = vec![
@@ -95,7 +94,7 @@ pub fn history_rows(view: &RunView, full: bool) -> String {
             format!("{:.6}", finite(line.current_rps)),
             format!("{:.6}", finite(line.current_failures_per_s)),
         ];
-        row.extend(percentiles(line.requests, if full { &line.current_latency } else { &line.latency }));
+        row.extend(percentiles(line.requests, if full { &line.current_latency } else { &line.latency }, columns));
         row.extend(totals(line));
         row
     });
@@ -108,7 +107,7 @@ pub fn history_rows(view: &RunView, full: bool) -> String {
 /// values that are no longer available are `N/A`.
 #[must_use]
 pub fn history(view: &RunView) -> String {
-    history_header() + &text(aggregate_history(view).map(|(_, row)| row))
+    history_header(&Columns::default()) + &text(aggregate_history(view).map(|(_, row)| row))
 }
 
 /// The rows of [`history`], each with its timestamp.
@@ -133,8 +132,8 @@ pub(super) fn aggregate_history(view: &RunView) -> impl Iterator<Item = (u64, Ve
             format!("{:.6}", finite(point.rps)),
             format!("{:.6}", finite(point.failures_per_s)),
         ];
-        row.extend(REPORTED.iter().map(|(_, title)| {
-            let known = match *title {
+        row.extend(Columns::default().titles().map(|title| {
+            let known = match title.as_str() {
                 "50%" => point.p50_us,
                 "95%" => point.p95_us,
                 "99%" => point.p99_us,
@@ -168,10 +167,6 @@ const TOTALS: [&str; 7] = [
     "Average Content Size",
 ];
 
-fn percentile_titles() -> impl Iterator<Item = &'static str> {
-    REPORTED.iter().map(|(_, title)| *title)
-}
-
 fn totals(line: &EndpointView) -> [String; 7] {
     let exact = |us: Option<u64>| us.map_or_else(|| "0".to_owned(), |us| shortest(milliseconds::exact(us)));
     let content = if line.requests == 0 { "0".to_owned() } else { shortest(line.mean_content_bytes()) };
@@ -186,11 +181,10 @@ fn totals(line: &EndpointView) -> [String; 7] {
     ]
 }
 
-fn percentiles(requests: u64, latency: &Histogram) -> [String; REPORTED.len()] {
-    REPORTED.map(|(quantile, _)| match requests {
-        0 => "N/A".to_owned(),
-        _ => milliseconds::whole(or_zero_us(latency, quantile)).to_string(),
-    })
+fn percentiles(requests: u64, latency: &Histogram, columns: &Columns) -> impl Iterator<Item = String> {
+    columns
+        .values_us(latency)
+        .map(move |us| if requests == 0 { unknown() } else { milliseconds::whole(us).to_string() })
 }
 
 pub(super) fn header<T: Into<String>>(titles: impl IntoIterator<Item = T>) -> String {

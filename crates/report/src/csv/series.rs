@@ -8,7 +8,7 @@ use akrida_results::view::breakdown::SeriesPoint;
 use super::rows::{aggregate_history, cell, header, history_header, text, unknown};
 use crate::milliseconds;
 use crate::numbers::shortest;
-use crate::percentiles::REPORTED;
+use crate::percentiles::Columns;
 
 const FIGURES: [&str; 9] = [
     "Timestamp",
@@ -70,16 +70,16 @@ pub fn full_history(view: &RunView) -> String {
     blocks.extend(aggregate_history(view).map(|(unix_s, row)| (unix_s, text(std::iter::once(row)))));
     // Stable, so the aggregate stays the last row of its second.
     blocks.sort_by_key(|(unix_s, _)| *unix_s);
-    blocks.iter().fold(history_header(), |all, (_, rows)| all + rows)
+    blocks.iter().fold(history_header(&Columns::default()), |all, (_, rows)| all + rows)
 }
 
 fn history_row([unix_s, users]: [u64; 2], key: &EndpointKey, point: &SeriesPoint, total: &Counts) -> Vec<String> {
     let mut row = vec![unix_s.to_string(), users.to_string(), cell(&key.method), cell(&key.name)];
     row.extend([point.rps(), point.failures_per_s()].map(|rate| format!("{rate:.6}")));
-    row.extend(REPORTED.iter().map(|(_, title)| {
-        let known = match PERCENTILES.iter().position(|kept| kept == title) {
+    row.extend(Columns::default().titles().map(|title| {
+        let known = match PERCENTILES.iter().position(|kept| *kept == title) {
             Some(index) => point.percentiles_us.map(|all| all[index]),
-            None => point.counts.longest_us().filter(|_| *title == "100%"),
+            None => point.counts.longest_us().filter(|_| title == "100%"),
         };
         known.map_or_else(unknown, |us| milliseconds::whole(us).to_string())
     }));

@@ -21,28 +21,28 @@ fn statistics_have_a_row_for_each_endpoint_and_the_aggregate() {
                 POST,/slow/endpoint,3,2,220,217.1,100.0,331.0,123.0,0.75,0.5,\
                 220,220,331,331,331,331,331,331,331,331,331\r\n\
                 ,Aggregated,8,3,13,90.60125,0.42,331.0,123.0,2.0,0.75,13,100,100,220,331,331,331,331,331,331,331\r\n";
-    assert_eq!(stats(&sample_view::small()), format!("{STATS_TITLES}{rows}"));
+    assert_eq!(stats(&sample_view::small(), &Columns::default()), format!("{STATS_TITLES}{rows}"));
 }
 
 #[test]
 fn an_empty_run_has_zeros_and_no_percentiles() {
     let row = format!(",Aggregated,0,0,0,0.0,0,0,0,0.0,0.0{}\r\n", ",N/A".repeat(11));
-    assert_eq!(stats(&sample_view::empty()), format!("{STATS_TITLES}{row}"));
+    assert_eq!(stats(&sample_view::empty(), &Columns::default()), format!("{STATS_TITLES}{row}"));
 }
 
 #[test]
 fn the_short_history_has_the_aggregate_with_percentiles_of_the_whole_run() {
     let row = "1795557480,2,,Aggregated,2.500000,0.937500,13,100,100,220,331,331,331,331,331,331,331,\
                8,3,13,90.60125,0.42,331.0,123.0\r\n";
-    assert_eq!(history_rows(&sample_view::small(), false), row);
-    assert_eq!(history_header(), HISTORY_TITLES);
+    assert_eq!(history_rows(&sample_view::small(), false, &Columns::default()), row);
+    assert_eq!(history_header(&Columns::default()), HISTORY_TITLES);
 }
 
 #[test]
 fn the_full_history_has_each_endpoint_with_current_percentiles() {
     let mut view = sample_view::small();
     view.endpoints[0].current_latency = view.endpoints[1].latency.clone();
-    let text = history_rows(&view, true);
+    let text = history_rows(&view, true, &Columns::default());
     let rows: Vec<_> = text.lines().collect();
     assert_eq!(rows.len(), 3);
     assert!(rows[0].starts_with("1795557480,2,GET,/,1.562500,0.312500,220,220,331,"), "{}", rows[0]);
@@ -58,7 +58,7 @@ fn the_history_of_a_run_is_its_time_series() {
     let totals: Vec<_> = rows.iter().map(|row| row.split(',').nth(17).unwrap().parse::<u64>().unwrap()).collect();
     assert_eq!(totals.last().copied(), Some(view.history.iter().map(|point| point.requests).sum()));
     assert!(totals.is_sorted(), "{totals:?}");
-    let written_live = history_rows(&view, false);
+    let written_live = history_rows(&view, false, &Columns::default());
     assert_eq!(rows.last().unwrap().split(',').next(), written_live.split(',').next(), "the same total, the same time");
 }
 
@@ -102,7 +102,12 @@ fn no_text_is_a_formula() {
         view.errors[0].error = text.into();
         view.endpoints[0].name = text.into();
         view.exceptions[0].message = text.into();
-        for file in [failures(&view), stats(&view), exceptions(&view), history_rows(&view, true)] {
+        for file in [
+            failures(&view),
+            stats(&view, &Columns::default()),
+            exceptions(&view),
+            history_rows(&view, true, &Columns::default()),
+        ] {
             assert!(file.contains(&format!(",{cell},")), "{file}");
         }
     }
@@ -121,7 +126,7 @@ fn the_failures_of_transactions_are_left_out_as_the_transactions_are() {
 #[test]
 fn nothing_that_is_no_number_is_written() {
     let view = sample_view::hostile();
-    let text = stats(&view) + &history_rows(&view, true);
+    let text = stats(&view, &Columns::default()) + &history_rows(&view, true, &Columns::default());
     assert!(!text.contains("NaN") && !text.contains("inf"), "{text}");
 }
 
@@ -131,7 +136,7 @@ fn the_writer_starts_with_titles_then_rewrites_and_appends_once_a_second() {
     let prefix = directory.path().join("out");
     let read = |ending: &str| fs::read_to_string(format!("{}{ending}", prefix.display())).unwrap();
     fs::write(directory.path().join("out_stats_history.csv"), "of an earlier run").unwrap();
-    let mut writer = CsvWriter::create(&prefix, false).unwrap();
+    let mut writer = CsvWriter::create(&prefix, false, Columns::default()).unwrap();
     assert_eq!((read("_stats.csv"), read("_stats_history.csv")), (STATS_TITLES.to_owned(), HISTORY_TITLES.to_owned()));
     let mut view = RunView { status: Status::Running, ..sample_view::small() };
     for elapsed_s in [1.0, 1.2, 2.0, 3.0] {
@@ -142,7 +147,7 @@ fn the_writer_starts_with_titles_then_rewrites_and_appends_once_a_second() {
     let seconds: Vec<_> = history.lines().skip(1).map(|row| row.split(',').next().unwrap().to_owned()).collect();
     let start = STARTED_UNIX_MS / 1_000;
     assert_eq!(seconds, [start + 1, start + 2, start + 3].map(|second| second.to_string()));
-    assert_eq!(read("_stats.csv"), stats(&view));
+    assert_eq!(read("_stats.csv"), stats(&view, &Columns::default()));
     assert_eq!(read("_failures.csv"), failures(&view));
     assert_eq!(read("_exceptions.csv"), exceptions(&view));
     assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 4, "no unfinished file stays");
@@ -151,7 +156,7 @@ fn the_writer_starts_with_titles_then_rewrites_and_appends_once_a_second() {
 #[test]
 fn the_history_ends_with_the_last_figures_also_if_the_run_ends_within_a_second_that_has_rows() {
     let directory = tempfile::tempdir().unwrap();
-    let mut writer = CsvWriter::create(&directory.path().join("out"), true).unwrap();
+    let mut writer = CsvWriter::create(&directory.path().join("out"), true, Columns::default()).unwrap();
     let [first, second] = [1.0, 2.0].map(|elapsed_s| RunView {
         elapsed_s,
         status: Status::Running,
@@ -163,7 +168,12 @@ fn the_history_ends_with_the_last_figures_also_if_the_run_ends_within_a_second_t
         writer.write(view).unwrap();
     }
     let history = fs::read_to_string(directory.path().join("out_stats_history.csv")).unwrap();
-    assert_eq!(history, HISTORY_TITLES.to_owned() + &history_rows(&first, true) + &history_rows(&last, true));
+    assert_eq!(
+        history,
+        HISTORY_TITLES.to_owned()
+            + &history_rows(&first, true, &Columns::default())
+            + &history_rows(&last, true, &Columns::default())
+    );
 }
 
 #[test]
@@ -173,27 +183,32 @@ fn the_files_of_a_past_run_have_its_whole_history() {
     CsvWriter::write_past(&directory.path().join("past"), &view, false).unwrap();
     let read = |name: &str| fs::read_to_string(directory.path().join(name)).unwrap();
     assert_eq!(read("past_stats_history.csv"), history(&view));
-    assert_eq!(read("past_stats.csv"), stats(&view));
+    assert_eq!(read("past_stats.csv"), stats(&view, &Columns::default()));
 }
 
 #[test]
 fn a_row_that_a_full_disk_cut_off_makes_way_for_the_next() {
     let directory = tempfile::tempdir().unwrap();
-    let mut writer = CsvWriter::create(&directory.path().join("out"), false).unwrap();
+    let mut writer = CsvWriter::create(&directory.path().join("out"), false, Columns::default()).unwrap();
     let [first, second] = [1.0, 2.0].map(|elapsed_s| RunView { elapsed_s, ..sample_view::small() });
     writer.write(&first).unwrap();
     writer.history_file.write_all(b"1795557480,2,,Aggreg").unwrap();
     writer.write(&second).unwrap();
     let history = fs::read_to_string(directory.path().join("out_stats_history.csv")).unwrap();
-    assert_eq!(history, HISTORY_TITLES.to_owned() + &history_rows(&first, false) + &history_rows(&second, false));
+    assert_eq!(
+        history,
+        HISTORY_TITLES.to_owned()
+            + &history_rows(&first, false, &Columns::default())
+            + &history_rows(&second, false, &Columns::default())
+    );
 }
 
 #[test]
 fn a_missing_directory_is_made_at_the_start_unless_a_file_is_in_its_place() {
     let directory = tempfile::tempdir().unwrap();
-    CsvWriter::create(&directory.path().join("results/run1"), false).unwrap();
+    CsvWriter::create(&directory.path().join("results/run1"), false, Columns::default()).unwrap();
     assert_eq!(fs::read_dir(directory.path().join("results")).unwrap().count(), 4);
     fs::write(directory.path().join("file"), "").unwrap();
-    let error = CsvWriter::create(&directory.path().join("file/run1"), false).unwrap_err();
+    let error = CsvWriter::create(&directory.path().join("file/run1"), false, Columns::default()).unwrap_err();
     assert!(error.to_string().contains("no directory"), "{error}");
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::settings::SEED;
-use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
+use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::{EndpointMeasurements, requests_of, total_of};
 use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, ROUNDED_LATENCIES};
 use akrida_model::stats::run::RunStats;
@@ -45,9 +45,8 @@ impl RunView {
         let classes = run.spec().classes.iter().cloned();
         let (current, elapsed_s) = (stats.current(), elapsed_s(run));
         let (until_us, metric_sources) = (run.measured_until_us(), stats.total.sources.metrics.iter());
-        let (requests, groups) =
-            endpoints(stats, until_us, &current).partition(|(kind, _)| *kind == EndpointKind::Request);
-        let views = |lines: Vec<(EndpointKind, EndpointView)>| lines.into_iter().map(|(_, view)| view).collect();
+        let (groups, requests) = endpoints(stats, until_us, &current).partition(|(key, _)| key.is_transaction());
+        let views = |lines: Vec<(&EndpointKey, EndpointView)>| lines.into_iter().map(|(_, view)| view).collect();
         Self {
             elapsed_s,
             users_per_class: classes.zip(users.into_iter().chain(std::iter::repeat(0))).collect(),
@@ -191,12 +190,12 @@ fn endpoints<'a>(
     stats: &'a RunStats,
     until_us: u64,
     current: &'a BTreeMap<EndpointKey, EndpointMeasurements>,
-) -> impl Iterator<Item = (EndpointKind, EndpointView)> + 'a {
+) -> impl Iterator<Item = (&'a EndpointKey, EndpointView)> + 'a {
     let none = EndpointMeasurements::default();
     stats.total.endpoints.iter().map(move |(key, total)| {
         let current = current.get(key).unwrap_or(&none);
         let loads = stats.total.sources.endpoints.get(key).copied().unwrap_or(0);
-        (key.kind, endpoint(stats, active_s(stats, until_us, loads), key, total, current))
+        (key, endpoint(stats, active_s(stats, until_us, loads), key, total, current))
     })
 }
 

@@ -1,5 +1,6 @@
 //! Polls the [`Starter`] of a master that is configured to start a run, and starts or cancels the run as it decides.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,7 +8,7 @@ use akrida_cluster::autostart::{Observation, StartOutcome, StartStep, Starter, m
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_kind::bundle_file::Packed;
 use akrida_model::ids::RunId;
-use akrida_run::awaited_workers;
+use akrida_run::{awaited_workers, locust_log};
 use akrida_state::command::{Command, RunSpec};
 use akrida_web::{ControlError, MasterControl};
 use tokio::time::{Instant, sleep};
@@ -25,8 +26,8 @@ pub(crate) struct AutostartRequest {
     /// A hash of it.
     pub(crate) command: u64,
     pub(crate) expect_workers: usize,
-    /// Whether each process of a worker counts as one.
-    pub(crate) counts_processes: bool,
+    /// Whether it follows Locust, where each process of a worker counts as one.
+    pub(crate) is_drop_in: bool,
     /// How long to wait for them; without end if `None`.
     pub(crate) max_wait: Option<Duration>,
 }
@@ -36,7 +37,7 @@ pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Contro
     let (master, incarnation) = control.identity();
     let mut starter = Starter::new(request.command, master, incarnation, request.expect_workers, request.max_wait);
     let (since, mut logged) = (Instant::now(), None);
-    let observe = if request.counts_processes { Observation::counting_processes } else { Observation::new };
+    let observe = if request.is_drop_in { Observation::counting_processes } else { Observation::new };
     loop {
         // A coordinator that does not answer is asked again.
         let observation = control.inspect(move |snapshot| observe(snapshot.state, snapshot.core)).await;
@@ -44,12 +45,14 @@ pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Contro
             StartStep::Idle => {}
             StartStep::AwaitWorkers { connected, cancel: overdue } => {
                 let (connected, expected) = (connected as u64, request.expect_workers as u64);
-                let hint = if request.counts_processes { "" } else { awaited_workers::hint(connected) };
+                let hint = if request.is_drop_in { "" } else { awaited_workers::hint(connected) };
+                let reword =
+                    |text: String| if request.is_drop_in { locust_log::capitalize(&text) } else { text + hint };
                 if logged.replace(connected) != Some(connected) {
-                    tracing::info!("{}{hint}", awaited_workers::waiting(connected, expected, &[]));
+                    tracing::info!("{}", reword(awaited_workers::waiting(connected, expected, &[])));
                 }
                 if let Some(run) = overdue {
-                    cancel(run, awaited_workers::given_up(connected, expected, &[]) + hint, control).await;
+                    cancel(run, reword(awaited_workers::given_up(connected, expected, &[])), control).await;
                 }
             }
             StartStep::Start(run) => start(run, request, control).await,
@@ -57,6 +60,18 @@ pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Contro
         }
         if let Some(outcome) = starter.check_timeout(since.elapsed()) {
             return outcome;
+        }
+        sleep(POLL_EVERY).await;
+    }
+}
+
+/// Logs each process of a worker that connects, as Locust does.
+pub(crate) async fn log_ready_workers(control: &Control) -> Infallible {
+    let mut known = 0;
+    loop {
+        let observed = control.inspect(|snapshot| Observation::counting_processes(snapshot.state, snapshot.core)).await;
+        if let Ok(Observation { workers, .. }) = observed {
+            locust_log::log_ready_workers(std::mem::replace(&mut known, workers)..workers);
         }
         sleep(POLL_EVERY).await;
     }

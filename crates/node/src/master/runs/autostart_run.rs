@@ -18,12 +18,13 @@ use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
 use akrida_results::view::RunView;
+use akrida_run::conclusion::Conclusion;
 use akrida_run::follow::{Display, follow};
-use akrida_run::local_run::{conclude, display, write_for_listeners};
+use akrida_run::local_run::display;
 use akrida_run::outputs::Outputs;
 use akrida_run::own_file::OwnFile;
 use akrida_run::run_group::RunGroup;
-use akrida_run::{hosting, kinds, run_spec, secret_parts};
+use akrida_run::{hosting, kinds, locust_log, run_spec, secret_parts};
 use akrida_scenario::model::Scenario;
 use akrida_state::command::{RunSpec, WorkerPolicy};
 use akrida_state::master_side::HostKind;
@@ -33,7 +34,7 @@ use anyhow::Context;
 use sha2::{Digest, Sha256};
 use tokio::sync::mpsc;
 
-use super::autostart::{AutostartRequest, await_start};
+use super::autostart::{AutostartRequest, await_start, log_ready_workers};
 use super::browser_runs::BrowserRuns;
 use super::followed::Followed;
 use super::intent::Intent;
@@ -193,7 +194,9 @@ impl RunMode {
         earlier_run: Option<RunId>,
     ) -> anyhow::Result<Exit> {
         let (host, file) = (self.host.clone(), self.own_file());
+        let logs_workers = self.options.locust.is_drop_in && self.local_runner().is_none();
         tokio::select! {
+            never = log_ready_workers(control), if logs_workers => match never {},
             never = host_requested_runs(host.as_deref(), &file, control, self.own.is_some()) => match never {},
             exit = self.follow_runs(control, signals, earlier_run) => exit,
         }
@@ -232,12 +235,13 @@ impl RunMode {
                 if options.mode == StartMode::Headless {
                     ordered_shutdown::dismiss(control).await;
                 }
-                write_for_listeners(host, &view, &own.scenario, is_stopped_from_here, &mut own.outputs, options);
-                let said = match host {
-                    Some(host) if outlives_run => host.finish(Ending::Stay).await,
-                    _ => hosting::judge(host, &view).await,
+                let judging = async {
+                    match host {
+                        Some(host) if outlives_run => host.finish(Ending::Stay).await,
+                        _ => hosting::judge(host, &view).await,
+                    }
                 };
-                let exit = conclude(&view, &own.scenario, said, is_stopped_from_here, &mut own.outputs, options)?;
+                let exit = own.prepare_conclusion(&view, is_stopped_from_here, options).conclude(host, judging).await?;
                 (exit, autoquit(options.mode), Some(view))
             }
         };
@@ -246,9 +250,10 @@ impl RunMode {
             && let Some(said) = master_side::quit(host, control).await
         {
             // The reports must have this verdict, too.
-            exit = conclude(&view, &own.scenario, Some(said), true, &mut own.outputs, options)?;
+            exit = own.prepare_conclusion(&view, true, options).report(Some(said))?;
         }
         if !is_told {
+            locust_log::log_autoquit(options);
             ordered_shutdown::shut_down_in_order(control).await;
         }
         Ok(exit)
@@ -314,11 +319,20 @@ impl AutostartRun {
             spec,
             plain,
             expect_workers: config.workers.expect_workers,
-            counts_processes: options.locust.is_drop_in,
+            is_drop_in: options.locust.is_drop_in,
             max_wait: config.workers.expect_wait,
         };
         let warnings = run_spec::warnings_for_cluster(&packed.bundle, &scenario, options)?;
         Ok(Self { scenario, autostart, outputs: Outputs::open(test, options)?, warnings })
+    }
+
+    fn prepare_conclusion<'a>(
+        &'a mut self,
+        view: &'a RunView,
+        is_stopped_from_here: bool,
+        options: &'a RunOptions,
+    ) -> Conclusion<'a> {
+        Conclusion { view, scenario: &self.scenario, is_stopped_from_here, outputs: &mut self.outputs, options }
     }
 
     /// Follows the run to its end, and returns whether it was stopped from here; `None` if this master left earlier.

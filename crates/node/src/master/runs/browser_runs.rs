@@ -12,9 +12,9 @@ use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
 use akrida_results::view::RunView;
+use akrida_run::conclusion::Conclusion;
 use akrida_run::follow::{Display, follow};
 use akrida_run::kinds;
-use akrida_run::local_run::{conclude, write_for_listeners};
 use akrida_run::outputs::Outputs;
 use akrida_scenario::model::Scenario;
 use akrida_web::MasterControl;
@@ -71,14 +71,10 @@ impl BrowserRuns {
         if options.outputs.html.is_some() {
             self.take_over(bundle.as_deref(), control);
         }
-        if let Some(view) = &last {
-            write_for_listeners(host, view, &self.scenario, true, &mut self.outputs, options);
-        }
-        let said = master_side::quit(host, control).await;
-        match last {
-            Some(view) => conclude(&view, &self.scenario, said, true, &mut self.outputs, options),
-            None => Ok(Exit::from_code(said.unwrap_or(0))),
-        }
+        let quitting = master_side::quit(host, control);
+        let Some(view) = &last else { return Ok(Exit::from_code(quitting.await.unwrap_or(0))) };
+        let Self { scenario, outputs } = self;
+        Conclusion { view, scenario, is_stopped_from_here: true, outputs, options }.conclude(host, quitting).await
     }
 
     /// Switches to the scenario of the last run, whose classes and tasks may differ from those of the options'

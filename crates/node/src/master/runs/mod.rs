@@ -8,6 +8,7 @@ pub(crate) mod intent;
 pub(crate) mod master_side;
 pub(crate) mod offer;
 pub(crate) mod ordered_shutdown;
+pub(crate) mod orphans;
 
 use std::sync::Arc;
 

@@ -6,7 +6,7 @@ use akrida_kind::options::StartMode;
 
 /// Lines for the terminal of the operator who started the program, whose web UI has this port.
 pub(crate) fn welcome(web: &WebConfig, port: u16, mode: StartMode) -> String {
-    let url = web.display_name.clone().unwrap_or_else(|| address(web, port));
+    let url = find_url(web, port);
     let has_pages = cfg!(feature = "ui") || web.build_path.is_some();
     let invitation = match mode {
         _ if !has_pages => format!("This build has no web UI; its HTTP API is at {url}"),
@@ -22,7 +22,10 @@ pub(crate) fn welcome(web: &WebConfig, port: u16, mode: StartMode) -> String {
 }
 
 /// An address that a browser on this machine takes.
-fn address(web: &WebConfig, port: u16) -> String {
+pub(crate) fn find_url(web: &WebConfig, port: u16) -> String {
+    if let Some(name) = &web.display_name {
+        return name.clone();
+    }
     let scheme = if web.tls.is_some() { "https" } else { "http" };
     let host = match web.host.as_str() {
         host if is_every_address(host) => "localhost".to_owned(),

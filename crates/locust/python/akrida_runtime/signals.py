@@ -1,0 +1,62 @@
+"""The signal handlers of a locustfile. Signals are sent to the parent process, which must know of the handlers."""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+from typing import Any, Callable
+
+import gevent
+
+from .local_modules import is_installed
+from .patching import is_users_frame, wrap
+
+# What operators and service managers send.
+EXTERNAL = (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2)
+
+
+class SignalHandlers:
+    def __init__(self, on_handler: Callable[[int], None]) -> None:
+        """Call this before the file is loaded. `on_handler` gets the signal of each handler that it installs."""
+        self.on_handler = on_handler
+        self.watched: set[int] = set()
+        self.handlers: dict[int, Any] = {}
+        self.is_initialized = False
+        wrap(signal, "signal", self.set_handler)
+        wrap(gevent, "signal_handler", self.add_watcher)
+
+    def set_handler(self, install: Callable[..., Any], number: int, handler: Any) -> Any:
+        previous = install(number, handler)
+        is_overridden = number == signal.SIGTERM and not self.is_initialized
+        if is_of_file(number) and not is_overridden and callable(handler) and handler is not signal.default_int_handler:
+            self.handlers[number] = handler
+            self.on_handler(number)
+        return previous
+
+    def add_watcher(self, install: Callable[..., Any], number: int, *arguments: Any, **keywords: Any) -> Any:
+        if is_of_file(number):
+            self.watched.add(number)
+            self.on_handler(number)
+        return install(number, *arguments, **keywords)
+
+    def end_init(self) -> None:
+        """Locust now replaces the handler of SIGTERM."""
+        if signal.SIGTERM not in self.watched:
+            ignore_sigterm()
+        self.is_initialized = True
+
+    def deliver(self, number: int) -> None:
+        if number in self.watched or (number in self.handlers and signal.getsignal(number) is self.handlers[number]):
+            os.kill(os.getpid(), number)
+
+
+def ignore_sigterm() -> Any:
+    """A service manager signals all processes. This one exits with its parent, which first needs its results."""
+    return signal.signal(signal.SIGTERM, lambda *_: None)
+
+
+def is_of_file(number: int) -> bool:
+    """Whether the file or a module of its own called the wrapped function, for a signal from outside."""
+    caller = sys._getframe(3)
+    return number in EXTERNAL and is_users_frame(caller) and not is_installed(caller.f_code.co_filename)

@@ -1,0 +1,60 @@
+//! The end of a run for the process that has followed it: the verdict, the reports and the exit code.
+
+use akrida_cluster::exit::Exit;
+use akrida_kind::host::Host;
+use akrida_kind::options::{RunOptions, StartMode};
+use akrida_results::view::RunView;
+use akrida_scenario::model::Scenario;
+
+use crate::outputs::{self, Outputs};
+use crate::{locust_log, outcome, run_spec};
+
+/// A run that has ended.
+#[derive(Debug)]
+pub struct Conclusion<'a> {
+    pub view: &'a RunView,
+    pub scenario: &'a Scenario,
+    /// Whether this program stopped the run, if it was stopped.
+    pub is_stopped_from_here: bool,
+    pub outputs: &'a mut Outputs,
+    pub options: &'a RunOptions,
+}
+
+impl Conclusion<'_> {
+    /// Lets the host's code give the run an exit code, by `judging`, and then reports the result.
+    pub async fn conclude(
+        self,
+        host: Option<&dyn Host>,
+        judging: impl Future<Output = Option<u8>>,
+    ) -> anyhow::Result<Exit> {
+        locust_log::log_run_end(self.options, self.view);
+        if host.is_some() {
+            // Locust has these when `quitting` fires. They are written again with the verdict, and any error is reported.
+            let view = self.add_verdict(None);
+            self.outputs.update(&view);
+            let _ = outputs::write_html(&view, self.scenario, self.options);
+        }
+        self.report(judging.await)
+    }
+
+    /// Prints, writes and evaluates the result, given the exit code that a locustfile has chosen.
+    pub fn report(self, chosen_code: Option<u8>) -> anyhow::Result<Exit> {
+        let view = self.add_verdict(chosen_code);
+        if self.options.params.seed.is_some() && view.seed.is_none() {
+            tracing::warn!("--seed had no effect: it needs masters of version 0.3.0 or later");
+        }
+        // With `--autostart` the process outlasts the run.
+        if !matches!(self.options.mode, StartMode::Autostart { .. }) {
+            locust_log::log_shutdown(self.options.locust.is_drop_in, view.verdict.exit_code.unwrap_or(1).into());
+        }
+        outputs::print_summary(&view, &self.outputs.columns);
+        self.outputs.finish(&view, self.scenario, self.options)?;
+        Ok(outcome::announce(&view.verdict))
+    }
+
+    fn add_verdict(&self, chosen_code: Option<u8>) -> RunView {
+        let mut gate = run_spec::gate(self.scenario, &self.options.params);
+        gate.may_be_stopped |= self.is_stopped_from_here;
+        RunView { verdict: outcome::complete_verdict(self.view, &gate, chosen_code), ..self.view.clone() }
+    }
+}
