@@ -124,15 +124,16 @@ def test_a_change_of_a_single_entry_is_warned_of(project, change, more):
     assert "single entries" in run(project, "akrida", LOGGING.format(change=change), f"-t 4 {more}")[1]
 
 
-def test_workers_that_exit_with_an_error_fail_the_run_and_stay_away(project):
-    code = """
-import sys
+@pytest.mark.parametrize("call", ["sys.exit(0)", pytest.param("os._exit(0)", marks=pytest.mark.extended)])
+def test_workers_that_exit_fail_the_run_and_stay_away(project, call):
+    code = f"""
+import os, sys
 class Visitor(Visitor):
     def on_start(self):
-        sys.exit(3)
+        {call}
 """
     exit_code, log = run(project, "akrida", code, "-u 2 -r 10 -t 60 --processes 2")
-    assert (exit_code, "sys.exit(3) on a worker" in log) == (1, True)
+    assert (exit_code, "sys.exit(0) on a worker" in log) == (1, True)
     assert project.notes("init").count("WorkerRunner None") == 2
 
 
@@ -184,6 +185,37 @@ sys.argv += ["--region", "east", "--users", "2"]
 """
     assert run(project, program, code, "--its-own -r 10 -t 2")[0] == 0
     assert project.notes("user") == ["east None"] * 2
+
+
+@BOTH
+def test_the_variables_that_a_file_sets_decide_host_load_and_tasks(project, program):
+    code = """
+import os
+os.environ.update(LOCUST_HOST="http://staging", LOCUST_USERS="3", LOCUST_RUN_TIME="2", LOCUST_EXCLUDE_TAGS="write")
+events.init_command_line_parser.add_listener(lambda parser: parser.add_argument("--needed", required=True))
+
+class Visitor(Visitor):
+    @tag("write")
+    @task(50)
+    def delete(self):
+        note("delete")
+"""
+    assert run(project, program, code, "-r 50 --needed 1")[0] == 0
+    assert project.notes("init") == ["LocalRunner http://staging"]
+    assert (len(project.notes("user")), project.notes("delete")) == (3, [])
+
+
+@BOTH
+@pytest.mark.parametrize(("start", "end", "exit_code"), [("errors.clear()", "{}", 1), ("{}", "errors.clear()", 0)])
+def test_what_listeners_of_quitting_do_to_the_errors_decides_the_exit_code(project, program, start, end, exit_code):
+    code = f"""
+import atexit, os
+events.test_start.add_listener(lambda environment, **_: environment.stats.log_request("GET", "page", 1, 0))
+events.test_start.add_listener(lambda environment, **_: environment.stats.{start})
+events.quitting.add_listener(lambda environment, **_: environment.stats.{end})
+atexit.register(lambda: note("json", os.path.exists("out.json")))
+""".format("log_error('GET', 'page', 'late')")
+    assert (run(project, program, code, "-t 2 --json-file out")[0], project.notes("json")) == (exit_code, ["True"])
 
 
 @BOTH

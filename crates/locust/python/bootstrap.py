@@ -92,9 +92,12 @@ def exit_with_parent(descriptor: int) -> None:
     hangup = select.poll()
     hangup.register(descriptor, select.POLLHUP)
 
+    # The runtime wraps it.
+    exit_process = os._exit
+
     def wait() -> None:
         hangup.poll()
-        os._exit(1)
+        exit_process(1)
 
     _thread.start_new_thread(wait, ())
 

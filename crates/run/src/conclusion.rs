@@ -29,10 +29,8 @@ impl Conclusion<'_> {
     ) -> anyhow::Result<Exit> {
         locust_log::log_run_end(self.options, self.view);
         if host.is_some() {
-            // Locust has these when `quitting` fires. They are written again with the verdict, and any error is reported.
             let view = self.add_verdict(None);
-            self.outputs.update(&view);
-            let _ = outputs::write_html(&view, self.scenario, self.options);
+            self.outputs.write_for_listeners(&view, self.scenario, self.options);
         }
         self.report(judging.await)
     }

@@ -91,6 +91,14 @@ impl Outputs {
         }
     }
 
+    /// Writes the reports that Locust has while a locustfile ends. [`Self::finish`] writes them again, with the verdict,
+    /// and reports any error.
+    pub(crate) fn write_for_listeners(&mut self, view: &RunView, scenario: &Scenario, options: &RunOptions) {
+        self.update(view);
+        let _ = write(options.outputs.json_file.as_deref(), || Ok(json::to_text(view)));
+        let _ = write_html(view, scenario, options);
+    }
+
     /// Writes everything of a finished run. What fails does not keep the rest from being written; the error names all
     /// of it.
     pub fn finish(&mut self, view: &RunView, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
@@ -130,7 +138,7 @@ pub fn write(file: Option<&Path>, content: impl FnOnce() -> anyhow::Result<Strin
     Ok(replace(file, content()?.as_bytes())?)
 }
 
-pub(crate) fn write_html(view: &RunView, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
+fn write_html(view: &RunView, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
     let file = options.outputs.html.as_deref().map(|name| report_name(name, &view.run));
     let ratios = ratios(view, scenario).map(|ratios| ratios.to_json());
     write(file.as_deref(), || Ok(html::report(view, ratios.as_ref(), Theme::default())?))

@@ -125,7 +125,8 @@ class CommandLine:
         refuse_stock_options(self.arguments)
         # For the file's code alone: Locust's parsers get only what the file changes of it.
         sys.argv = ["locust", *arguments, *stock, *find_typed_options(typed, [*arguments, *stock])]
-        self.argv = list(sys.argv)
+        self.argv, self.variables = list(sys.argv), dict(os.environ)
+        self.parse_plainly = argument_parser.LocustArgumentParser.parse_known_args
         argument_parser.get_parser.__defaults__ = ([],)
         argument_parser.get_empty_argument_parser.__defaults__ = (True, [])
         wrap(argument_parser.LocustArgumentParser, "parse_known_args", self.parse_known)
@@ -148,9 +149,7 @@ class CommandLine:
                 item.required = False
         self.parser = parser
         added, removed = compare_words(self.argv, sys.argv)
-        if added:
-            before, after = (vars(parser.parse_known_args(words)[0]) for words in ([], added))
-            parser.set_defaults(**{name: value for name, value in after.items() if value != before.get(name)})
+        self.take_as_defaults(parser, added)
         hidden, kept = split_words(self.arguments, removed)
         words = without_flag_values(parser, self.expand([*self.claim(self.contested), *kept]))
         self.arguments, self.contested = [*words, *hidden], []
@@ -159,6 +158,22 @@ class CommandLine:
         self.user_classes, options.user_classes = options.user_classes or [], []
         self.on_parsed(parser, options)
         return options
+
+    def take_as_defaults(self, parser: Any, words: list[str]) -> None:
+        """Takes the words that the file has added to `sys.argv`, and the variables of Locust that it has set."""
+        changed = {name: value for name, value in os.environ.items() if value != self.variables.get(name)}
+        variables = {name: value for name, value in changed.items() if name.startswith("LOCUST_")}
+        if not words and not variables:
+            return
+        required = [item for item in parser._actions + parser._mutually_exclusive_groups if item.required]
+        for item in required:
+            item.required = False
+        before = vars(self.parse_plainly(parser, [], env_vars={})[0])
+        after = vars(self.parse_plainly(parser, words, env_vars=variables)[0])
+        defaults = {name: value for name, value in after.items() if value != before.get(name)}
+        parser.set_defaults(**defaults)
+        for item in required:
+            item.required = getattr(item, "dest", None) not in defaults
 
     def parse_own(self, arguments: list[str], contested: list[list[str]]) -> dict[str, Any]:
         """The values of only those options that these arguments give."""

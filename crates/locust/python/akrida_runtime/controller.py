@@ -236,7 +236,12 @@ class Controller(ABC):
         """What Locust's `main` does at its end, without writing reports."""
         environment, runner = self.environment, self.runner
         self.stopper = self.stopper or gevent.getcurrent()
+        requests, failures = environment.stats.total.num_requests, environment.stats.total.num_failures
         environment.events.quitting.fire(environment=environment, reverse=True)
+        total = environment.stats.total
+        if total.num_requests > requests or total.num_failures > failures:
+            self.has_unreported_errors |= total.num_failures > failures
+            self.warn("what listeners of quitting log to environment.stats is in no report; log it in test_stop")
         self.check_entries()
         has_errors = bool(runner.errors or runner.exceptions or self.has_unreported_errors)
         on_error = environment.parsed_options.exit_code_on_error
@@ -249,7 +254,9 @@ class Controller(ABC):
             is_usual = on_error == self.settings.options["exit_code_on_error"] and not self.has_unreported_errors
         else:
             code = 2 if log.unhandled_greenlet_exception else 0
-            is_usual = code == 0
+            is_usual = code == 0 and not total.num_failures
+            if code == 0 and total.num_failures:
+                self.warn("the locustfile has cleared stats.errors, so its failed requests do not fail the run")
         runner.greenlet.kill(block=True)
         environment.events.quit.fire(exit_code=code)
         raise UsualExit(code) if is_usual else SystemExit(code)

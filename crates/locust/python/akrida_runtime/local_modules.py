@@ -5,6 +5,9 @@ import os
 import sys
 import sysconfig
 from collections.abc import Iterator
+from types import FrameType
+
+from .patching import is_users_frame
 
 # Loaded by Python or by Akrida, wherever they are. A local module of such a name is found by its import statement.
 NOT_LOCAL = ("locust", "sitecustomize", "usercustomize", "akrida", "_akrida", "__main__")
@@ -16,6 +19,11 @@ def is_installed(file: str) -> bool:
         return True
     libraries = {sysconfig.get_path("stdlib"), sysconfig.get_path("platstdlib"), os.path.dirname(os.__file__)}
     return any(file.startswith(os.path.abspath(library) + os.sep) for library in libraries)
+
+
+def is_of_project(frame: FrameType) -> bool:
+    """Whether running code is of the locustfile or a local module."""
+    return is_users_frame(frame) and not is_installed(frame.f_code.co_filename)
 
 
 def is_module(value: object) -> bool:

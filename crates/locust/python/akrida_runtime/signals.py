@@ -9,8 +9,8 @@ from typing import Any, Callable
 
 import gevent
 
-from .local_modules import is_installed
-from .patching import is_users_frame, wrap
+from .local_modules import is_of_project
+from .patching import wrap
 
 # What operators and service managers send.
 EXTERNAL = (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2)
@@ -58,5 +58,4 @@ def ignore_sigterm() -> Any:
 
 def is_of_file(number: int) -> bool:
     """Whether the file or a module of its own called the wrapped function, for a signal from outside."""
-    caller = sys._getframe(3)
-    return number in EXTERNAL and is_users_frame(caller) and not is_installed(caller.f_code.co_filename)
+    return number in EXTERNAL and is_of_project(sys._getframe(3))

@@ -21,6 +21,7 @@ from . import listeners, messages
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
 from .client import real_sockets
+from .local_modules import is_of_project
 from .patching import module_of, wrap
 from .recorder import Recorder
 from .run_limits import exempt_startup, hold_tasks_after_run_time
@@ -116,6 +117,8 @@ class Worker:
         self.stock_quit = runner.quit
         wrap(runner, "quit", self.quit)
         wrap(gevent.get_hub(), "handle_system_error", self.handle_system_error)
+        self.process_id = os.getpid()
+        wrap(os, "_exit", self.exit_at_once)
         fire(environment=environment, **arguments)
         # Older versions would go on.
         if log.unhandled_greenlet_exception:
@@ -268,12 +271,15 @@ class Worker:
         else:
             handle(kind, error, *more)
 
+    def exit_at_once(self, exit_process: Callable[[int], None], code: int) -> None:
+        """The same for `os._exit`."""
+        if os.getpid() == self.process_id and self.is_initialized.is_set() and is_of_project(sys._getframe(2)):
+            raise SystemExit(code)
+        exit_process(code)
+
     def exit(self, error: SystemExit) -> None:
-        text = f"the locustfile called sys.exit({error.code!r}) on a worker"
-        if error.code:
-            self.notify("exception", {**listeners.exception_message(error), "msg": text})
-        else:
-            self.warn(text)
+        text = f"the locustfile called sys.exit({error.code!r}) on a worker; runner.quit() ends one without an error"
+        self.notify("exception", {**listeners.exception_message(error), "msg": text})
         self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
 
 
