@@ -42,7 +42,7 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
         state.runs().count(),
     ));
     warn_of_missing_files(&state, &restored);
-    warn_of_tokens(&state);
+    warn_of_credentials(&state);
     let keys = keys::load(&config);
     for (name, bundle) in state.stored_scenarios() {
         if let Err(reason) = keys.decrypt_bundle(&bundle).check_decrypted() {
@@ -54,13 +54,20 @@ pub(super) fn restore(arguments: &RestoreArgs) -> anyhow::Result<()> {
 }
 
 /// A backup does not know of later revocations.
-fn warn_of_tokens(state: &ClusterState) {
+fn warn_of_credentials(state: &ClusterState) {
     let valid = state.access().tokens().iter().filter(|(_, token)| !token.is_over(now_unix_ms()));
     let names: Vec<&str> = valid.map(|(name, _)| &**name).collect();
     if !names.is_empty() {
         print_to_stderr(&format!(
             "warning: these API tokens are valid again, even if they were revoked after the backup: {}\n",
             names.join(", ")
+        ));
+    }
+    let open = state.access().sessions().filter(|session| !session.is_over(now_unix_ms()));
+    let users = Vec::from_iter(BTreeSet::from_iter(open.map(|session| &*session.user))).join(", ");
+    if !users.is_empty() {
+        print_to_stderr(&format!(
+            "warning: the sessions of these users are valid again, even if they ended after the backup: {users}\n"
         ));
     }
 }

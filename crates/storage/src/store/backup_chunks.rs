@@ -71,7 +71,8 @@ pub fn read<E: From<StoreError>>(
         file.read_exact(&mut length).map_err(unreadable)?;
         let length = u32::from_le_bytes(length) as usize;
         if length == 0 {
-            return Ok(expected);
+            let is_at_end = file.read(&mut [0]).map_err(unreadable)? == 0;
+            return if is_at_end { Ok(expected) } else { Err(damaged("there is more after its end").into()) };
         }
         let mut content = vec![0; length.min(CHUNK_BYTES)];
         file.read_exact(&mut content).map_err(unreadable)?;
@@ -125,6 +126,8 @@ mod tests {
         let failing = [Ok(b"first".to_vec()), Err(io::Error::other("no master answers"))];
         assert!(backup::write_with_chunks(&path, &snapshot, &origin, failing.into_iter()).is_err());
         assert_eq!(fs::read(&path).unwrap(), whole, "the last backup stays");
+        fs::write(&path, [&whole[..], &whole].concat()).unwrap();
+        assert!(matches!(restore(&path), Err(StoreError::BadBackup { .. })), "a second backup is appended");
         for at in plain.len()..whole.len() {
             let mut flipped = whole.clone();
             flipped[at] ^= 1;
