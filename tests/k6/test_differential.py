@@ -256,3 +256,9 @@ def test_the_exported_summary_and_an_output(shared):
         return exported["root_group"], metrics["checks"], metrics["http_reqs"]["thresholds"], keys, requests
 
     assert read("local") == read("k6")
+
+
+def test_the_summary_sees_the_options_of_the_command_line(shared):
+    text = """export const options = { vus: 1, iterations: 1 }; export default () => {}
+    export const handleSummary = () => ({ 'data.json': JSON.stringify([options.vus, options.tags]) });"""
+    compare(shared, shared.write("own.js", text), lambda done: done.data, "--vus", "3", "-i", "6", "--tag", "env=x")

@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -276,6 +277,22 @@ def test_a_shared_array_that_differs_between_processes_is_warned_of(shared, elem
     for way in "local", "cluster":
         log = shared.run(way, shared.script(text)).stderr
         assert ('SharedArray "ids" differs' in log, "could not be checked" in log) == (is_warned, False)
+
+
+def test_a_drill_sees_a_paused_k6_and_kills_no_worker_of_a_script(cluster):
+    cluster.start(3, drills={"enabled": True, "supervised": True})
+    workers = cluster.add_workers(2)
+    cluster.submit(cluster.script("export default () => { get('/load'); sleep(1); }", vus=30, duration="1h"))
+    cluster.wait_for_load("/load")
+    assert "no worker takes over" in cluster.attempt("drill", "kill-worker").stderr
+    leader, k6 = cluster.leader(), find_k6(cluster, workers[0])
+    with ThreadPoolExecutor() as pool:
+        drill = pool.submit(cluster.attempt, "drill", "partition-leader")
+        wait_for("the fault", lambda: "starting a requested drill" in cluster.log(leader))
+        os.kill(k6, signal.SIGSTOP)
+        time.sleep(4)
+        os.kill(k6, signal.SIGCONT)
+        assert (drill.result().returncode, "k6 was paused" in drill.result().stdout) == (1, True)
 
 
 def test_too_many_metrics_are_warned_of_before_the_load(shared):

@@ -6,6 +6,7 @@ pub mod balancer;
 pub mod load;
 pub mod outcome;
 pub mod restore;
+mod script_load;
 pub mod verdict;
 
 pub use load::{Checkpoint, Load};

@@ -7,6 +7,8 @@ use akrida_results::view::shortfall::LoadTotals;
 use akrida_results::view::{HistoryPoint, RunView};
 use serde::{Deserialize, Serialize};
 
+use crate::script_load::ScriptLoad;
+
 /// Seconds at the end of a series that may lack the statistics of some workers.
 const UNSETTLED_S: u64 = 2;
 
@@ -23,6 +25,8 @@ pub struct Checkpoint {
     statistics_since_unix_ms: u64,
     load_totals: Vec<LoadTotals>,
     schedule_lag: Option<Histogram>,
+    #[serde(default)]
+    script: ScriptLoad,
 }
 
 impl Checkpoint {
@@ -33,6 +37,7 @@ impl Checkpoint {
             statistics_since_unix_ms: view.run.statistics_since_unix_ms,
             load_totals: view.load_totals.clone(),
             schedule_lag: view.schedule_lag.clone(),
+            script: ScriptLoad::from_view(view),
         }
     }
 
@@ -70,6 +75,8 @@ pub struct Load {
     pub unreported_s: f64,
     /// From the control window on.
     pub rates: Vec<Rate>,
+    /// In the drill.
+    pub script: ScriptLoad,
 }
 
 impl Load {
@@ -108,6 +115,7 @@ impl Load {
         let rate = |point: &HistoryPoint| Rate { unix_ms: point.unix_ms, width_s: point.width_s, per_s: point.rps };
         Some(Self {
             unreported_s,
+            script: after.script.since(begin.script),
             rates: rates(from, last + 1).into_iter().map(rate).collect(),
             delivered,
             chance_per_s: estimate_chance_per_s(&before, during.len()).filter(|_| is_steady || delivered.is_none()),
@@ -140,6 +148,9 @@ impl Load {
                 100.0 * delivered,
                 100.0 * least
             ));
+        }
+        if let Some(reason) = self.script.describe_shortfall(least) {
+            return Some(reason);
         }
         if self.unreported_s > 0.0 {
             return Some(format!("the load of {:.0} s is unknown: a worker has stopped reporting", self.unreported_s));

@@ -208,9 +208,6 @@ impl Collector {
     /// The process has exited, and all of its samples have been added.
     pub(crate) fn finish(&mut self) {
         self.vus = 0;
-        if let Some(paused_s) = self.clock.and_then(|clock| self.pauses.count_s(Timestamp::now(), clock.now_us())) {
-            self.recorder.add(&SCRIPT_PAUSED_S, paused_s);
-        }
         self.scenarios.iter_mut().for_each(|(_, scenario)| scenario.finish(&mut self.recorder));
     }
 
@@ -221,6 +218,9 @@ impl Collector {
 
     /// Takes what was measured since the last call.
     pub(crate) fn drain(&mut self) -> Measurements {
+        if let Some(paused_s) = self.clock.and_then(|clock| self.pauses.take_s(Timestamp::now(), clock.now_us())) {
+            self.recorder.add(&SCRIPT_PAUSED_S, paused_s);
+        }
         let kept = ScriptReport { exits: self.report.exits.clone(), ..ScriptReport::default() };
         let script = std::mem::replace(&mut self.report, kept);
         Measurements { script, ..self.recorder.drain() }

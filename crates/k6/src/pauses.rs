@@ -9,6 +9,7 @@ const PAUSE_MIN_S: u64 = 2;
 #[derive(Default)]
 pub(crate) struct Pauses {
     ticks: u64,
+    reported_s: u64,
     /// By k6's own clock, since its samples may be read late.
     last_time: Vec<u8>,
 }
@@ -21,8 +22,15 @@ impl Pauses {
         }
     }
 
+    /// The seconds of pauses that no earlier call has returned, if there are any.
+    pub(crate) fn take_s(&mut self, now: Timestamp, since_launch_us: u64) -> Option<u64> {
+        let new_s = self.count_s(now, since_launch_us)?.checked_sub(self.reported_s).filter(|new_s| *new_s > 0)?;
+        self.reported_s += new_s;
+        Some(new_s)
+    }
+
     /// `None` without a pause.
-    pub(crate) fn count_s(&self, now: Timestamp, since_launch_us: u64) -> Option<u64> {
+    fn count_s(&self, now: Timestamp, since_launch_us: u64) -> Option<u64> {
         let last: Timestamp = str::from_utf8(&self.last_time).ok()?.parse().ok()?;
         let age = now.duration_since(last).max(SignedDuration::ZERO).unsigned_abs();
         let ran_s = since_launch_us.saturating_sub(age.as_micros() as u64) / 1_000_000;

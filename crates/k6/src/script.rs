@@ -18,7 +18,7 @@ use akrida_samples::mask::Masker;
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 
-use crate::archive::Archive;
+use crate::archive::{Archive, may_export};
 use crate::arguments::{Arguments, ProcessOptions};
 use crate::caveats;
 use crate::declarations::Declarations;
@@ -162,8 +162,9 @@ impl Script {
 
     /// Its setup runs in another process than the one that writes its summary.
     pub(crate) fn warn_of_setup_data(&self) -> Option<String> {
-        let is_read = self.archive.sources().any(|text| text.contains("setup_data"));
-        is_read.then(|| "handleSummary gets setup_data only with --headless on one machine".to_owned())
+        let has_summary = self.summary_export.is_some() || may_export(&self.archive.main, "handleSummary");
+        (has_summary && self.outline.hooks.setup_timeout_ms.is_some())
+            .then(|| "the summary has setup_data only with --headless on one machine".to_owned())
     }
 
     /// All caveats, and the variables that workers do not get.
@@ -171,7 +172,7 @@ impl Script {
         let is_unsent = |name: &str| !self.variables.contains_key(name) && env::var_os(name).is_some();
         let unsent = caveats::find_unsent(&Vec::from_iter(self.archive.sources()), is_unsent);
         let of_outputs = (!self.per_process.outputs.is_empty()).then(|| {
-            "--out applies on each worker, with its share of the samples, and its files stay there".to_owned()
+            "--out applies on each worker, with its share of the samples; workers in one directory overwrite its file".to_owned()
         });
         let further = self.warn_of_setup_data().into_iter().chain(of_outputs).collect();
         [self.find_segment_caveats(), self.find_caveats(true), unsent, further].concat()

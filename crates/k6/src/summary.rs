@@ -39,11 +39,16 @@ fn handle(script: &Script, data: &Value, options: &RunOptions) -> anyhow::Result
         return Ok(());
     }
     let mut archive = script.archive.clone();
+    // k6 puts the options that are in effect into those of its main module alone.
+    let in_effect = script.archive.metadata["options"].as_object().into_iter().flatten();
+    let in_effect: Value =
+        in_effect.filter(|(_, value)| !value.is_null()).map(|(name, value)| (name, value.clone())).collect();
     archive.wrap(|url| {
         format!(
             "import * as script from {url};
             export default function () {{}}
             export async function handleSummary() {{
+                Object.entries({in_effect}).forEach(([name, value]) => Reflect.set(script.options ?? {{}}, name, value));
                 return (await (script.handleSummary ?? script.default?.handleSummary)?.({data})) ?? {{}};
             }}"
         )

@@ -11,7 +11,7 @@ use akrida_drill::{Checkpoint, DrillOutcome};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::wall_clock::now_unix_ms;
-use anyhow::{Context, bail};
+use anyhow::{Context, anyhow, bail};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::balancer_probe::{Balancer, BalancerProbe};
@@ -84,8 +84,15 @@ impl DrillRunner {
         let mut runner = Self { client, masters, roster, balancer: None, killed_worker: RefCell::default() };
         let mut leader = status.name.clone();
         let mut checked = Vec::new();
+        let is_script = match run {
+            Some(run) => runner.client.view(run, Detail::Full).await?.script.is_some(),
+            None => false,
+        };
         for drill in drills {
             let context = || format!("no drill was run, because {drill} is not possible");
+            if drill == Drill::KillWorker && is_script {
+                return Err(anyhow!("no worker takes over the share of a k6 script")).with_context(context);
+            }
             let plan = Plan::new(drill, &status, &leader, run).with_context(context)?;
             leader.clone_from(&plan.next_leader);
             if !checked.contains(&plan) {
