@@ -78,6 +78,15 @@ def test_an_interrupted_drill_leaves_no_worker_in_quarantine(cluster):
     assert cluster.is_alive(worker) and cluster.workers()[worker]["state"] != "quarantined"
 
 
+def test_no_worker_is_killed_whose_users_no_other_takes_over(cluster):
+    cluster.start(drills=SUPERVISED)
+    cluster.add_worker("only", drills={"supervised": True})
+    text = "load: { users: 2, iterations_per_user: 1000 }\nusers: { A: { wait_time: 1s, tasks: { get: GET /page } } }"
+    cluster.command("run", "-f", cluster.write("counted.yml", text), "-H", cluster.target.url, "--detach")
+    cluster.wait_for_load("/page", 1)
+    assert "iterations_per_user" in cluster.attempt("drill", "kill-worker").stderr
+
+
 def test_a_degraded_cluster_gets_no_fault(cluster):
     cluster.start(3, drills=SUPERVISED)
     leader = cluster.leader()

@@ -2,6 +2,7 @@
 
 use akrida_api::{ClusterStatus, Drill, FaultKind, MasterRole, MemberStatus, run_id};
 use akrida_model::ids::RunId;
+use akrida_results::view::RunView;
 use anyhow::{Context, bail};
 
 /// Those whom a drill takes away, one after the other, and how.
@@ -76,6 +77,13 @@ pub(super) fn choose_run(status: &ClusterStatus, named: Option<RunId>) -> anyhow
             bail!("several runs are active; name one with --run: {}", runs.join(", "))
         }
     }
+}
+
+/// The part of a run's load that is lost for good with its worker, if it has one.
+pub(super) fn find_fixed_share(view: &RunView) -> Option<&'static str> {
+    let counts_per_user = view.loads.iter().any(|load| load.iterations.is_some_and(|all| all.per_user.is_some()));
+    let of_script = view.script.is_some().then_some("the share of a k6 script");
+    of_script.or(counts_per_user.then_some("users with iterations_per_user"))
 }
 
 /// Whether another master leads after a drill.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use akrida_api::{ClusterStatus, Drill, Fault, FaultKind, MasterRole, MasterUrl, MemberStatus, WorkerStatus};
 use akrida_client::{ClusterClient, Detail, RetryPolicy};
-use akrida_drill::verdict::ATTACHED_WITHIN;
+use akrida_drill::verdict::{ATTACHED_WITHIN, format_seconds};
 use akrida_drill::{Checkpoint, DrillOutcome};
 use akrida_model::ids::RunId;
 use akrida_os::stdio::print_to_stderr;
@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::balancer_probe::{Balancer, BalancerProbe};
 use super::leader_probe::{LeaderProbe, Workers};
 use super::listener::Listener;
-use super::plan::{Plan, choose_run, deposes};
+use super::plan::{Plan, choose_run, deposes, find_fixed_share};
 use super::roster::Roster;
 
 /// How long the cluster is observed before the fault.
@@ -31,6 +31,9 @@ const ABSENCE: Duration = Duration::from_secs(4);
 
 /// How long a majority is cut off: longer than masters hold a request that finds no leader.
 const OUTAGE: Duration = Duration::from_secs(6);
+
+/// How much later than the first master of that majority the last one may be cut off.
+const OUTAGE_SPREAD_MAX: Duration = Duration::from_millis(1_500);
 
 /// How long the cluster is observed after its faults have ended, at least.
 const RECOVERY: Duration = Duration::from_secs(2);
@@ -84,14 +87,14 @@ impl DrillRunner {
         let mut runner = Self { client, masters, roster, balancer: None, killed_worker: RefCell::default() };
         let mut leader = status.name.clone();
         let mut checked = Vec::new();
-        let is_script = match run {
-            Some(run) => runner.client.view(run, Detail::Full).await?.script.is_some(),
-            None => false,
+        let fixed_share = match run {
+            Some(run) => find_fixed_share(&runner.client.view(run, Detail::Full).await?),
+            None => None,
         };
         for drill in drills {
             let context = || format!("no drill was run, because {drill} is not possible");
-            if drill == Drill::KillWorker && is_script {
-                return Err(anyhow!("no worker takes over the share of a k6 script")).with_context(context);
+            if let Some(share) = fixed_share.filter(|_| drill == Drill::KillWorker) {
+                return Err(anyhow!("no worker takes over {share}")).with_context(context);
             }
             let plan = Plan::new(drill, &status, &leader, run).with_context(context)?;
             leader.clone_from(&plan.next_leader);
@@ -284,6 +287,10 @@ impl DrillRunner {
         }
         let began = began.context("no node is eligible for the drill")?;
         sleep_until(began.ended).await;
+        let spread = began.last - began.first;
+        if drill == Drill::QuorumLoss && spread > OUTAGE_SPREAD_MAX {
+            bail!("the masters were cut off {} apart, too far for a loss of the quorum", format_seconds(spread));
+        }
         Ok(began)
     }
 

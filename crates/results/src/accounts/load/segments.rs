@@ -39,7 +39,7 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     if scope == Scope::Accounts && has_ended_by_itself && ended.saturating_add(checks.len() as u64) < all {
         checks.push(incomplete(format!("only {ended} of {all} segments of the load ran to their end")));
     }
-    checks.extend(check_pauses(run, all).filter(|_| scope == Scope::Accounts));
+    checks.extend(check_pauses(run, all).filter(|_| run.keeps_accounts()));
     let [dropped, done] = [rules.dropped_iterations_metric, rules.iterations_metric]
         .map(|name| total.metrics.0.get(name).map_or(0, |values| values.sum().0 / Fixed::SCALE));
     let due = dropped + done;
