@@ -61,9 +61,8 @@ class Loader:
 
     def take_defaults(self, parser: Any, options: Any) -> None:
         self.defaults = Defaults(parser, options, self.request["given"], self.command_line.argv)
-        if "user_classes" in self.request["given"] and self.command_line.user_classes == parser.get_default(
-            "user_classes"
-        ):
+        are_default_classes = self.command_line.user_classes == parser.get_default("user_classes")
+        if are_default_classes and "user_classes" in self.request["given"]:
             self.command_line.user_classes = []
 
     def filter_log(self, record: logging.LogRecord) -> bool:

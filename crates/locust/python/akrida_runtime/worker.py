@@ -273,13 +273,16 @@ class Worker:
 
     def exit_at_once(self, exit_process: Callable[[int], None], code: int) -> None:
         """The same for `os._exit`."""
-        if os.getpid() == self.process_id and self.is_initialized.is_set() and is_of_project(sys._getframe(2)):
+        is_running = os.getpid() == self.process_id and self.is_initialized.is_set() and self.stopper is None
+        if is_running and is_of_project(sys._getframe(2)):
             raise SystemExit(code)
         exit_process(code)
 
     def exit(self, error: SystemExit) -> None:
         text = f"the locustfile called sys.exit({error.code!r}) on a worker; runner.quit() ends one without an error"
-        self.notify("exception", {**listeners.exception_message(error), "msg": text})
+        # Listeners of the end exit with the test's result, which cuts no load short.
+        if error.code or self.stopper is None:
+            self.notify("exception", {**listeners.exception_message(error), "msg": text})
         self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
 
 
