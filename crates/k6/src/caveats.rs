@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::program::{IGNORED_VARIABLES, OPTION_VARIABLES};
+use crate::program::{IGNORED_VARIABLES, LOAD_VARIABLES};
 
 /// What makes a script with these modules and options behave differently on several workers.
 pub(crate) fn find_of_segments(sources: &[&str], options: &Value) -> Vec<String> {
@@ -56,8 +56,9 @@ pub(crate) fn find_unsent(sources: &[&str], is_unsent: impl Fn(&str) -> bool) ->
 /// The variables of k6 that have no effect: those that `is_set` in the environment, and those that are `sent`.
 pub(crate) fn find_ignored(sent: &BTreeMap<String, String>, is_set: impl Fn(&str) -> bool) -> Vec<String> {
     let ignored = IGNORED_VARIABLES.into_iter().filter(|name| is_set(name));
-    let options = sent.keys().filter(|name| OPTION_VARIABLES.contains(&name.as_str()));
-    let options = options.map(|name| format!("--env {name} sets only __ENV.{name}, and no option of k6"));
+    let options = sent.keys().filter(|name| name.starts_with("K6_") && !LOAD_VARIABLES.contains(&name.as_str()));
+    let options =
+        options.map(|name| format!("--env {name} sets __ENV.{name}, but an option of k6 only if archives store that"));
     ignored.map(|name| format!("{name} has no effect under Akrida")).chain(options).collect()
 }
 

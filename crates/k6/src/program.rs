@@ -18,7 +18,7 @@ pub(crate) const LOAD_VARIABLES: [&str; 5] = ["K6_VUS", "K6_DURATION", "K6_ITERA
 pub(crate) const IGNORED_VARIABLES: [&str; 3] = ["K6_WEB_DASHBOARD", "K6_SUMMARY_MODE", "K6_NO_SUMMARY"];
 
 /// Akrida reads these as it reads their options.
-pub(crate) const OPTION_VARIABLES: [&str; 3] = ["K6_OUT", "K6_SUMMARY_EXPORT", "K6_NO_THRESHOLDS"];
+const OPTION_VARIABLES: [&str; 3] = ["K6_OUT", "K6_SUMMARY_EXPORT", "K6_NO_THRESHOLDS"];
 
 /// Unless the user sets these, k6 does not download another k6 for an extension.
 const DOWNLOAD_VARIABLES: [&str; 2] = ["K6_AUTO_EXTENSION_RESOLUTION", "K6_BINARY_PROVISIONING"];

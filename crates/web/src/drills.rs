@@ -17,6 +17,7 @@ use base64::prelude::BASE64_STANDARD;
 use crate::app_state::AppState;
 use crate::cluster_handle::{ControlError, Role, WebAddress};
 use crate::failure::Failure;
+use crate::last_fault::LastFault;
 use crate::relayed::Relayed;
 use crate::to_leader::Local;
 use crate::{forward, limits, runs};
@@ -49,6 +50,16 @@ impl AppState {
             admitted.map_err(ControlError::Impossible)?;
             self.cluster().note_request(relayed.request_key()).await?;
         }
+        let is_question = fault.is_question;
+        let answer = self.pass_fault_on(relayed, fault).await;
+        if !is_question && !answer.as_ref().is_ok_and(|answer| answer.status().is_success()) {
+            // A fault that was refused keeps no other one away.
+            *self.turns.last_fault.lock().unwrap_or_else(PoisonError::into_inner) = LastFault::default();
+        }
+        answer
+    }
+
+    async fn pass_fault_on(&self, relayed: &Relayed, fault: Fault) -> Local {
         let members = self.cluster().status().await?.members;
         let other = members.into_iter().find(|member| member.name == fault.node && member.name != *self.setup.name);
         let Some(other) = other else { return Ok(HttpResponse::Ok().json(self.cluster().suffer(fault).await?)) };

@@ -371,10 +371,10 @@ class Visitor(User):
 #[test]
 fn percentiles_that_an_imported_module_sets_are_warned_of() {
     let akrida = with_locustfile(&format!("import settings\n{IDLE}"));
-    let settings = "from locust import stats\nstats.PERCENTILES_TO_REPORT = [0.5, 0.97]\n";
+    let settings = "from locust import stats\nstats.PERCENTILES_TO_CHART = [0.5, 0.97]\n";
     std::fs::write(akrida.directory().join("settings.py"), settings).unwrap();
     let ended = run(&akrida, &["-t", "1s"]);
-    assert!(ended.stderr.contains("locustfile.py uses PERCENTILES_TO_REPORT: "), "{}", ended.stderr);
+    assert!(ended.stderr.contains("locustfile.py uses PERCENTILES_TO_CHART: "), "{}", ended.stderr);
 }
 
 #[test]
