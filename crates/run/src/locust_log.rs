@@ -21,7 +21,7 @@ pub fn log_ready_workers(indexes: Range<usize>) {
         .for_each(|index| tracing::info!("Worker (index {index}) reported as ready. {} workers connected.", index + 1));
 }
 
-/// Akrida's messages about awaited workers are Locust's, but for their first letter.
+/// Locust's messages about awaited workers differ from Akrida's only in their capital first letter.
 #[must_use]
 pub fn capitalize(text: &str) -> String {
     let mut letters = text.chars();

@@ -1,5 +1,5 @@
-//! Decides where a master stores its data, and who may connect: nothing outlives a master that is started for one
-//! run, and on a single machine no other node takes part.
+//! Decides where a master stores its data, and who may connect: a master that is started for one run stores it only
+//! with `--data-dir`, and on a single machine no other node takes part.
 
 use std::sync::Arc;
 
