@@ -1,6 +1,7 @@
 //! Compares this master's wall clock with those of the others. One that was wrong from the start never jumps.
 
 use std::collections::BTreeMap;
+use std::mem::{Discriminant, discriminant, replace};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -79,6 +80,24 @@ impl Agreement {
     }
 }
 
+/// Keeps the log's last line about the clock true. Readings arrive one by one, so the first disagreement may not last.
+#[derive(Debug, Default)]
+pub struct AgreementLog {
+    warned_of: Option<Discriminant<Agreement>>,
+}
+
+impl AgreementLog {
+    /// Returns whether this agreement is to be logged.
+    pub fn note(&mut self, agreement: &Agreement) -> bool {
+        let warns_of = match agreement {
+            Agreement::Unknown => return false,
+            Agreement::Confirmed => None,
+            Agreement::Contradicted(..) | Agreement::Outvoted(..) => Some(discriminant(agreement)),
+        };
+        replace(&mut self.warned_of, warns_of) != warns_of
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -114,6 +133,24 @@ mod tests {
         assert_eq!(compare(&[Some(60), Some(60), None, None], true, 0), Agreement::Contradicted("m0".into(), 60));
         let one_more_is_wrong = [Some(-900), Some(60), Some(60), Some(60)];
         assert_eq!(compare(&one_more_is_wrong, true, 0), Agreement::Outvoted(NOON_MS + 60_000, 60));
+    }
+
+    #[test]
+    fn a_warning_is_logged_once_and_corrected_when_more_clocks_are_known() {
+        use Agreement::{Confirmed, Contradicted, Outvoted, Unknown};
+        let mut log = AgreementLog::default();
+        for (agreement, is_logged) in [
+            (Confirmed, false),
+            (Contradicted("m0".into(), 60), true),
+            (Contradicted("m0".into(), 61), false),
+            (Outvoted(NOON_MS, 60), true),
+            (Unknown, false),
+            (Outvoted(NOON_MS + 200, 60), false),
+            (Confirmed, true),
+            (Confirmed, false),
+        ] {
+            assert_eq!(log.note(&agreement), is_logged, "{agreement:?}");
+        }
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
-use akrida_cluster::peer_clocks::Agreement;
+use akrida_cluster::peer_clocks::{Agreement, AgreementLog};
 use akrida_os::wall_clock::{self, read_machine_unix_ms, read_monotonic_clock};
 use akrida_state::cluster_version::RELEASE_0_4;
 use akrida_transport::peers::PeerFrameKind;
@@ -16,16 +16,20 @@ const SEND_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Sends this master's clock. When the others contradict it, it logs that, and follows their majority.
 pub(super) async fn exchange(control: Arc<Control>) {
-    let mut is_logged = false;
+    let mut log = AgreementLog::default();
     loop {
         let peers = &control.peer_status().peers;
         for peer in peers.present().iter().filter(|peer| peer.newest_version >= RELEASE_0_4) {
             // The next reading replaces one that is lost.
             let _ = peers.send(&peer.name, PeerFrameKind::Clock, pack(&read_machine_unix_ms()));
         }
-        let warning = control.follow_majority_clock().to_warning(&control.identity().0);
-        warning.iter().filter(|_| !is_logged).for_each(|warning| tracing::warn!("{warning}"));
-        is_logged = warning.is_some();
+        let agreement = control.follow_majority_clock();
+        if log.note(&agreement) {
+            match agreement.to_warning(&control.identity().0) {
+                Some(warning) => tracing::warn!("{warning}"),
+                None => tracing::info!("a majority of the masters agrees with this master's clock"),
+            }
+        }
         sleep(SEND_INTERVAL).await;
     }
 }
