@@ -13,7 +13,7 @@ use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
 use akrida_kind::option_problem::{Origin, Problem};
 use akrida_kind::options::{Log, ProjectOptions, RunOptions, StartMode};
 use akrida_model::text_file;
-use akrida_node::role::{MasterRole, WorkerRole};
+use akrida_node::role::{MasterRole, OptionalDefaults, WorkerRole};
 use akrida_os::file::read_up_to;
 use akrida_state::limits::LOST_AFTER;
 
@@ -189,16 +189,18 @@ pub(super) fn with_role(
                 runs_users: true,
                 keeps_data,
                 is_for_one_run: false,
-                is_web_port_optional: false,
+                optional: OptionalDefaults::default(),
             })))
         }
         Role::Master => {
             let exits_with_run =
                 matches!(options.mode, StartMode::Headless | StartMode::Autostart { autoquit: Some(_) });
             let is_for_one_run = exits_with_run && file.is_none();
-            let keeps_data = !is_for_one_run || flags.cluster.data_dir.is_some();
-            let is_web_port_optional =
-                file.is_none() && options.mode == StartMode::Headless && flags.cluster.web_port.is_none();
+            let is_like_locust = file.is_none() && options.mode == StartMode::Headless;
+            let optional = OptionalDefaults {
+                data_dir: is_like_locust && flags.cluster.data_dir.is_none(),
+                web_port: is_like_locust && flags.cluster.web_port.is_none(),
+            };
             let file = match file {
                 Some(ConfigFile::Master(file)) => *file,
                 Some(ConfigFile::Worker(_)) | None => MasterFile::default(),
@@ -213,9 +215,9 @@ pub(super) fn with_role(
                 scenario,
                 options,
                 runs_users: false,
-                keeps_data,
+                keeps_data: true,
                 is_for_one_run,
-                is_web_port_optional,
+                optional,
             })))
         }
         Role::Worker => {

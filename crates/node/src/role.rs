@@ -22,8 +22,17 @@ pub struct MasterRole {
     pub keeps_data: bool,
     /// Whether it exits with its run, and has no cluster configuration. It then resumes no earlier run.
     pub is_for_one_run: bool,
-    /// Whether it takes a free web port if its own is in use. A headless master of Locust needs none.
-    pub is_web_port_optional: bool,
+    /// What it can do without.
+    pub optional: OptionalDefaults,
+}
+
+/// Defaults that a master replaces if they cannot be used. A headless master of Locust needs neither.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct OptionalDefaults {
+    /// Its data directory, by a temporary one.
+    pub data_dir: bool,
+    /// Its web port, by a free one.
+    pub web_port: bool,
 }
 
 /// The process is to be a worker.

@@ -52,15 +52,15 @@ fn user_classes_are_configured_by_texts_and_by_files() {
 }
 
 #[test]
-fn a_master_for_one_run_keeps_no_data_and_needs_no_web_port_unless_it_is_given_them() {
+fn only_a_headless_master_does_without_defaults_and_never_without_what_it_was_given() {
     for (arguments, expected) in [
-        (&["--headless"][..], (false, true)),
-        (&["--headless", "--data-dir=d"], (true, true)),
-        (&["--headless", "--web-port=8089"], (false, false)),
-        (&["--autostart"], (true, false)),
-        (&["--autostart", "--autoquit=0"], (false, false)),
+        (&["--headless"][..], (true, true)),
+        (&["--headless", "--data-dir=d"], (false, true)),
+        (&["--headless", "--web-port=8089"], (true, false)),
+        (&["--autostart"], (false, false)),
     ] {
         let role = Surroundings::with_scenario().master(&[&["--master"], arguments].concat());
-        assert_eq!((role.keeps_data, role.is_web_port_optional), expected, "{arguments:?}");
+        assert!(role.keeps_data, "{arguments:?}");
+        assert_eq!((role.optional.data_dir, role.optional.web_port), expected, "{arguments:?}");
     }
 }

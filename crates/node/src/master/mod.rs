@@ -153,7 +153,7 @@ impl Master {
         let (webhooks, otlp) = (Webhooks::load(&role.config.webhooks)?, otlp_of_detached_runs(role)?);
         let (home, store) = Placement::open(role)?;
         let (config, chunks) = (&home.config, home.files()?);
-        let ports = Ports::open(config, role.is_web_port_optional)?;
+        let ports = Ports::open(config, role.optional.web_port)?;
         let runtime = LinkRuntime::start().context(TransientError::new("cannot start the network thread"))?;
         let (secrets, tls) = (link_security::secrets(config)?, link_security::tls(config.tls.as_ref())?);
         let own = links::own_hello(&config.node, identity_in(&*store, config)?, part.command());

@@ -1,5 +1,5 @@
-//! Decides where a master stores its data, and who may connect: a master that is started for one run stores it only
-//! with `--data-dir`, and on a single machine no other node takes part.
+//! Decides where a master stores its data, and who may connect: for a run on a single machine, nothing needs to outlive
+//! the process and no other node takes part.
 
 use std::sync::Arc;
 
@@ -32,8 +32,13 @@ impl Placement {
             config.worker_secret = None;
         }
         if role.keeps_data {
-            let log = RedbStore::open(&config.data_dir).map_err(unusable)?;
-            return Ok((Self { config, _temporary: None }, Box::new(log)));
+            match RedbStore::open(&config.data_dir) {
+                Ok(log) => return Ok((Self { config, _temporary: None }, Box::new(log))),
+                Err(error) if role.optional.data_dir && error.may_pass() => {
+                    tracing::warn!("{error}; this run is not stored (see --data-dir)");
+                }
+                Err(error) => return Err(unusable(error)),
+            }
         }
         let directory = tempfile::Builder::new().prefix("akrida-").tempdir();
         let directory =
