@@ -1,6 +1,7 @@
 """What a locustfile sees of Locust's process, and changes in it. Where `stock` runs, Locust defines the result."""
 
 import csv
+import json
 import os
 import re
 import signal
@@ -112,16 +113,54 @@ def test_resetting_each_entry_ends_a_warm_up(project, program):
     assert "single entries" not in log
 
 
+@BOTH
 @pytest.mark.parametrize(
-    ("change", "more"),
+    ("change", "maximums"),
     [
-        ("stats.get('first', 'GET').reset()", ""),
-        pytest.param("del stats.entries['first', 'GET']", "", marks=pytest.mark.extended),
-        pytest.param("stats.get('first', 'GET').log(7, 0)", "--processes 2", marks=pytest.mark.extended),
+        ("stats.get('first', 'GET').reset()", {"first": 10, "second": 5000, "Aggregated": 5000}),
+        pytest.param(
+            "stats.get('first', 'GET').reset(), stats.total.reset()",
+            {"first": 10, "second": 5000, "Aggregated": 10},
+            marks=pytest.mark.extended,
+        ),
+        pytest.param(
+            "del stats.entries['second', 'GET']",
+            {"first": 5000, "second": 10, "Aggregated": 5000},
+            marks=pytest.mark.extended,
+        ),
     ],
 )
-def test_a_change_of_a_single_entry_is_warned_of(project, change, more):
-    assert "single entries" in run(project, "akrida", LOGGING.format(change=change), f"-t 4 {more}")[1]
+def test_the_tables_show_single_entries_as_the_file_has_left_them(project, program, change, maximums):
+    _, log = run(project, program, LOGGING.format(change=change), "-t 4 --csv out")
+    assert {name: float(row["Max Response Time"]) for name, row in read_rows(project).items()} == maximums
+    assert ("single entries" in log) == (program == "akrida")
+
+
+@BOTH
+@pytest.mark.parametrize("more", ["", pytest.param("--processes 2", marks=pytest.mark.extended)])
+def test_an_entry_that_is_removed_in_quitting_is_not_listed(project, program, more):
+    code = """
+from locust.runners import WorkerRunner
+
+@events.quitting.add_listener
+def hide(environment, **_):
+    if not isinstance(environment.runner, WorkerRunner):
+        del environment.stats.entries["first", "GET"]
+"""
+    run(project, program, LOGGING.format(change="pass") + code, f"-t 4 --json-file out {more}")
+    (entry,) = json.loads((project.directory / "out.json").read_text())
+    assert (entry["name"], entry["max_response_time"]) == ("second", 5000)
+
+
+def test_thresholds_keep_the_requests_of_an_entry_that_is_reset(project):
+    code = LOGGING.format(change="stats.get('first', 'GET').reset(), stats.total.reset()")
+    assert run(project, "akrida", code, "-t 3 --threshold max<1s")[0] == 1
+
+
+@pytest.mark.extended
+def test_a_change_of_a_single_entry_on_a_worker_is_warned_of(project):
+    code = LOGGING.format(change="stats.get('first', 'GET').log(7, 0)")
+    assert "no report shows that" in run(project, "akrida", code, "-t 4 --processes 2")[1]
 
 
 @pytest.mark.parametrize("call", ["sys.exit(0)", pytest.param("os._exit(0)", marks=pytest.mark.extended)])

@@ -1,5 +1,6 @@
 //! Master-side code: the part of a test that runs once, beside a master or a client.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_actors::engine::user_pool::ExternalRunner;
@@ -10,6 +11,8 @@ use akrida_model::http::route::{RouteRequest, RouteResponse};
 use akrida_model::ids::RunId;
 use akrida_model::limits::{SPAWN_RATE_MAX_PER_S, USERS_MAX};
 use akrida_model::plan::rate::SpawnRate;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::measurements::EndpointMeasurements;
 use akrida_scenario::model::Scenario;
 use akrida_state::master_side::HostKind;
 use futures_util::future::BoxFuture;
@@ -59,6 +62,9 @@ pub trait Host: Send + Sync {
     /// The program ends. Returns the exit code that the code chooses, if any.
     fn quit(&self) -> BoxFuture<'_, Option<u8>>;
 
+    /// The code's own statistics of a run that has ended, if it has changed single entries of them.
+    fn find_changed_entries(&self, run: RunId) -> Option<Arc<Entries>>;
+
     /// Answers a request of the web port; `None` without such a route.
     fn route(&self, request: RouteRequest) -> BoxFuture<'_, Option<RouteResponse>>;
 }
@@ -72,6 +78,16 @@ pub struct HostedRun<'a> {
     pub link: HostLink,
     /// The run's statistics.
     pub views: ViewReceiver,
+}
+
+/// Statistics as master-side code has left them.
+#[derive(Debug)]
+pub struct Entries {
+    pub by_key: BTreeMap<EndpointKey, EndpointMeasurements>,
+    /// Need not be their sum.
+    pub total: EndpointMeasurements,
+    /// The time that rates refer to.
+    pub span_s: f64,
 }
 
 /// What a host does once its run has ended.

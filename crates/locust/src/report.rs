@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use akrida_kind::host::Entries;
 use akrida_model::limits::{LATENCY_DIGITS, USERS_MAX};
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::errors::{ErrorCount, ErrorKey};
@@ -17,7 +18,7 @@ use akrida_model::stats::measurements::{EndpointMeasurements, ExceptionCount, Ex
 use akrida_model::stats::metrics::builtin::ROUNDED_LATENCIES;
 
 use crate::client_report;
-use crate::message::from_worker::{Entry, Exception, FailedTimes, Failure, Report};
+use crate::message::from_worker::{Entry, Exception, FailedTimes, Failure, Report, Statistics};
 
 /// Values in microseconds, ascending, and how often each occurred.
 type Counts = Vec<(u64, u64)>;
@@ -47,6 +48,11 @@ pub fn measurements(report: &Report, now_us: u64) -> Measurements {
     }
     client_report::add(report, &mut measured);
     measured
+}
+
+pub(crate) fn to_entries(Statistics { entries, total, span_s }: &Statistics) -> Entries {
+    let by_key = entries.iter().map(|entry| (key(&entry.method, &entry.name), endpoint(entry, None))).collect();
+    Entries { by_key, total: endpoint(total, None), span_s: *span_s }
 }
 
 /// An exception, once.

@@ -12,6 +12,7 @@ use akrida_locust::host::{Attachment, Host, HostOptions, RunSetup};
 use akrida_locust::python::controller::Controller;
 use akrida_locust::python::outline::Outline;
 use akrida_model::http::route::{RouteRequest, RouteResponse};
+use akrida_model::ids::RunId;
 use akrida_report::exceptions::exceptions;
 use akrida_report::worker_report::worker_report;
 use akrida_scenario::model::Scenario;
@@ -102,6 +103,10 @@ impl host::Host for LocustHost {
 
     fn quit(&self) -> BoxFuture<'_, Option<u8>> {
         Box::pin(self.host.quit())
+    }
+
+    fn find_changed_entries(&self, run: RunId) -> Option<Arc<host::Entries>> {
+        self.host.find_changed_entries(run)
     }
 
     fn route(&self, request: RouteRequest) -> BoxFuture<'_, Option<RouteResponse>> {

@@ -7,28 +7,30 @@ use akrida_results::view::RunView;
 use akrida_scenario::model::Scenario;
 
 use crate::outputs::{self, Outputs};
-use crate::{locust_log, outcome, run_spec};
+use crate::{changed_entries, locust_log, outcome, run_spec};
 
 /// A run that has ended.
-#[derive(Debug)]
 pub struct Conclusion<'a> {
     pub view: &'a RunView,
     pub scenario: &'a Scenario,
     /// Whether this program stopped the run, if it was stopped.
     pub is_stopped_from_here: bool,
+    pub host: Option<&'a dyn Host>,
     pub outputs: &'a mut Outputs,
     pub options: &'a RunOptions,
 }
 
+impl std::fmt::Debug for Conclusion<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Conclusion").field("run", &self.view.run.id).finish_non_exhaustive()
+    }
+}
+
 impl Conclusion<'_> {
     /// Lets the host's code give the run an exit code, by `judging`, and then reports the result.
-    pub async fn conclude(
-        self,
-        host: Option<&dyn Host>,
-        judging: impl Future<Output = Option<u8>>,
-    ) -> anyhow::Result<Exit> {
+    pub async fn conclude(self, judging: impl Future<Output = Option<u8>>) -> anyhow::Result<Exit> {
         locust_log::log_run_end(self.options, self.view);
-        if host.is_some() {
+        if self.host.is_some() {
             let view = self.add_verdict(None);
             self.outputs.write_for_listeners(&view, self.scenario, self.options);
         }
@@ -45,8 +47,11 @@ impl Conclusion<'_> {
         if !matches!(self.options.mode, StartMode::Autostart { .. }) {
             locust_log::log_shutdown(self.options.locust.is_drop_in, view.verdict.exit_code.unwrap_or(1).into());
         }
-        outputs::print_summary(&view, &self.outputs.columns);
-        self.outputs.finish(&view, self.scenario, self.options)?;
+        let entries = self.host.and_then(|host| host.find_changed_entries(view.run.id));
+        let changed = entries.map(|entries| changed_entries::apply(&entries, &view));
+        let tables = changed.as_ref().unwrap_or(&view);
+        outputs::print_summary(tables, &self.outputs.columns);
+        self.outputs.finish(&view, tables, self.scenario, self.options)?;
         Ok(outcome::announce(&view.verdict))
     }
 

@@ -9,6 +9,7 @@
 //! - [`follow`], [`outputs`], [`conclusion`]: show a run of a [`run_group`], write its files, and evaluate it
 
 pub mod awaited_workers;
+mod changed_entries;
 pub mod conclusion;
 pub mod follow;
 pub mod hangup;

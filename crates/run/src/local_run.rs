@@ -101,8 +101,9 @@ async fn run_scenario(
     hosting::attach(host, &group, run, None).await?;
     let Some(view) = follow(&group, Signals::listen()?, &mut outputs, display).await? else { return Ok(None) };
     // No other client knows of the run, so only this process can have stopped it.
-    let conclusion = Conclusion { view: &view, scenario, is_stopped_from_here: true, outputs: &mut outputs, options };
-    conclusion.conclude(host, hosting::judge(host, &view)).await.map(Some)
+    let conclusion =
+        Conclusion { view: &view, scenario, is_stopped_from_here: true, host, outputs: &mut outputs, options };
+    conclusion.conclude(hosting::judge(host, &view)).await.map(Some)
 }
 
 /// How a run is shown while it lasts, and which follows this load shape.

@@ -100,20 +100,26 @@ impl Outputs {
     }
 
     /// Writes everything of a finished run. What fails does not keep the rest from being written; the error names all
-    /// of it.
-    pub fn finish(&mut self, view: &RunView, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<()> {
+    /// of it. Locust's CSV and JSON are made of `tables`.
+    pub(crate) fn finish(
+        &mut self,
+        view: &RunView,
+        tables: &RunView,
+        scenario: &Scenario,
+        options: &RunOptions,
+    ) -> anyhow::Result<()> {
         // As in the script's own program, a failure of these changes no exit code.
         if let Err(error) = self.test.write_reports(view, options) {
             print_to_stderr(&format!("akrida: {error:#}\n"));
         }
         let wanted = &options.outputs;
         let written = [
-            if wanted.json_stdout { print_all(json::to_text(view)) } else { Ok(()) },
-            self.csv.as_mut().map_or(Ok(()), |csv| Ok(csv.write(view)?)),
+            if wanted.json_stdout { print_all(json::to_text(tables)) } else { Ok(()) },
+            self.csv.as_mut().map_or(Ok(()), |csv| Ok(csv.write(tables)?)),
             write(wanted.summary_json.as_deref(), || Ok(summary::to_text(view))),
             write(wanted.junit.as_deref(), || Ok(junit::to_text(view))),
             write(wanted.markdown.as_deref(), || Ok(markdown::of_run(view))),
-            write(wanted.json_file.as_deref(), || Ok(json::to_text(view))),
+            write(wanted.json_file.as_deref(), || Ok(json::to_text(tables))),
             write_html(view, scenario, options),
         ];
         let failed = written.into_iter().filter_map(|written| Some(format!("{:#}", written.err()?)));

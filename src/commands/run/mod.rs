@@ -182,8 +182,9 @@ pub(super) async fn run_scenario(
     match follow_to_the_end(&followed, signals, &mut outputs, display).await {
         Ok(Some(view)) => {
             let is_stopped_from_here = followed.is_stopped_from_here();
-            let conclusion = Conclusion { view: &view, scenario, is_stopped_from_here, outputs: &mut outputs, options };
-            let exit = conclusion.conclude(host, hosting::judge(host, &view)).await?;
+            let conclusion =
+                Conclusion { view: &view, scenario, is_stopped_from_here, host, outputs: &mut outputs, options };
+            let exit = conclusion.conclude(hosting::judge(host, &view)).await?;
             Ok(RunEnd { exit, view: Some(view), is_stopped_from_here })
         }
         Ok(None) => {

@@ -32,6 +32,10 @@ main_logger = logging.getLogger("locust.main")
 AT_ONCE_PER_S = 1e9
 
 START_CONFLICT = "the locustfile called runner.start(), which conflicts with --arrival-rate; the run is stopped"
+CHANGED_ENTRIES = (
+    "the locustfile has changed single entries of environment.stats, or logged requests after the run: the final "
+    "tables, --csv and --json show that, but thresholds and other reports have the requests of the run"
+)
 USAGE_EXIT_CODE = 2
 
 
@@ -43,8 +47,7 @@ class Controller(ABC):
         self.channel, self.environment, self.runner = channel, environment, environment.runner
         self.settings = Settings(environment)
         self.recorder = Recorder(environment, self.on_reset)
-        entry_changes.on_last_entry_reset(environment, self.on_last_entry_reset)
-        self.is_mismatch_reported = False
+        self.entry_resets = entry_changes.EntryResets(environment, self.on_last_entry_reset)
         self.routes = Routes(environment.web_ui)
         self.is_headless = environment.web_ui is None
         self.initialization = Initialization(self.runner, self.warn)
@@ -147,7 +150,7 @@ class Controller(ABC):
     def command_begin(self, run: dict[str, Any]) -> None:
         self.settings.apply_to_run(run["settings"])
         self.has_run = True
-        self.target_users, self.started_classes, self.is_mismatch_reported = 0, set(), False
+        self.target_users, self.started_classes, self.entry_resets.is_partial = 0, set(), False
         self.is_open = self.recorder.is_open_model = run["is_open"]
         if self.stopper is not None:
             # The code has quit before the run.
@@ -225,7 +228,8 @@ class Controller(ABC):
     def end_run(self, result: dict[str, Any]) -> None:
         self.begin_stop(None)
         self.stopper.join()
-        self.check_entries()
+        if self.has_changed_entries():
+            self.send_entries()
         self.has_run = self.is_measuring = False
         self.is_started.clear()
         if not self.is_headless:
@@ -239,10 +243,9 @@ class Controller(ABC):
         requests, failures = environment.stats.total.num_requests, environment.stats.total.num_failures
         environment.events.quitting.fire(environment=environment, reverse=True)
         total = environment.stats.total
-        if total.num_requests > requests or total.num_failures > failures:
-            self.has_unreported_errors |= total.num_failures > failures
-            self.warn("what listeners of quitting log to environment.stats is in no report; log it in test_stop")
-        self.check_entries()
+        self.has_unreported_errors |= total.num_failures > failures
+        if total.num_requests > requests or total.num_failures > failures or self.has_changed_entries():
+            self.send_entries()
         has_errors = bool(runner.errors or runner.exceptions or self.has_unreported_errors)
         on_error = environment.parsed_options.exit_code_on_error
         code = environment.process_exit_code
@@ -261,10 +264,12 @@ class Controller(ABC):
         environment.events.quit.fire(exit_code=code)
         raise UsualExit(code) if is_usual else SystemExit(code)
 
-    def check_entries(self) -> None:
-        if not self.is_mismatch_reported and (text := self.recorder.side_entries.describe_mismatch()):
-            self.is_mismatch_reported = True
-            self.warn(text)
+    def has_changed_entries(self) -> bool:
+        return self.entry_resets.is_partial or not self.recorder.side_entries.add_up()
+
+    def send_entries(self) -> None:
+        self.warn(CHANGED_ENTRIES)
+        self.channel.emit("entries", entry_changes.serialize(self.environment.stats))
 
     # Calls by the locustfile's code, and by Locust itself.
 
@@ -272,6 +277,7 @@ class Controller(ABC):
         self.is_measuring = self.has_run
 
     def on_reset(self) -> None:
+        self.entry_resets.is_partial = False
         if self.is_measuring and not self.is_resetting:
             self.channel.emit("reset", None)
 

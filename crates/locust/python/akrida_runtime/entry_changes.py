@@ -12,22 +12,6 @@ from .patching import is_users_frame, wrap
 REPORT_KEY = "akrida_side_entries"
 
 
-def on_last_entry_reset(environment: Any, callback: Callable[[], None]) -> None:
-    """Calls back when the file's calls of `reset()` have left what `reset_all()` would."""
-
-    def reset(original: Callable[[Any], None], entry: Any) -> None:
-        statistics = environment.stats
-        is_of_file = is_users_frame(sys._getframe(2)) and entry.stats is statistics
-        had_requests = is_of_file and vars(entry).get("num_requests", 0) > 0
-        original(entry)
-        if had_requests and not statistics.errors:
-            entries = (statistics.total, *statistics.entries.values())
-            if not any(one.num_requests for one in entries):
-                callback()
-
-    wrap(stats.StatsEntry, "reset", reset)
-
-
 class SideEntries:
     """The entries that a file logs to directly, which keeps them out of the total. Keys are name and method."""
 
@@ -51,14 +35,45 @@ class SideEntries:
     def __contains__(self, key: tuple[Any, Any]) -> bool:
         return key in self.direct and key not in self.of_requests and not self.is_total_logged
 
-    def describe_mismatch(self) -> str | None:
-        """In whichever other way the file has changed entries, they no longer add up to the total."""
+    def add_up(self) -> bool:
+        """Whether the other entries add up to the total. Most changes of single entries end that."""
         statistics = self.environment.stats
         entries = [entry for key, entry in statistics.entries.items() if key not in self]
-        for figure in ("num_requests", "num_failures"):
-            if sum(getattr(entry, figure) for entry in entries) != getattr(statistics.total, figure):
-                return (
-                    "the locustfile has reset, removed or added to single entries of environment.stats: reports keep "
-                    "all that was logged, and count it in Aggregated"
-                )
-        return None
+        return all(
+            sum(getattr(entry, figure) for entry in entries) == getattr(statistics.total, figure)
+            for figure in ("num_requests", "num_failures")
+        )
+
+
+class EntryResets:
+    """The file's calls of `reset()` on single entries. `on_last` is called when they have done what `reset_all()` does."""
+
+    def __init__(self, environment: Any, on_last: Callable[[], None]) -> None:
+        self.environment, self.on_last = environment, on_last
+        self.is_partial = False
+        wrap(stats.StatsEntry, "reset", self.reset)
+
+    def reset(self, original: Callable[[Any], None], entry: Any) -> None:
+        statistics = self.environment.stats
+        is_of_file = is_users_frame(sys._getframe(2)) and entry.stats is statistics
+        had_requests = is_of_file and vars(entry).get("num_requests", 0) > 0
+        original(entry)
+        if had_requests:
+            entries = (statistics.total, *statistics.entries.values())
+            self.is_partial = bool(statistics.errors) or any(one.num_requests for one in entries)
+            if not self.is_partial:
+                self.on_last()
+
+
+def serialize(statistics: Any) -> dict[str, Any]:
+    """As `Statistics` of the parent."""
+
+    def to_figures(entry: Any) -> dict[str, Any]:
+        return {key: value for key, value in entry.serialize().items() if not key.endswith("_per_sec")}
+
+    total = statistics.total
+    return {
+        "entries": [to_figures(entry) for entry in statistics.entries.values()],
+        "total": to_figures(total),
+        "span_s": (total.last_request_timestamp or total.start_time) - total.start_time,
+    }

@@ -286,7 +286,8 @@ class MasterController(Controller):
         self.server.drain()
         if result["is_unhosted"]:
             self.replay_start()
-        self.load_figures(result["figures"])
+        if not self.has_changed_entries():
+            self.load_figures(result["figures"])
         self.begin_stop(None)
         self.stopper.join()
         self.runner.update_state(runners.STATE_STOPPED)

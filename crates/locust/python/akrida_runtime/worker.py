@@ -250,8 +250,8 @@ class Worker:
             gevent.sleep(0)
             self.runner.stop()
             self.runner._send_stats()
-            if text := self.recorder.side_entries.describe_mismatch():
-                self.warn(text)
+            if not self.recorder.side_entries.add_up():
+                self.warn("the locustfile has changed single entries of a worker's environment.stats: no report shows that")
         finally:
             self.stock_quit()
 

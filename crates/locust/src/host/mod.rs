@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_coordinator::master_side::HostLink;
-use akrida_kind::host::{Ending, Load};
+use akrida_kind::host::{Ending, Entries, Load};
 use akrida_model::http::route::{RouteRequest, RouteResponse};
 use akrida_model::ids::RunId;
 pub use akrida_state::gate::NOT_JUDGED;
@@ -39,7 +39,11 @@ pub type ReadStatistics = Box<dyn Fn() -> Option<Value> + Send>;
 pub struct Host {
     requests: mpsc::Sender<Request>,
     reports: watch::Sender<LocalReports>,
+    entries: watch::Receiver<ChangedEntries>,
 }
+
+/// The last run in which the code has changed entries.
+type ChangedEntries = Option<(RunId, Arc<Entries>)>;
 
 #[derive(Clone, Debug)]
 pub struct HostOptions {
@@ -81,8 +85,9 @@ impl Host {
     #[must_use]
     pub fn start(controller: Controller, options: HostOptions) -> Self {
         let ((requests, received), reports) = (mpsc::channel(limits::MAILBOX), watch::Sender::default());
-        actix::spawn(task::run(controller, options, received, reports.clone()));
-        Self { requests, reports }
+        let (changes, entries) = watch::channel(None);
+        actix::spawn(task::run(controller, options, received, reports.clone(), changes));
+        Self { requests, reports, entries }
     }
 
     /// Offers to host a run, until [`Self::finish`].
@@ -107,6 +112,12 @@ impl Host {
         let (answer, answered) = oneshot::channel();
         self.send(Request::Quit(answer)).await;
         answered.await.unwrap_or(Some(NOT_JUDGED))
+    }
+
+    /// `environment.stats` after this run, if the code has changed single entries.
+    #[must_use]
+    pub fn find_changed_entries(&self, run: RunId) -> Option<Arc<Entries>> {
+        self.entries.borrow().clone().filter(|(changed, _)| *changed == run).map(|(_, entries)| entries)
     }
 
     /// The response of a route that the locustfile has added; `None` if it has no such route.

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::extensions::LinkOptions;
+use crate::message::from_worker::Statistics;
 use crate::python::outline::Outline;
 
 /// A command to a controller.
@@ -77,6 +78,8 @@ pub(crate) enum Event {
     Stop(StopCause),
     /// The users of a `LocalRunner` have stopped, and their last report is sent.
     Stopped,
+    /// The code has changed single entries of its statistics, which are now these.
+    Entries(Box<Statistics>),
     /// The code is done with the run.
     Ended,
     /// The process exits, with the code that the file has chosen, if any.

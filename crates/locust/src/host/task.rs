@@ -5,12 +5,13 @@ mod signals;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use akrida_cluster::master_side::host::HostSession;
 use akrida_kind::host::Load;
 use akrida_model::http::route::{RouteRequest, RouteResponse};
-use akrida_model::ids::Incarnation;
+use akrida_model::ids::{Incarnation, RunId};
 use akrida_model::one_line::one_line;
 use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
 use akrida_state::master_side::{HostAction, HostId};
@@ -24,11 +25,11 @@ use super::connection::{Connection, Incoming};
 use super::hosted_run::{HostedRun, Standing, Step};
 use super::local_users::LocalReports;
 use super::protocol::{Command, Event, StopCause};
-use super::{Attachment, HostOptions, Request};
-use crate::limits;
+use super::{Attachment, ChangedEntries, HostOptions, Request};
 use crate::message::from_worker;
 use crate::python::controller::{Controller, LoadRequest};
 use crate::python::frames;
+use crate::{limits, report};
 
 struct Task {
     options: HostOptions,
@@ -39,6 +40,9 @@ struct Task {
     attached: Option<Attached>,
     waiter: Option<Waiter>,
     reports: watch::Sender<LocalReports>,
+    /// It outlasts the attachment: `quitting` may fire much later.
+    last_run: Option<RunId>,
+    entries: watch::Sender<ChangedEntries>,
     /// The warnings of the current or the next run.
     warnings: BTreeSet<String>,
     routes: BTreeMap<u64, oneshot::Sender<RouteResponse>>,
@@ -67,6 +71,7 @@ pub(super) async fn run(
     options: HostOptions,
     mut requests: mpsc::Receiver<Request>,
     reports: watch::Sender<LocalReports>,
+    entries: watch::Sender<ChangedEntries>,
 ) {
     let mut task = Task {
         options,
@@ -76,6 +81,8 @@ pub(super) async fn run(
         attached: None,
         waiter: None,
         reports,
+        last_run: None,
+        entries,
         warnings: controller.warnings.iter().cloned().collect(),
         routes: BTreeMap::new(),
         next_route: 0,
@@ -182,6 +189,7 @@ impl Task {
     async fn take_request(&mut self, request: Request) {
         match request {
             Request::Attach(attachment) => {
+                self.last_run = Some(attachment.run);
                 self.attached = Some(Attached { attachment, run: None, reloads: 0 });
                 self.begin_session().await;
             }
@@ -298,6 +306,9 @@ impl Task {
                 self.reports.send_modify(LocalReports::begin_reset);
             }
             (Event::Stopped, _) => self.reports.send_modify(|reports| reports.mark_stopped(true)),
+            (Event::Entries(left), _) => {
+                self.entries.send_replace(self.last_run.map(|run| (run, Arc::new(report::to_entries(&left)))));
+            }
             (Event::Ended, _) => self.waiter.iter_mut().for_each(Waiter::mark_ended),
             (Event::Exit(code), run) => {
                 run.into_iter().for_each(|run| run.stop(StopCause::Quit));

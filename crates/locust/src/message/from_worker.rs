@@ -127,6 +127,15 @@ pub struct Report {
     pub client_paths: Vec<PathCount>,
 }
 
+/// All of `environment.stats`.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+pub struct Statistics {
+    pub entries: Vec<Entry>,
+    pub total: Entry,
+    /// From the start or reset of the total to its last request.
+    pub span_s: f64,
+}
+
 /// How often each time occurred, in microseconds.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(transparent)]

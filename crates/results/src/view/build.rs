@@ -206,25 +206,41 @@ fn endpoint(
     total: &EndpointMeasurements,
     current: &EndpointMeasurements,
 ) -> EndpointView {
-    let per_s = |count: u64, seconds: f64| if seconds > 0.0 { count as f64 / seconds } else { 0.0 };
     let window_s = stats.current_window_s();
     EndpointView {
-        method: Arc::clone(&key.method),
-        name: Arc::clone(&key.name),
-        requests: total.requests(),
-        failures: total.failures(),
-        current_rps: per_s(current.requests(), window_s),
-        current_failures_per_s: per_s(current.failures(), window_s),
-        total_rps: per_s(total.requests(), elapsed_s),
-        total_failures_per_s: per_s(total.failures(), elapsed_s),
-        content_bytes: total.content_bytes,
-        latency: total.latency(),
-        service_latency: (!total.corrected.is_empty()).then(|| total.service_latency()),
-        ok_latency: total.ok_latency.clone(),
+        current_rps: to_rate(current.requests(), window_s),
+        current_failures_per_s: to_rate(current.failures(), window_s),
         current_latency: current.latency(),
-        connect: total.connect.clone(),
-        tls: total.tls.clone(),
-        first_byte: total.first_byte.clone(),
+        ..EndpointView::from_total(key, total, elapsed_s)
+    }
+}
+
+fn to_rate(count: u64, seconds: f64) -> f64 {
+    if seconds > 0.0 { count as f64 / seconds } else { 0.0 }
+}
+
+impl EndpointView {
+    /// A row without a current window.
+    #[must_use]
+    pub fn from_total(key: &EndpointKey, total: &EndpointMeasurements, elapsed_s: f64) -> Self {
+        Self {
+            method: Arc::clone(&key.method),
+            name: Arc::clone(&key.name),
+            requests: total.requests(),
+            failures: total.failures(),
+            current_rps: 0.0,
+            current_failures_per_s: 0.0,
+            total_rps: to_rate(total.requests(), elapsed_s),
+            total_failures_per_s: to_rate(total.failures(), elapsed_s),
+            content_bytes: total.content_bytes,
+            latency: total.latency(),
+            service_latency: (!total.corrected.is_empty()).then(|| total.service_latency()),
+            ok_latency: total.ok_latency.clone(),
+            current_latency: EndpointMeasurements::default().latency(),
+            connect: total.connect.clone(),
+            tls: total.tls.clone(),
+            first_byte: total.first_byte.clone(),
+        }
     }
 }
 

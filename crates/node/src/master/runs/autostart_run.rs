@@ -241,7 +241,7 @@ impl RunMode {
                         _ => hosting::judge(host, &view).await,
                     }
                 };
-                let exit = own.prepare_conclusion(&view, is_stopped_from_here, options).conclude(host, judging).await?;
+                let exit = own.prepare_conclusion(&view, is_stopped_from_here, host, options).conclude(judging).await?;
                 (exit, autoquit(options.mode), Some(view))
             }
         };
@@ -250,7 +250,7 @@ impl RunMode {
             && let Some(said) = master_side::quit(host, control).await
         {
             // The reports must have this verdict, too.
-            exit = own.prepare_conclusion(&view, true, options).report(Some(said))?;
+            exit = own.prepare_conclusion(&view, true, host, options).report(Some(said))?;
         }
         if !is_told {
             locust_log::log_autoquit(options);
@@ -330,9 +330,10 @@ impl AutostartRun {
         &'a mut self,
         view: &'a RunView,
         is_stopped_from_here: bool,
+        host: Option<&'a dyn Host>,
         options: &'a RunOptions,
     ) -> Conclusion<'a> {
-        Conclusion { view, scenario: &self.scenario, is_stopped_from_here, outputs: &mut self.outputs, options }
+        Conclusion { view, scenario: &self.scenario, is_stopped_from_here, host, outputs: &mut self.outputs, options }
     }
 
     /// Follows the run to its end, and returns whether it was stopped from here; `None` if this master left earlier.

@@ -74,7 +74,7 @@ impl BrowserRuns {
         let quitting = master_side::quit(host, control);
         let Some(view) = &last else { return Ok(Exit::from_code(quitting.await.unwrap_or(0))) };
         let Self { scenario, outputs } = self;
-        Conclusion { view, scenario, is_stopped_from_here: true, outputs, options }.conclude(host, quitting).await
+        Conclusion { view, scenario, is_stopped_from_here: true, host, outputs, options }.conclude(quitting).await
     }
 
     /// Switches to the scenario of the last run, whose classes and tasks may differ from those of the options'
