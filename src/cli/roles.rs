@@ -2,6 +2,7 @@
 
 use std::num::NonZeroUsize;
 use std::path::Path;
+use std::time::Duration;
 
 use akrida_config::limits::CONFIG_BYTES_MAX;
 use akrida_config::logging::LoggingConfig;
@@ -21,6 +22,9 @@ use super::flags::Flags;
 use super::flags::cluster::ClusterFlags;
 use super::layers::{Effective, is_cluster_file};
 use super::{Environment, Invocation};
+
+/// That of ZeroMQ. Scripts start a master and its workers at once, and wait only seconds for the run.
+const LOCUST_RECONNECT_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What the process is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -221,10 +225,13 @@ pub(super) fn with_role(
             })))
         }
         Role::Worker => {
-            let file = match file {
+            let mut file = match file {
                 Some(ConfigFile::Worker(file)) => *file,
                 Some(ConfigFile::Master(_)) | None => WorkerFile::default(),
             };
+            if options.locust.is_drop_in {
+                file.reconnect_interval.get_or_insert(LOCUST_RECONNECT_INTERVAL);
+            }
             let cores = file.cpu_millis.and_then(|millis| NonZeroUsize::new(millis.div_ceil(1_000) as usize));
             let mut config = file
                 .resolve(worker_overrides(flags, effective), surroundings)

@@ -1,4 +1,4 @@
-//! Files of `key = value` or `key: value` lines, such as `locust.conf`.
+//! Files of `key = value`, `key: value` or `key value` lines, such as `locust.conf`.
 //!
 //! Comments start with `#` or `;`, at the start of a line or after white space. A value may stand in quotes. Lines
 //! such as `[section]` and `---` are skipped, and a flag may stand alone, as Locust does.
@@ -34,12 +34,13 @@ fn key_and_value(line: &str) -> Result<(&str, &str), String> {
     if is_flag(alone) {
         return Ok((alone, "true"));
     }
-    match setting.split_once(['=', ':']).map(|(key, value)| (key.trim(), value.trim())) {
-        Some((key, value)) if !key.is_empty() && !key.contains(char::is_whitespace) => {
-            Ok((key, without_quotes(without_comment(value))?))
-        }
-        _ => Err(format!("invalid line \"{line}\"; allowed: key = value, key: value, and comments after # or ;")),
+    let (key, rest) = setting.split_at(setting.find(['=', ':', ' ', '\t']).unwrap_or(setting.len()));
+    let separated = rest.trim_start().strip_prefix(['=', ':']);
+    let value = without_comment(separated.unwrap_or(rest).trim());
+    if key.is_empty() || (separated.is_none() && value.is_empty()) {
+        return Err(format!("invalid line \"{line}\"; allowed: key = value, key: value, and comments after # or ;"));
     }
+    Ok((key, without_quotes(value)?))
 }
 
 fn is_flag(key: &str) -> bool {
@@ -118,16 +119,21 @@ mod tests {
     }
 
     #[test]
+    fn white_space_separates_too() {
+        assert_eq!(read("host\thttp://a:80/?b=c # why"), [(1, "host".to_owned(), "http://a:80/?b=c".to_owned())]);
+    }
+
+    #[test]
     fn an_equals_sign_in_a_value_belongs_to_it() {
         assert_eq!(read("profile = a=b:c"), [(1, "profile".to_owned(), "a=b:c".to_owned())]);
     }
 
     #[test]
     fn a_line_that_sets_nothing_is_named() {
-        let (entries, problems) = entries("locust.conf", "users 5\nusers\n= 3\nhost = \"a\n");
+        let (entries, problems) = entries("locust.conf", "users # 5\nusers\n= 3\nhost = \"a\n");
         assert_eq!(entries, []);
         let lines: Vec<String> = problems.iter().map(ToString::to_string).collect();
-        assert!(lines[0].starts_with("locust.conf:1: invalid line \"users 5\"; allowed: key = value"), "{lines:?}");
+        assert!(lines[0].starts_with("locust.conf:1: invalid line \"users # 5\"; allowed: key = value"), "{lines:?}");
         assert!(lines[3].starts_with("locust.conf:4: "), "{lines:?}");
         assert_eq!(lines.len(), 4);
     }

@@ -45,9 +45,13 @@ pub(crate) async fn await_start(request: &AutostartRequest, control: &Arc<Contro
             StartStep::Idle => {}
             StartStep::AwaitWorkers { connected, cancel: overdue } => {
                 let (connected, expected) = (connected as u64, request.expect_workers as u64);
-                let hint = if request.is_drop_in { "" } else { awaited_workers::hint(connected) };
-                let reword =
-                    |text: String| if request.is_drop_in { locust_log::capitalize(&text) } else { text + hint };
+                let reword = |text: String| {
+                    if request.is_drop_in {
+                        locust_log::capitalize(&text)
+                    } else {
+                        text + awaited_workers::hint(connected)
+                    }
+                };
                 if logged.replace(connected) != Some(connected) {
                     tracing::info!("{}", reword(awaited_workers::waiting(connected, expected, &[])));
                 }
