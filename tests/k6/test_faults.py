@@ -304,3 +304,25 @@ def test_an_option_of_k6_that_cannot_be_passed_on_is_refused_by_name(shared):
     for arguments in ["--paused"], ["--", "--paused"]:
         done = shared.run("local", shared.script(LOOP), *arguments)
         assert (done.returncode, done.counts, "--paused" in done.stderr) == (2, {}, True)
+
+
+def test_vus_by_itself_has_the_effect_that_it_has_in_k6(shared):
+    scenarios = {"own": {"executor": "shared-iterations", "vus": 1, "iterations": 2}}
+    file = shared.script("export default () => { get('/load'); }", vus=5, scenarios=scenarios)
+    theirs, ours = (shared.run(way, file) for way in ("k6", "cluster"))
+    assert (ours.returncode, ours.counts, "vus=5" in ours.stderr) == (0, theirs.counts, "vus=5" in theirs.stderr)
+
+
+def test_an_infinite_value_never_passes_a_threshold(shared):
+    text = "const t = new Trend('ratio'); export default () => { get('/load'); t.add(1); t.add(1 / 0); }"
+    assert shared.run("local", shared.script(text, thresholds={"ratio": ["max<5"]})).returncode in (1, 99)
+
+
+def test_a_k6_that_another_one_has_downloaded_is_stopped(cluster):
+    launcher = cluster.directory / "launcher"
+    launcher.write_text(f'#!/bin/sh\ntrap : TERM\nK6_AUTO_EXTENSION_RESOLUTION=false "{cluster.k6}" "$@"\n')
+    launcher.chmod(0o755)
+    cluster.environment["K6_AUTO_EXTENSION_RESOLUTION"] = "true"
+    file = cluster.script("export function setup() {} export default () => { get('/load'); }")
+    done = cluster.run("local", file, "--k6", str(launcher))
+    assert (done.returncode, done.counts, "CPU use" in done.stderr) == (0, {"/load": 1}, True)

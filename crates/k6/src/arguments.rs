@@ -122,9 +122,11 @@ impl Arguments {
         if secret_sources.is_empty() {
             secret_sources.extend(read("K6_SECRET_SOURCE"));
         }
+        let config = config.and_then(|file| read_config(Path::new(&file))).unwrap_or_default();
+        ensure!(config["features"].is_null(), "`features` of --config cannot be passed on; set K6_FEATURES");
         if outputs.is_empty() {
             let listed = read("K6_OUT").map(|all| all.split(',').map(str::to_owned).collect());
-            *outputs = listed.or_else(|| read_outputs(Path::new(&config?))).unwrap_or_default();
+            *outputs = listed.or_else(|| serde_json::from_value(config["out"].clone()).ok()).unwrap_or_default();
         }
         parsed.per_process.check()?;
         Ok(parsed)
@@ -171,9 +173,8 @@ fn parse_switch(text: String) -> anyhow::Result<bool> {
 }
 
 /// k6 itself reports what is wrong with the file.
-fn read_outputs(config: &Path) -> Option<Vec<String>> {
-    let mut config: Value = serde_json::from_slice(&std::fs::read(config).ok()?).ok()?;
-    serde_json::from_value(config.get_mut("out")?.take()).ok()
+fn read_config(file: &Path) -> Option<Value> {
+    serde_json::from_slice(&std::fs::read(file).ok()?).ok()
 }
 
 fn list_names() -> String {

@@ -186,6 +186,10 @@ impl Collector {
             if text.starts_with("test marked as failed") {
                 self.fail(&RuntimeError { exit_code: MARKED_AS_FAILED, message: text.clone() });
             }
+            // k6 2 cannot write an infinite value, which its own thresholds count.
+            if text.contains("marshalled to JSON") && text.contains("unsupported value") {
+                self.fail(&RuntimeError::from_cause("k6 has left out samples with infinite values"));
+            }
             if !text.contains("k6 received a") {
                 tracing::warn!("k6: {text}");
             }

@@ -8,7 +8,7 @@ use std::thread;
 use std::time::Duration;
 
 use akrida_kind::runtime::RuntimeError;
-use nix::sys::signal::{Signal, kill};
+use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
@@ -17,9 +17,10 @@ use crate::collector::{Collector, Stream};
 use crate::control::Control;
 use crate::limits::{LINE_BYTES_MAX, POLL_EVERY, STOP_TIMEOUT};
 use crate::log::{SIGNALLED, explain_exit};
+use crate::program::may_download;
 
 /// Kills its process group when its input closes, which the kernel does even if the worker is killed.
-const WATCHDOG: &str = "read line; kill -s KILL 0";
+const WATCHDOG: &str = "trap '' TERM; read line; kill -s KILL 0";
 
 const PIPE_BYTES: usize = 1024 * 1024;
 
@@ -112,9 +113,18 @@ impl Process {
         }
     }
 
+    /// A wrapper script may forward the signal, and k6 would take the second one for an order to exit at once.
+    fn terminate(&self) -> nix::Result<()> {
+        if may_download() {
+            killpg(Pid::from_raw(self.watchdog.0.id() as i32), Signal::SIGTERM)
+        } else {
+            kill(self.id(), Signal::SIGTERM)
+        }
+    }
+
     /// Interrupts the iterations, and reads the last samples.
     pub(crate) async fn stop(&mut self) -> Result<(), RuntimeError> {
-        let is_signalled = matches!(self.child.try_wait(), Ok(None)) && kill(self.id(), Signal::SIGTERM).is_ok();
+        let is_signalled = matches!(self.child.try_wait(), Ok(None)) && self.terminate().is_ok();
         match timeout(STOP_TIMEOUT, self.wait()).await {
             Ok(Err(error)) if is_signalled && error.exit_code == SIGNALLED => Ok(()),
             Ok(end) => end,

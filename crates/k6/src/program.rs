@@ -12,10 +12,12 @@ use crate::archive::Archive;
 use crate::log::{LogLine, explain_exit};
 
 /// These take effect when the script is packed. On a worker they would change its segment alone.
-pub(crate) const LOAD_VARIABLES: [&str; 5] = ["K6_VUS", "K6_DURATION", "K6_ITERATIONS", "K6_STAGES", "K6_SYSTEM_TAGS"];
+pub(crate) const LOAD_VARIABLES: [&str; 6] =
+    ["K6_VUS", "K6_DURATION", "K6_ITERATIONS", "K6_STAGES", "K6_SYSTEM_TAGS", "K6_FEATURES"];
 
 /// With these, each process would report its part as the whole.
-pub(crate) const IGNORED_VARIABLES: [&str; 3] = ["K6_WEB_DASHBOARD", "K6_SUMMARY_MODE", "K6_NO_SUMMARY"];
+pub(crate) const IGNORED_VARIABLES: [&str; 4] =
+    ["K6_WEB_DASHBOARD", "K6_SUMMARY_MODE", "K6_NO_SUMMARY", "K6_NEW_MACHINE_READABLE_SUMMARY"];
 
 /// Akrida reads these as it reads their options.
 const OPTION_VARIABLES: [&str; 3] = ["K6_OUT", "K6_SUMMARY_EXPORT", "K6_NO_THRESHOLDS"];
@@ -26,7 +28,8 @@ const DOWNLOAD_VARIABLES: [&str; 2] = ["K6_AUTO_EXTENSION_RESOLUTION", "K6_BINAR
 pub(crate) struct Program {
     path: PathBuf,
     pub(crate) version: String,
-    major: u32,
+    /// Major and minor.
+    release: (u32, u32),
 }
 
 impl Program {
@@ -37,17 +40,20 @@ impl Program {
             format!("a k6 script needs k6 1.0 or later, on the search path, in AKRIDA_K6 or as --k6 PATH: cannot start {name}")
         })?;
         let text = String::from_utf8_lossy(&output.stdout);
-        let parse = |word: &str| Some((word.to_owned(), word.strip_prefix('v')?.split_once('.')?.0.parse().ok()?));
-        let (version, major) = text
+        let parse = |word: &str| {
+            let mut numbers = word.strip_prefix('v')?.split('.').map(|number| number.parse().ok());
+            Some((word.to_owned(), (numbers.next()??, numbers.next()??)))
+        };
+        let (version, release) = text
             .split_whitespace()
             .find_map(parse)
             .with_context(|| format!("{name} is not k6: it prints no version"))?;
-        ensure!(major >= 1, "{name} is k6 {version}; 1.0 or later is needed");
-        Ok(Self { path, version, major })
+        ensure!(release >= (1, 0), "{name} is k6 {version}; 1.0 or later is needed");
+        Ok(Self { path, version, release })
     }
 
     pub(crate) fn no_summary_flag(&self) -> &'static str {
-        if self.major == 1 { "--no-summary" } else { "--summary-mode=disabled" }
+        if self.release < (1, 3) { "--no-summary" } else { "--summary-mode=disabled" }
     }
 
     pub(crate) fn command(&self, subcommand: &str) -> Command {
@@ -68,9 +74,17 @@ impl Program {
         let given = metadata["env"].as_object().into_iter().flatten().map(|(name, _)| name.as_str());
         // The environment would win over the archive.
         given.chain(LOAD_VARIABLES).chain(["K6_CONFIG"]).for_each(|name| _ = command.env_remove(name));
+        // Since 1.4, k6 ignores the archive's.
+        command.args(metadata["compatibilityMode"].as_str().map(|mode| format!("--compatibility-mode={mode}")));
         command.args(["--type=archive", "-"]).stdin(archive.to_file(metadata)?);
         Ok(command)
     }
+}
+
+/// Whether k6 may download another k6. It runs that as its child, and forwards no signal to it.
+pub(crate) fn may_download() -> bool {
+    let is_true = |value: String| ["true", "t", "1"].contains(&value.to_lowercase().as_str());
+    DOWNLOAD_VARIABLES.into_iter().any(|name| env::var(name).is_ok_and(is_true))
 }
 
 /// Runs k6 to its end, and returns its output and its log.

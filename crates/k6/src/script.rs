@@ -25,7 +25,7 @@ use crate::declarations::Declarations;
 use crate::limits::ARCHIVE_BYTES_MAX;
 use crate::log::{INVALID_CONFIGURATION, LogLine};
 use crate::outline::{Outline, strip_tags};
-use crate::program::{LOAD_VARIABLES, Program, complete};
+use crate::program::{LOAD_VARIABLES, Program, complete, may_download};
 
 const ARCHIVE: &str = "archive.tar";
 
@@ -72,7 +72,7 @@ impl Script {
             command.args(&arguments.stored).args(arguments.per_process.list_secret_flags());
             command.args(arguments.has_no_thresholds.then_some("--no-thresholds"));
             let masker = Masker::from_environment(variables.clone());
-            let (bytes, _) = complete(&mut command)
+            let (bytes, log) = complete(&mut command)
                 .map_err(|error| RuntimeError { message: masker.mask_values(&error.message), ..error })?;
             ensure!(bytes.len() <= ARCHIVE_BYTES_MAX, "with its files it has more than {ARCHIVE_BYTES_MAX} bytes");
             let Arguments { per_process, summary_export, has_no_thresholds, .. } = arguments;
@@ -81,6 +81,7 @@ impl Script {
                 archive.metadata["options"]["thresholds"] = Value::Null;
             }
             let mut script = Self { program, archive, outline, per_process, summary_export, setup_values, variables };
+            script.resolve_lone_vus(&log)?;
             script.outline = Outline { flags: (vus.unwrap_or(1), duration), ..script.describe()? };
             Ok(script)
         };
@@ -146,6 +147,10 @@ impl Script {
         if has_hooks && !self.per_process.outputs.is_empty() {
             found.push("--out does not get the samples of setup() and teardown()".to_owned());
         }
+        found.extend(
+            may_download()
+                .then(|| "the CPU use of a k6 that is downloaded for an extension is not measured".to_owned()),
+        );
         let Some(instrumented) = Declarations::instrument(&self.archive) else { return found };
         let read = || self.inspect(&instrumented, self.metadata()).map(|(_, log)| Declarations::from_log(&log));
         let of_declarations = read().and_then(|first| {
@@ -187,6 +192,22 @@ impl Script {
 
     pub(crate) fn create_masker(&self) -> Masker {
         Masker::from_environment(self.variables.clone())
+    }
+
+    /// Since 2.1, `vus` by itself replaces the scenarios, and before that it is ignored. Workers must do what this k6
+    /// does, whatever their version.
+    fn resolve_lone_vus(&mut self, log: &[LogLine]) -> anyhow::Result<()> {
+        let options = &self.archive.metadata["options"];
+        if options["vus"].is_null() || ["duration", "iterations", "stages"].iter().any(|key| !options[key].is_null()) {
+            return Ok(());
+        }
+        let of_vus =
+            |line: &&LogLine| line.level == "warning" && line.source.is_empty() && line.message.contains("vus");
+        log.iter().filter(of_vus).for_each(|line| tracing::warn!("k6: {}", line.message));
+        let mut inspected: Value = serde_json::from_slice(&self.inspect(&self.archive, self.metadata())?.0)?;
+        let options = &mut self.archive.metadata["options"];
+        (options["scenarios"], options["vus"]) = (inspected["scenarios"].take(), Value::Null);
+        Ok(())
     }
 
     fn describe(&self) -> anyhow::Result<Outline> {
