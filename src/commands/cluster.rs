@@ -6,18 +6,16 @@ use akrida_cluster::exit::Exit;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::fit::Layout;
 
-use super::{ask, backup, restore, status_text};
+use super::{ask, ask_any, backup, restore, status_text};
 use crate::cli::ClusterCommand;
 
 /// Does what was asked of a cluster.
 pub(super) fn execute(masters: Vec<MasterUrl>, command: ClusterCommand) -> anyhow::Result<Exit> {
-    let patience = match command {
-        ClusterCommand::Status { .. } => {
-            RetryPolicy { total: limits::CLIENT_STATUS_PATIENCE, ..RetryPolicy::default() }
-        }
-        _ => RetryPolicy::default(),
-    };
-    ask(masters, patience, async |client| done(client, command).await)
+    if matches!(command, ClusterCommand::Status { .. }) {
+        let patience = RetryPolicy { total: limits::CLIENT_STATUS_PATIENCE, ..RetryPolicy::default() };
+        return ask_any(masters, patience, async |client| done(client, command).await);
+    }
+    ask(masters, RetryPolicy::default(), async |client| done(client, command).await)
 }
 
 async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result<Exit> {

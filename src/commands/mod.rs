@@ -94,6 +94,18 @@ fn ask(
     patience: RetryPolicy,
     asked: impl AsyncFnOnce(&Rc<ClusterClient>) -> anyhow::Result<Exit>,
 ) -> anyhow::Result<Exit> {
+    ask_any(masters, patience, async |client| {
+        client.check_balancer().await?;
+        asked(client).await
+    })
+}
+
+/// The same even through a load balancer that reaches several clusters.
+fn ask_any(
+    masters: Vec<MasterUrl>,
+    patience: RetryPolicy,
+    asked: impl AsyncFnOnce(&Rc<ClusterClient>) -> anyhow::Result<Exit>,
+) -> anyhow::Result<Exit> {
     logging::start(&Log::default(), std::io::stderr())?;
     actix_rt::System::new().block_on(async {
         let client = Rc::new(ClusterClient::new(masters, patience));

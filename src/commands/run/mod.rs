@@ -53,7 +53,11 @@ pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptio
     {
         actix_rt::System::new().block_on(async { super::compare::require_analysis(&client()).await })?;
     }
-    let protected = actix_rt::System::new().block_on(async { upload::protect(&client(), packed).await });
+    let protected = actix_rt::System::new().block_on(async {
+        let client = client();
+        client.check_balancer().await?;
+        upload::protect(&client, packed).await
+    });
     let Packed { bundle, scenario, large, .. } = match protected {
         Ok(packed) => packed,
         Err(error) => {
