@@ -65,6 +65,8 @@ fn describe_fault(outcome: &DrillOutcome) -> Value {
             "during_per_s": load.during_per_s,
             "share": load.share(),
             "share_of": if load.delivered.is_some() { "plan" } else { "rate" },
+            "requests": load.counts.requests,
+            "failures": load.counts.failures,
             "worst_second_share": load.worst_share(),
             "schedule_lag_p99_us": {"before": load.lag_p99_us[0], "during": load.lag_p99_us[1]},
         })

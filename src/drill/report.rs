@@ -121,12 +121,19 @@ pub(super) fn describe_balancer(outcome: &DrillOutcome) -> Option<String> {
     ))
 }
 
+/// A failed request is load too, so it changes no verdict of a drill.
+pub(super) fn describe_failures(outcome: &DrillOutcome) -> Option<String> {
+    let counts = outcome.load.as_ref().map(|load| load.counts).filter(|counts| counts.failures > 0)?;
+    Some(format!("{} of {} requests to the target failed", counts.failures, counts.requests))
+}
+
 fn list_fault_facts(outcome: &DrillOutcome) -> Vec<(&'static str, String)> {
     let DrillOutcome { node, leaders: [before, after], attached, load, counted, .. } = outcome;
     let load = load.as_ref().map(|load| {
         let basis = if load.delivered.is_some() { "the plan" } else { "the rate before" };
         let rates = format!("{:.0}/s before, {:.0}/s during", load.before_per_s, load.during_per_s);
-        format!("{:.1} % of {basis}; {rates}", 100.0 * load.share())
+        let failures = describe_failures(outcome).map(|text| format!("; {text}")).unwrap_or_default();
+        format!("{:.1} % of {basis}; {rates}{failures}", 100.0 * load.share())
     });
     let lost = outcome.lost().map_or_else(|| "an unknown number".to_owned(), |lost| lost.to_string());
     let samples = outcome.run.map(|_| format!("{lost} lost, {} doubled", counted.doubled));

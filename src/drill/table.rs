@@ -10,7 +10,7 @@ use akrida_drill::{DrillOutcome, Goals, Load};
 use akrida_model::one_line::one_line;
 use akrida_report::table::{self, Column};
 
-use super::report::{DrillReport, Outcome, describe_balancer};
+use super::report::{DrillReport, Outcome, describe_balancer, describe_failures};
 
 /// Rows are printed as they come, so each column has room for its usual cells.
 const COLUMNS: [Column; 11] = [
@@ -55,7 +55,7 @@ pub fn row(outcome: &Outcome, goals: &Goals) -> String {
     let (first, details): (_, Vec<_>) = match outcome {
         Outcome::Fault(fault) => {
             let balancer = describe_balancer(fault).map(|text| format!("through the load balancer: {text}"));
-            (fault_line(fault, verdict), balancer.into_iter().collect())
+            (fault_line(fault, verdict), balancer.into_iter().chain(describe_failures(fault)).collect())
         }
         Outcome::Restore(_) => {
             let facts = outcome.facts().into_iter().map(|(label, value)| format!("{label:16} {value}"));

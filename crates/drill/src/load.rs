@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::builtin::PROCESS_STALL;
 use akrida_results::view::shortfall::LoadTotals;
 use akrida_results::view::{HistoryPoint, RunView};
 use serde::{Deserialize, Serialize};
@@ -27,6 +28,43 @@ pub struct Checkpoint {
     schedule_lag: Option<Histogram>,
     #[serde(default)]
     script: ScriptLoad,
+    #[serde(default)]
+    counts: Counts,
+}
+
+/// Since the statistics of a run began, or between two moments.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Counts {
+    pub requests: u64,
+    pub failures: u64,
+    /// Requests that the generator could not send.
+    unsent: u64,
+    /// For how long Locust processes were blocked.
+    stalled_us: u64,
+}
+
+impl Counts {
+    fn from_view(view: &RunView) -> Self {
+        Self {
+            requests: view.total.requests,
+            failures: view.total.failures,
+            unsent: view.generator_errors.iter().map(|(_, count)| *count).fold(0, u64::saturating_add),
+            stalled_us: PROCESS_STALL.times_in(&view.builtins).map_or(0, Histogram::sum_us),
+        }
+    }
+
+    fn since(self, earlier: Self) -> Self {
+        Self {
+            requests: self.requests.saturating_sub(earlier.requests),
+            failures: self.failures.saturating_sub(earlier.failures),
+            unsent: self.unsent.saturating_sub(earlier.unsent),
+            stalled_us: self.stalled_us.saturating_sub(earlier.stalled_us),
+        }
+    }
+
+    fn to_sent_share(self) -> f64 {
+        if self.unsent == 0 { 1.0 } else { self.requests as f64 / (self.requests as f64 + self.unsent as f64) }
+    }
 }
 
 impl Checkpoint {
@@ -38,6 +76,7 @@ impl Checkpoint {
             load_totals: view.load_totals.clone(),
             schedule_lag: view.schedule_lag.clone(),
             script: ScriptLoad::from_view(view),
+            counts: Counts::from_view(view),
         }
     }
 
@@ -77,6 +116,8 @@ pub struct Load {
     pub rates: Vec<Rate>,
     /// In the drill.
     pub script: ScriptLoad,
+    /// In the drill.
+    pub counts: Counts,
 }
 
 impl Load {
@@ -93,6 +134,9 @@ impl Load {
         let (before, during) = (rates(from, until), rates(until, last));
         let is_reset = begin.statistics_since_unix_ms != after.statistics_since_unix_ms;
         let delivered = LoadTotals::find_least_share(&end.load_totals, if is_reset { &[] } else { &begin.load_totals });
+        let counts = after.counts.since(if is_reset { Counts::default() } else { begin.counts });
+        // Users that exist count as delivered, even while they cannot send.
+        let delivered = delivered.map(|share| share * counts.to_sent_share());
         let before_per_s = mean(&before).unwrap_or(0.0);
         if delivered.is_none() && before_per_s == 0.0 {
             return None;
@@ -115,6 +159,7 @@ impl Load {
         let rate = |point: &HistoryPoint| Rate { unix_ms: point.unix_ms, width_s: point.width_s, per_s: point.rps };
         Some(Self {
             unreported_s,
+            counts,
             script: after.script.since(begin.script),
             rates: rates(from, last + 1).into_iter().map(rate).collect(),
             delivered,
@@ -151,6 +196,12 @@ impl Load {
         }
         if let Some(reason) = self.script.describe_shortfall(least) {
             return Some(reason);
+        }
+        if self.counts.stalled_us > 0 {
+            return Some(format!(
+                "a Locust process was blocked for {:.1} s or more",
+                self.counts.stalled_us as f64 / 1e6
+            ));
         }
         if self.unreported_s > 0.0 {
             return Some(format!("the load of {:.0} s is unknown: a worker has stopped reporting", self.unreported_s));
@@ -197,6 +248,9 @@ fn mean(points: &[&HistoryPoint]) -> Option<f64> {
 
 #[cfg(test)]
 mod tests {
+    use akrida_model::stats::measurements::Measurements;
+    use akrida_model::stats::metrics::Fixed;
+
     use super::*;
 
     fn run(seconds: &[u64]) -> RunView {
@@ -282,6 +336,24 @@ mod tests {
         assert_eq!(judge([0, 500, 0, 0, 500, 0, 0, 500], [0, 0, 500, 0, 0, 500, 0, 0], 0, false), None);
         let reason = judge([300; 8], [300, 0, 0, 300, 300, 300, 300, 300], 0, false);
         assert_eq!(reason.as_deref(), Some("the load fell from 300 to 225 requests/s, more than chance explains"));
+    }
+
+    #[test]
+    fn users_that_exist_and_cannot_send_deliver_nothing() {
+        let view = |length: usize| {
+            let load_totals = vec![LoadTotals { planned_milli: length as u64, missing_milli: 0, compared_us: 0 }];
+            let mut view = RunView { load_totals, ..run(&[100; 18][..length]) };
+            view.total.requests = 100 * length as u64;
+            view
+        };
+        let judge = |end: &RunView| measure([&view(3), &view(10), end], 0).expect("load").describe_shortfall(0.98);
+        assert_eq!(judge(&view(18)), None);
+        let limited = RunView { generator_errors: vec![("no local ports left".into(), 200)], ..view(18) };
+        assert_eq!(judge(&limited).as_deref(), Some("the load fell to 80.0 % of the plan, goal 98 %"));
+        let mut measured = Measurements::default();
+        measured.record(&PROCESS_STALL, Fixed(1_500_000));
+        let blocked = RunView { builtins: measured.collect_builtins(), ..view(18) };
+        assert_eq!(judge(&blocked).as_deref(), Some("a Locust process was blocked for 1.5 s or more"));
     }
 
     #[test]

@@ -17,6 +17,8 @@ const DIFFERENCES_NAMED_MAX: usize = 10;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Inventory {
     pub runs: Vec<RunListed>,
+    /// The ids of runs that are left only in trends.
+    pub evicted: BTreeSet<String>,
     pub scenarios: Vec<ScenarioListed>,
     pub schedules: Vec<ScheduleListed>,
 }
@@ -71,13 +73,15 @@ impl Inventory {
     /// How many runs, named scenarios and schedules of this source a backup lacks in their present form.
     #[must_use]
     pub fn count_newer(&self, backup: &Self) -> [usize; 3] {
-        let is_saved = |run: &&RunListed| backup.runs.iter().any(|saved| saved.id == run.id && saved.verdict.is_some());
+        let is_saved = |id: &&String| {
+            backup.evicted.contains(*id) || backup.runs.iter().any(|saved| saved.id == **id && saved.verdict.is_some())
+        };
         let is_unchanged = |one: &&ScheduleListed| {
             backup.has_schedule(one)
                 && backup.schedules.iter().any(|saved| saved.name == one.name && saved.is_paused == one.is_paused)
         };
         [
-            self.runs.len() - self.runs.iter().filter(is_saved).count(),
+            self.runs.iter().map(|run| &run.id).chain(&self.evicted).filter(|id| !is_saved(id)).count(),
             self.scenarios.iter().filter(|one| !backup.has_scenario(one)).count(),
             self.schedules.len() - self.schedules.iter().filter(is_unchanged).count(),
         ]
@@ -152,5 +156,13 @@ mod tests {
         assert!(differences[0].starts_with("run a has 5 requests") && differences[0].contains("source 6 requests"));
         assert_eq!(differences[1..], ["run b of the source is missing"]);
         assert_eq!(Inventory::default().compare_with_backup(&backup), ["run a of the backup is missing"]);
+    }
+
+    #[test]
+    fn a_newer_run_that_is_left_only_in_a_trend_would_be_lost_too() {
+        let evicted = |ids: &[&str]| ids.iter().map(|id| (*id).to_owned()).collect();
+        let backup = Inventory { evicted: evicted(&["a"]), ..inventory(&[("b", 0, 1, true)]) };
+        let source = Inventory { evicted: evicted(&["a", "b", "c"]), ..inventory(&[("d", 0, 1, true)]) };
+        assert_eq!(source.count_newer(&backup), [2, 0, 0]);
     }
 }

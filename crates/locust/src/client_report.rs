@@ -158,4 +158,14 @@ mod tests {
         });
         assert_eq!(unsent, [0, 12]);
     }
+
+    #[test]
+    fn a_stall_that_is_too_short_to_spoil_the_run_is_measured() {
+        let stalls_us = [1.2, 2.5].map(|seconds| {
+            let (report, mut measured) = (report(json!({"seconds_since_report": seconds})), Measurements::default());
+            StallDetector::default().add_unsent("node", &report, &mut measured);
+            measured.times(&akrida_model::stats::metrics::builtin::PROCESS_STALL).map(|times| times.sum_us())
+        });
+        assert_eq!(stalls_us, [None, Some(1_500_000)]);
+    }
 }

@@ -42,6 +42,12 @@ pub const JOIN_STOP_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a connected process may be silent. Locust sends a message every second, unless its code never yields.
 pub const SILENCE_MAX: Duration = Duration::from_secs(30);
 
+/// Time between two reports of a process.
+pub const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+
+/// How late a report is from which on its process was blocked.
+pub const REPORT_DELAY_NOTED: Duration = Duration::from_millis(900);
+
 /// Time between two reports of a process, of which there is one each second, from which on it stalled.
 pub const STANDSTILL_MIN: Duration = Duration::from_secs(3);
 

@@ -79,17 +79,21 @@ async fn restore_and_compare(
         "the backup is of cluster {}, not of {cluster_id}",
         origin.cluster
     );
-    outcome.newer = Some(source.count_newer(&saved));
+    outcome.newer = Some(source.count_newer(&Inventory { evicted: restored.evicted.clone(), ..saved.clone() }));
     outcome.reasons.extend(restored.compare_with_source(&source, &saved, origin.made_unix_ms));
     Ok(())
 }
 
 async fn fetch_inventory(client: &ClusterClient) -> anyhow::Result<Inventory> {
-    Ok(Inventory {
-        runs: client.runs().await?,
-        scenarios: client.scenarios().await?,
-        schedules: client.schedules().await?,
-    })
+    let (runs, scenarios) = (client.runs().await?, client.scenarios().await?);
+    let mut inventory = Inventory { runs, schedules: client.schedules().await?, ..Inventory::default() };
+    for scenario in &scenarios {
+        let evicted = client.trend(&scenario.name, None).await?.evicted;
+        inventory.evicted.extend(evicted.into_iter().map(|run| run.listed.id));
+    }
+    // A run may have been evicted meanwhile.
+    inventory.runs.iter().for_each(|run| _ = inventory.evicted.remove(&run.id));
+    Ok(Inventory { scenarios, ..inventory })
 }
 
 fn take_inventory(state: &ClusterState) -> Inventory {
@@ -97,5 +101,6 @@ fn take_inventory(state: &ClusterState) -> Inventory {
         runs: state.runs().map(|run| RunListed::from_line(&RunLine::from_run(run))).collect(),
         scenarios: state.library().scenarios().map(|(name, named)| ScenarioListed::new(name, named, None)).collect(),
         schedules: state.schedules().iter().map(|(name, schedule)| ScheduleListed::new(name, schedule, None)).collect(),
+        ..Inventory::default()
     }
 }

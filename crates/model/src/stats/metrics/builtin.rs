@@ -42,6 +42,8 @@ pub const REJECTED_REFRESHES: Builtin = Builtin::counter("akrida.rejected_refres
 pub const TOKEN_WAIT: Builtin = Builtin::time("akrida.token_wait");
 /// How long requests of a locustfile waited for a pooled connection. It is part of their latency, as in Locust.
 pub const POOL_WAIT: Builtin = Builtin::time("akrida.pool_wait");
+/// How long a Locust process was blocked at least, for each time that it was for about a second or more.
+pub const PROCESS_STALL: Builtin = Builtin::time("akrida.process_stall");
 /// WebSocket replies that were measured from a later message than their own.
 pub const OVERLAPPING_REPLIES: Builtin = Builtin::counter("akrida.overlapping_replies");
 /// Iterations of a script that were cut off.
@@ -66,6 +68,7 @@ const ALL: &[Builtin] = &[
     REJECTED_REFRESHES,
     TOKEN_WAIT,
     POOL_WAIT,
+    PROCESS_STALL,
     INTERRUPTED_ITERATIONS,
     Builtin::sum("akrida.client_fast", |all| all.client_paths.requests(ClientPath::Fast)).only_if(has_paths),
     Builtin::sum("akrida.client_transport", |all| all.client_paths.requests(ClientPath::Transport)).only_if(has_paths),
