@@ -46,7 +46,7 @@ class SideEntries:
 
 
 class EntryResets:
-    """The file's calls of `reset()` on single entries. `on_last` is called when they have done what `reset_all()` does."""
+    """The file's calls of `reset()` on single entries. `on_last` is called once they amount to `reset_all()`."""
 
     def __init__(self, environment: Any, on_last: Callable[[], None]) -> None:
         self.environment, self.on_last = environment, on_last

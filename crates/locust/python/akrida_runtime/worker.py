@@ -251,7 +251,9 @@ class Worker:
             self.runner.stop()
             self.runner._send_stats()
             if not self.recorder.side_entries.add_up():
-                self.warn("the locustfile has changed single entries of a worker's environment.stats: no report shows that")
+                self.warn(
+                    "the locustfile has changed single entries of a worker's environment.stats: no report shows that"
+                )
         finally:
             self.stock_quit()
 
