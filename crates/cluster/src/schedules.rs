@@ -68,6 +68,21 @@ impl Recurrence {
     }
 }
 
+/// An expression as a new schedule stores it. Crontab requires both a day and a weekday if either begins with `*`. The
+/// parser does so only after a `+`, and schedules that were stored without one keep their times.
+#[must_use]
+pub fn normalize_cron(cron: &str) -> String {
+    let mut fields = Vec::from_iter(cron.split_whitespace().map(str::to_owned));
+    if let [_, _, .., day, _, weekday] = &mut fields[..] {
+        let is_any = |field: &str| ["*", "?"].contains(&field);
+        let has_step = day.starts_with('*') || weekday.starts_with('*');
+        if has_step && !is_any(day) && !is_any(weekday) && !weekday.starts_with('+') {
+            weekday.insert(0, '+');
+        }
+    }
+    fields.join(" ")
+}
+
 fn recurrence_of(schedule: &Schedule) -> Option<Recurrence> {
     Recurrence::parse(&schedule.spec.cron, &schedule.spec.timezone).ok().filter(|_| !schedule.is_paused)
 }
@@ -98,6 +113,19 @@ mod tests {
         for nights in [["03-28T01:30", "03-29T01:00", "03-30T00:30"], ["10-24T00:30", "10-25T00:30", "10-26T01:30"]] {
             let [before, change, after] = nights.map(at);
             assert_eq!([before, change].map(|last| nightly.next_after(last)), [Some(change), Some(after)]);
+        }
+    }
+
+    #[test]
+    fn a_stepped_day_and_a_weekday_must_both_hold_in_a_new_schedule() {
+        // 1 January is a Thursday.
+        let next = |cron: &str| Recurrence::parse(cron, "UTC").unwrap().next_after(at("01-01T03:00"));
+        for (cron, first) in [("0 2 */2 * 1", "01-05"), ("0 0 2 2,5,6 * */2", "01-06"), ("0 2 3 * 1", "01-03")] {
+            assert_eq!(next(&normalize_cron(cron)), Some(at(&format!("{first}T02:00"))), "{cron}");
+        }
+        assert_eq!(next("0 2 */2 * 1"), Some(at("01-03T02:00")), "as an earlier release has stored it");
+        for cron in ["@daily", "0 2 * * 1", "0 2 */2 * *", "0 2 */2 * +1"] {
+            assert_eq!(normalize_cron(cron), cron);
         }
     }
 

@@ -7,7 +7,7 @@ use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::Done;
 use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::schedules::{AddSchedule, ScheduleName, check_end, schedule_name, start_of};
-use akrida_cluster::schedules::Recurrence;
+use akrida_cluster::schedules::{Recurrence, normalize_cron};
 use akrida_config::limits::WEB_HOLD;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::schedules::{ScheduleChange, ScheduleSpec};
@@ -36,7 +36,7 @@ pub(super) async fn add(request: HttpRequest, payload: Payload, app: Data<AppSta
     let name: Arc<str> = schedule_name(&name).map_err(Failure::bad_request)?.into();
     let spec = ScheduleSpec {
         scenario: parse_name(&scenario)?,
-        cron: cron.split_whitespace().collect::<Vec<_>>().join(" ").into(),
+        cron: normalize_cron(&cron).into(),
         timezone: timezone.as_deref().unwrap_or("UTC").into(),
         load: Value::from(load).to_string().into(),
         owner: relayed.caller.owner(user.as_deref()),
