@@ -11,11 +11,14 @@ pub const SCENARIO_REUSED_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Depth of nesting of task sets, named sets included.
 pub const TASK_SET_DEPTH_MAX: usize = 32;
 
-/// Regular expressions of one scenario.
+/// Regular expressions of one scenario. A large one counts as several.
 pub const PATTERNS_MAX: usize = 500;
 
-/// Size of one compiled regular expression.
-pub const PATTERN_BYTES_MAX: usize = 1024 * 1024;
+/// Size of a compiled regular expression that counts as one. `\w` takes about 50 KB, for all of Unicode.
+pub const PATTERN_BYTES: usize = 1024 * 1024;
+
+/// How many a regular expression can count as.
+pub const PATTERN_WEIGHTS: [usize; 3] = [1, 4, 16];
 
 pub const JSONPATH_FILTERS_MAX: usize = 8;
 

@@ -10,7 +10,7 @@ use super::cursor::Cursor;
 use super::keys::{BODY_CHECK, CHECK, HEADER_CHECK, JSON_CHECK};
 use crate::check::{Check, Comparison, HeaderExpectation, JsonExpectation, StatusRange};
 use crate::json_query::JsonQuery;
-use crate::limits::{PATTERN_BYTES_MAX, PATTERNS_MAX, REQUEST_TIMEOUT_MAX};
+use crate::limits::{PATTERN_BYTES, PATTERN_WEIGHTS, PATTERNS_MAX, REQUEST_TIMEOUT_MAX};
 use crate::model::ValueTemplate;
 
 const STATUS: &str = "a status such as `404`, a class such as `2xx` or a range such as `200..299`";
@@ -177,38 +177,46 @@ impl<'n> Decoder<'n> {
 
     fn pattern(&mut self, cursor: &Cursor<'n>) -> Option<Regex> {
         let text = self.text(cursor, "a regular expression")?;
-        self.count_pattern(cursor)?;
-        let compiled = regex::RegexBuilder::new(text).size_limit(PATTERN_BYTES_MAX).build();
-        self.compiled_pattern(cursor, text, compiled)
+        self.compile_pattern(cursor, text, |bytes| {
+            regex::RegexBuilder::new(text).size_limit(bytes).dfa_size_limit(2 * bytes).build()
+        })
     }
 
     /// A pattern for bodies, which need not be UTF-8.
     pub(super) fn body_pattern(&mut self, cursor: &Cursor<'n>, text: &str) -> Option<regex::bytes::Regex> {
-        self.count_pattern(cursor)?;
-        let compiled = regex::bytes::RegexBuilder::new(text).size_limit(PATTERN_BYTES_MAX).build();
-        self.compiled_pattern(cursor, text, compiled)
+        self.compile_pattern(cursor, text, |bytes| {
+            regex::bytes::RegexBuilder::new(text).size_limit(bytes).dfa_size_limit(2 * bytes).build()
+        })
     }
 
-    /// Compiled patterns can be large, so there are not many.
-    fn count_pattern(&mut self, cursor: &Cursor<'n>) -> Option<()> {
-        self.patterns += 1;
-        if self.patterns <= PATTERNS_MAX {
-            return Some(());
-        }
-        self.problem(cursor, format!("the scenario has more than {PATTERNS_MAX} regular expressions"));
-        None
-    }
-
-    fn compiled_pattern<R>(&mut self, cursor: &Cursor<'n>, text: &str, compiled: Result<R, regex::Error>) -> Option<R> {
-        match compiled {
-            Ok(pattern) => Some(pattern),
-            Err(error) => {
-                let full = error.to_string();
-                let reason = full.lines().last().unwrap_or(&full).trim_start_matches("error: ");
-                self.problem(cursor, format!("invalid regular expression {:?}: {reason}", shown(text)));
-                None
+    /// Compiled patterns can be large, so a scenario has a budget for all of them. `build` takes a limit in bytes.
+    fn compile_pattern<R>(
+        &mut self,
+        cursor: &Cursor<'n>,
+        text: &str,
+        build: impl Fn(usize) -> Result<R, regex::Error>,
+    ) -> Option<R> {
+        let earlier = self.patterns;
+        let mut reason = "it is too large; a class such as [0-9A-Za-z_] is much smaller than \\w".to_owned();
+        for weight in PATTERN_WEIGHTS {
+            self.patterns = earlier + weight;
+            if self.patterns > PATTERNS_MAX {
+                let large = "one with many `\\w` counts as several";
+                self.problem(cursor, format!("the scenario has more than {PATTERNS_MAX} regular expressions; {large}"));
+                return None;
+            }
+            match build(weight * PATTERN_BYTES) {
+                Ok(pattern) => return Some(pattern),
+                Err(regex::Error::CompiledTooBig(_)) => {}
+                Err(error) => {
+                    let full = error.to_string();
+                    full.lines().last().unwrap_or(&full).trim_start_matches("error: ").clone_into(&mut reason);
+                    break;
+                }
             }
         }
+        self.problem(cursor, format!("invalid regular expression {:?}: {reason}", shown(text)));
+        None
     }
 }
 
