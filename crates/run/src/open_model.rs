@@ -1,11 +1,14 @@
 //! `--arrival-rate`: the open model for a scenario of any kind.
 
+use std::collections::BTreeSet;
+
 use akrida_api::RunParams;
 use akrida_kind::Features;
 use akrida_model::limits::{ARRIVAL_RATE_MAX_PER_S, USERS_MAX};
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
+use akrida_scenario::data::{Feeder, Per};
 use akrida_scenario::limits::ARRIVAL_USERS_MAX_DEFAULT;
-use akrida_scenario::model::{Load, LoadModel, Scenario};
+use akrida_scenario::model::{Load, LoadModel, Scenario, UserClass};
 use anyhow::{Context, bail, ensure};
 
 /// A rate that a run can have; `None` for any other.
@@ -38,6 +41,26 @@ pub(crate) fn load(own: &Load, params: &RunParams) -> anyhow::Result<Load> {
     let length_us = own.length().map(|length| length.as_micros() as u64);
     let plan = ArrivalPlan::new(vec![RateStage { from: rate, to: rate, length_us }], distribution, users_max, late);
     Ok(Load { model: LoadModel::Arrivals(plan.context("the load is too long")?), search: None, ..own.clone() })
+}
+
+/// An open model starts no more users than it needs, so most rows of a feeder for each user may stay unused.
+pub(crate) fn warn_of_feeders(scenario: &Scenario, params: &RunParams) -> Vec<String> {
+    let is_open = |class: &&UserClass| match &class.load {
+        Some(own) => matches!(own.model, LoadModel::Arrivals(_)),
+        None => params.arrival_rate_per_s.is_some() || matches!(scenario.load.model, LoadModel::Arrivals(_)),
+    };
+    let used = BTreeSet::from_iter(scenario.classes.iter().filter(is_open).flat_map(|class| &class.feeders));
+    let per_user =
+        used.into_iter().map(|at| &scenario.feeders[*at]).filter(|one| one.per == Per::User && one.table.rows() > 1);
+    let warn = |feeder: &Feeder| {
+        format!(
+            "data {}: arrivals reuse idle users, so `per: user` may use only a few of its {} rows; \
+             `per: iteration` draws one for each arrival",
+            feeder.name,
+            feeder.table.rows()
+        )
+    };
+    per_user.map(warn).collect()
 }
 
 /// Rejects an arrival rate for a test that decides by itself when tasks run.

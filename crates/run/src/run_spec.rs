@@ -186,6 +186,7 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, features: &Features) 
         warnings.push(format!("{flags} ignored: the scenario defines its own load"));
     }
     warnings.extend(create(scenario, features, params).iter().flat_map(|spec| Prediction::new(spec).to_warnings()));
+    warnings.extend(open_model::warn_of_feeders(scenario, params));
     if let Some(runtime) = params.seed.and(features.runtime) {
         warnings.push(format!("--seed does not seed {runtime}'s random numbers"));
     }
