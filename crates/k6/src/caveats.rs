@@ -24,6 +24,10 @@ pub(crate) fn find_of_segments(sources: &[&str], options: &Value) -> Vec<String>
             uses("iterationInTest") && (runs_for_a_time || scenarios.iter().any(is_paced_by_workers)),
             "on several workers, exec.scenario.iterationInTest is unique but can have gaps; shared-iterations has none",
         ),
+        (
+            uses("k6/execution") && ["vusActive", "vusInitialized", "iterationsCompleted"].into_iter().any(uses),
+            "exec.instance counts the VUs and iterations of one worker, not those of the run",
+        ),
         (options["rps"].as_u64() > Some(0), "the option rps limits each worker, not the run"),
     ];
     caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned()).collect()

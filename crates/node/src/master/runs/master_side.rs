@@ -86,8 +86,13 @@ async fn host_run(
 /// Fires `quitting` as the master exits, and returns the exit code that the file chooses. In mid-run the process is just
 /// killed: the run goes on, and its end is for the next host.
 pub(crate) async fn quit(host: Option<&dyn Host>, control: &Control) -> Option<u8> {
-    let is_idle = control.views().borrow().as_ref().is_none_or(|view| view.status == Status::Stopped);
-    hosting::unless_interrupted(host.filter(|_| is_idle)?.quit()).await
+    let active =
+        control.views().borrow().as_ref().filter(|view| view.status != Status::Stopped).map(|view| view.run.id);
+    if let Some(run) = active {
+        tracing::warn!("this master exits, but the workers continue run {run}; 'akrida runs stop {run}' stops it");
+        return None;
+    }
+    hosting::unless_interrupted(host?.quit()).await
 }
 
 /// Fires `init` if this master leads before any run has had a host, so that the file's routes are there.
