@@ -16,7 +16,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import NamedTuple
 
-from measure import generators, script, setup
+from measure import generators, script, setup, usages
 from measure.comparison import Cell, Comparison, against_first_table, cell_table, ratio_table
 from measure.generators import AKRIDA, AKRIDA_ALT, PEERS, REALISTIC, WRK, Invocation, Load
 from measure.nginx import Nginx
@@ -31,7 +31,15 @@ CELLS = {
         Cell("13b-1000", "13 B, 1000 connections", "small", 1000),
         Cell("10kb-64", "10 KB, 64 connections", "big", 64),
         Cell("10kb-1000", "10 KB, 1000 connections", "big", 1000),
-        Cell("https-64", "HTTPS, 13 B, 64 connections", "tls", 64))}
+        Cell("https-64", "HTTPS, 13 B, 64 connections", "tls", 64),
+        Cell("h2-13b", "HTTP/2, 13 B, 64 connections", "h2", 64, usages.HTTP2),
+        Cell("h2-streams", "HTTP/2, 13 B, 100 streams on each of 4 connections", "h2", 4, usages.STREAMS),
+        Cell("h2-1mb", "HTTP/2, 1 MB, 64 connections", "huge_h2", 64, usages.HTTP2),
+        Cell("1mb", "1 MB, 64 connections", "huge", 64),
+        Cell("https-1mb", "HTTPS, 1 MB, 64 connections", "huge_tls", 64),
+        Cell("new-tcp", "13 B, a new connection for each request", "small", 64, usages.NEW_CONNECTIONS),
+        Cell("new-tls", "HTTPS, 13 B, a new connection for each request", "tls", 64, usages.NEW_CONNECTIONS),
+        Cell("upload", "An upload of 100 KB, 64 connections", "small", 64, usages.UPLOAD))}
 # The JSON of benches/realistic.json, so its figures are those of a page of its own.
 REALISTIC_CELL = Cell("realistic-64", "Realistic scenario, 1 KB JSON, 64 connections", "json", 64)
 
@@ -47,7 +55,10 @@ class Minimum(NamedTuple):
 
 
 MINIMUMS = (
-    *(Minimum((cell, AKRIDA), (cell, WRK), 1.1) for cell in CELLS.values()),
+    *(Minimum((cell, AKRIDA), (cell, WRK), 1.1) for cell in CELLS.values() if cell.usage is None),
+    *(Minimum((CELLS[name], AKRIDA), (CELLS[name], peer), least) for name, peer, least in (
+        ("h2-13b", "h2load", 1.2), ("h2-streams", "h2load", 1.2), ("h2-1mb", "h2load", 1.1), ("new-tcp", WRK, 1.0),
+        ("new-tls", WRK, 1.1), ("upload", WRK, 1.1))),
     Minimum(ONE_GET, (CELLS["13b-64"], "oha"), 1.15),
     Minimum(ONE_GET, (CELLS["13b-64"], "goose"), 3.5),
     Minimum(ONE_GET, (CELLS["13b-64"], "k6"), 9),
@@ -131,7 +142,8 @@ def one_round(options: argparse.Namespace, builds: dict[str, Path], number: int,
     """Measures every generator in every cell once."""
     window = Window(options.warm_up, options.seconds)
     for cell in options.cells + ([REALISTIC_CELL] if options.realistic else []):
-        names = [REALISTIC] if cell is REALISTIC_CELL else [*builds, *options.only]
+        peers = [name for name in options.only if cell.usage is None or name in cell.usage.peers]
+        names = [REALISTIC] if cell is REALISTIC_CELL else [*builds, *peers]
         # Another one begins in each round, so that none always follows the same.
         first = number % len(names)
         for name in names[first:] + names[:first]:
@@ -139,7 +151,8 @@ def one_round(options: argparse.Namespace, builds: dict[str, Path], number: int,
             load = Load(nginx.url(cell.page), cell.connections, window.run_s)
             place = Place(setup.GENERATOR_CPU, options.nice, nginx.folder / f"{name}.log")
             try:
-                cost = measure(invocation(name, builds, load), cell.connections, nginx, window, place)
+                started = invocation(name, builds, load, cell.usage, nginx.folder)
+                cost = measure(started, max(cell.kept_connections, 1), nginx, window, place)
             except BenchError as problem:
                 print(f"  {problem}", file=sys.stderr)
                 outcome.failures.append(f"{name}, {cell.title}, round {number + 1}")
@@ -147,8 +160,10 @@ def one_round(options: argparse.Namespace, builds: dict[str, Path], number: int,
             outcome.comparison.add(cell, name, number, cost)
 
 
-def invocation(name: str, builds: dict[str, Path], load: Load) -> Invocation:
+def invocation(name: str, builds: dict[str, Path], load: Load, usage: usages.Usage | None, folder: Path) -> Invocation:
     """How a generator is started."""
+    if usage:
+        return usage.invoke_akrida(builds[name], load, folder) if name in builds else usage.invoke_peer(name, load, folder)
     if name == REALISTIC:
         return generators.akrida(builds[AKRIDA], generators.BENCHES / "realistic.yml", load)
     if name in builds:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from measure.figures import Spread, markdown_table
 from measure.generators import WRK
 from measure.steady import Cost
+from measure.usages import Usage
 
 
 @dataclass(frozen=True)
@@ -18,6 +19,12 @@ class Cell:
     title: str
     page: str
     connections: int
+    usage: Usage | None = None
+
+    @property
+    def kept_connections(self) -> int:
+        """How many nginx has open while a generator runs."""
+        return self.connections if self.usage is None or self.usage.keeps_connections else 0
 
 
 @dataclass
@@ -80,7 +87,7 @@ def cell_table(comparison: Comparison, cell: Cell) -> str:
     for name in comparison.generators(cell):
         fewest = min(cost.connections for cost in comparison.of(cell, name).values())
         rows.append([
-            name if fewest >= cell.connections else f"{name} (only {fewest} connections)",
+            name if fewest >= cell.kept_connections else f"{name} (only {fewest} connections)",
             text(comparison.spread(cell, name, lambda cost: cost.per_cpu_s), 0),
             text(comparison.ratio((cell, name), (cell, WRK)), 2),
             text(comparison.spread(cell, name, lambda cost: cost.requests / cost.wall_s), 0),
@@ -96,7 +103,7 @@ def share(spread: Spread | None) -> str:
 
 def ratio_table(comparison: Comparison, cells: list[Cell], subject: str) -> str:
     """What the subject achieves for each other generator, by cell."""
-    others = [name for name in comparison.generators(cells[0]) if name != subject]
+    others = [*dict.fromkeys(name for cell in cells for name in comparison.generators(cell) if name != subject)]
     rows = [
         [cell.title, *(text(comparison.ratio((cell, subject), (cell, other)), 2) for other in others)]
         for cell in cells]

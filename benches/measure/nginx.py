@@ -19,10 +19,11 @@ from measure.process import BenchError, Process
 
 BIG_BYTES = 10_240
 LARGE_BYTES = 100_000
+HUGE_BYTES = 1_000_000
 JSON_FILE = BENCHES / "realistic.json"
 # nginx reserves memory for each connection that it may have, and some systems allow a thousand million files.
 FILES_MAX = 65_536
-PORTS = ("small", "big", "json", "tls", "grpc", "status")
+PORTS = ("small", "big", "json", "tls", "grpc", "status", "h2", "huge", "huge_tls", "huge_h2")
 
 CONFIGURATION = """\
 {user}
@@ -43,12 +44,13 @@ http {{
     tcp_nopush on;
     keepalive_requests 1000000000;
     keepalive_timeout 1h;
+    ssl_protocols TLSv1.3;
+    ssl_certificate {root}/server.pem;
+    ssl_certificate_key {root}/server.key;
     server {{
         listen 127.0.0.1:{small} backlog=16384;
         listen 127.0.0.1:{tls} ssl backlog=16384;
-        ssl_protocols TLSv1.3;
-        ssl_certificate {root}/server.pem;
-        ssl_certificate_key {root}/server.key;
+        listen 127.0.0.1:{h2} http2 backlog=16384;
         location = / {{ return 200 "Hello, World!"; }}
         location = /cookie {{ add_header Set-Cookie "session=$request_id; Path=/; HttpOnly"; return 200 "Hello"; }}
         location = /large {{ root {root}; }}
@@ -61,6 +63,13 @@ http {{
         listen 127.0.0.1:{big} backlog=16384;
         root {root};
         location / {{ try_files /big =404; }}
+    }}
+    server {{
+        listen 127.0.0.1:{huge} backlog=16384;
+        listen 127.0.0.1:{huge_tls} ssl backlog=16384;
+        listen 127.0.0.1:{huge_h2} http2 backlog=16384;
+        root {root};
+        location / {{ try_files /huge =404; }}
     }}
     server {{
         listen 127.0.0.1:{json} backlog=16384;
@@ -94,7 +103,8 @@ class Nginx:
     """A running nginx. Each of its pages is `/` of a port of its own, so that no generator needs a path.
 
     `small` answers 13 bytes, `big` a file of 10 240 bytes, `json` benches/realistic.json, `tls` the 13 bytes over TLS
-    1.3 with an ECDSA P-256 key. `grpc` answers the method shop.Cart/Add over h2c.
+    1.3 with an ECDSA P-256 key. `grpc` answers the method shop.Cart/Add over h2c. `h2` is `small` over h2c.
+    `huge`, `huge_tls` and `huge_h2` answer a file of 1 MB.
     """
 
     def __init__(self, folder: Path, cpu: int | None, nice: int = 0) -> None:
@@ -104,6 +114,7 @@ class Nginx:
         self._ports = dict(zip(PORTS, free_ports(len(PORTS)), strict=True))
         (folder / "big").write_bytes(b"x" * BIG_BYTES)
         (folder / "large").write_bytes(b"x" * LARGE_BYTES)
+        (folder / "huge").write_bytes(b"x" * HUGE_BYTES)
         make_certificate(folder)
         (folder / "nginx.conf").write_text(self._configuration())
         command = ["nginx", "-p", str(folder), "-c", str(folder / "nginx.conf"), "-e", str(self._error_log)]
@@ -125,7 +136,7 @@ class Nginx:
 
     def url(self, page: str) -> str:
         """The base address of a page, without a slash at the end."""
-        return f"{'https' if page == 'tls' else 'http'}://127.0.0.1:{self._ports[page]}"
+        return f"{'https' if page.endswith('tls') else 'http'}://127.0.0.1:{self._ports[page]}"
 
     def status(self) -> Status:
         """Its counts, without the request and the connection that this question takes."""
@@ -148,7 +159,7 @@ class Nginx:
 
     def _check_pages(self) -> None:
         """Raises BenchError unless each page is what it should be: an error page is fast to serve, too."""
-        sizes = {"small": 13, "big": BIG_BYTES, "json": JSON_FILE.stat().st_size}
+        sizes = {"small": 13, "big": BIG_BYTES, "huge": HUGE_BYTES, "json": JSON_FILE.stat().st_size}
         for page, size in sizes.items():
             with closing(http.client.HTTPConnection("127.0.0.1", self._ports[page], timeout=10)) as client:
                 client.request("GET", "/")
