@@ -171,6 +171,7 @@ full_steps() {
   check api bash scripts/check-api.sh target/ci/akrida 3
   tests kubernetes env AKRIDA=target/ci/akrida target/tools/kubernetes-tests/bin/pytest tests/kubernetes --quiet
   tests credentials env AKRIDA=target/ci/akrida target/tools/credentials/bin/pytest tests/credentials --quiet
+  tests networks env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/networks --quiet
   tests k6 env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/k6 --quiet
   tests manual env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/manual --quiet
   check fuzz-targets cargo build --locked --manifest-path fuzz/Cargo.toml --all-features --profile ci --target-dir target/fuzz
@@ -201,7 +202,9 @@ complete_selection() {
       exit 2
     fi
     case "$name" in
-      tests | differential | verdicts | unattended | comparisons | api | kubernetes | credentials | k6 | manual) needed+=(build) ;;
+      tests | differential | verdicts | unattended | comparisons | api | kubernetes | credentials | networks | k6 | manual)
+        needed+=(build)
+        ;;
       instructions) needed+=(release-build) ;;
     esac
   done

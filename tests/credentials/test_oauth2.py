@@ -3,9 +3,12 @@
 import base64
 import time
 from types import SimpleNamespace
-from urllib.parse import unquote
+from urllib.parse import parse_qs, unquote
 
+import jwt
 import pytest
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from oauthlib.oauth2 import RequestValidator, Server
 
 SECRET = "s3 cr+t/:%value"
@@ -110,12 +113,13 @@ def test_a_broken_endpoint_fails_the_run_and_nothing_is_sent(run, serve, reply, 
     assert f"OAuth 2 token request: {reason}" in done.stdout and SECRET not in done.stdout + str(done.summary)
 
 
-def test_the_wait_for_a_token_is_in_the_latency_of_an_arrival(serve, run):
+def test_the_wait_for_a_token_is_shown_apart_from_the_latency_of_an_arrival(serve, run):
     def answer(request):
         time.sleep(1 if request.path == "/token" else 0)
         return 200, {"access_token": "a-slow-token", "token_type": "Bearer", "expires_in": 600}
 
-    arguments = ["--arrival-rate", "5", "-t", "2s", "--stop-timeout", "60", "--threshold", "max(/page) >= 1s"]
+    arguments = ["--arrival-rate", "5", "-t", "2s", "--stop-timeout", "60", "--threshold", "max(/page) < 1s"]
+    arguments += ["--threshold", "max(akrida.token_wait) >= 1s"]
     assert (
         run(serve(answer), {"get": "/page", "auth": {"oauth2": CLIENT}}, load={}, arguments=arguments).returncode == 0
     )
@@ -126,4 +130,40 @@ def test_a_request_that_is_not_sent_has_no_latency(serve, run):
     done = run(
         serve(lambda _: (200, "")), *steps, arguments=["--threshold", "min > 0ms", "--threshold", "failures == 2"]
     )
-    assert (done.returncode, done.counts) == (0, (4, 2))
+    assert (done.returncode, done.counts) == (0, (2, 0))
+
+
+@pytest.mark.parametrize(("subject", "tokens"), [("'shop'", 1), ("'user-' ~ user.index", 3)])
+def test_a_signed_assertion_is_new_for_each_token_request_and_users_still_share_tokens(run, serve, subject, tokens):
+    key, claims, forms = ec.generate_private_key(ec.SECP256R1()), [], []
+
+    def answer(request):
+        if request.path != "/token":
+            return 200, ""
+        forms.append(parse_qs(request.body.decode()))
+        claims.append(jwt.decode(forms[-1]["assertion"][0], key.public_key(), ["ES256"]))
+        return (503, "") if len(claims) == 1 else (200, {"access_token": "valid", "expires_in": 600})
+
+    grant = "urn:ietf:params:oauth:grant-type:jwt-bearer"
+    assertion = f"{{{{ {{'sub': {subject}, 'jti': uuid(), 'exp': now() // 1000 + 60}} | jwt(key, 'ES256') }}}}"
+    oauth2 = {"token_url": "/token", "client_id": "shop", "params": {"grant_type": grant, "assertion": assertion}}
+    pem = key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
+    run(serve(answer), "/a", users=3, iterations=5, auth={"oauth2": oauth2}, variables={"key": pem})
+    assert (
+        [len({one[name] for one in claims}) for name in ("sub", "jti")] == [tokens, tokens + 1] == [tokens, len(claims)]
+    )
+    assert all(form["grant_type"] == [grant] for form in forms)
+
+
+def test_no_token_is_requested_while_retry_after_lasts(run, serve):
+    times = []
+
+    def answer(request):
+        if request.path != "/token":
+            return 200, ""
+        times.append(time.monotonic())
+        return (429, "", ("Retry-After", "3")) if len(times) == 1 else (200, {"access_token": "a", "expires_in": 600})
+
+    run(serve(answer), "/a", users=4, iterations=3, auth={"oauth2": CLIENT})
+    first, second = times
+    assert second - first >= 3

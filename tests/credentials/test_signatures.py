@@ -35,7 +35,8 @@ def test_aws_signatures_equal_those_of_botocore(run, serve, service, signer):
         expected = oracle.signature(oracle.string_to_sign(same, oracle.canonical_request(same)), same)
         has_hash = service != "s3" or headers["x-amz-content-sha256"] == hashlib.sha256(request.body).hexdigest()
         results.append(signature == expected and has_hash and headers["x-amz-security-token"] == "session")
-        return 200, ""
+        moves = {"/see-other": 303, "/temporary": 307}
+        return (moves[path], "", ("Location", "/moved?a=1")) if path in moves else (200, "")
 
     steps = [
         "/",
@@ -43,11 +44,29 @@ def test_aws_signatures_equal_those_of_botocore(run, serve, service, signer):
         {"get": "/q", "query": {"b": ["2", "1"], "a-b": "x y+~*", "a": "ä/="}},
         {"put": "/j", "json": {"a": 1}, "headers": {"X-Amz-Meta-A": ["b   c", "a"], "Host": "bucket.test"}},
         {"parallel": ["/p", "/q"]},
+        {"post": "/see-other", "json": {"a": 1}},
+        {"post": "/temporary", "json": {"a": 1}},
         {"websocket": "/ws", "steps": [{"send": "a"}]},
     ]
     keys = {"access_key": "AKID", "secret_key": "se/cr+et", "session_token": "session", "region": "eu-west-1"}
     run(serve(verify), *steps, auth={"aws": keys | {"service": service}})
-    assert results == [True] * 14
+    assert results == [True] * 22
+
+
+@pytest.mark.parametrize("is_same_origin", [False, True])
+def test_no_part_of_an_aws_signature_goes_to_a_presigned_url_or_another_origin(run, serve, is_same_origin):
+    seen = []
+
+    def answer(request):
+        if request.path == "/export":
+            return 302, "", ("Location", "/file?X-Amz-Signature=0a" if is_same_origin else f"{other}/file")
+        seen.extend(name.lower() for name in request.headers)
+        return 200, ""
+
+    other, keys = serve(answer), {"access_key": "A", "secret_key": "s", "session_token": "t", "region": "r"}
+    step = {"get": "/export", "headers": {"X-Amz-Meta-A": "a", "X-Own": "b"}}
+    assert run(serve(answer), step, auth={"aws": keys | {"service": "s3"}}).counts == (2, 0)
+    assert {name for name in seen if name.startswith(("x-", "auth"))} == {"x-own"}
 
 
 @pytest.fixture
@@ -75,6 +94,7 @@ def apache():
             "AuthName 'a, shop'",
         ]
         lines += ["AuthUserFile users", "AuthDigestNonceLifetime 2", "Require valid-user", "</Location>"]
+        lines += ["LoadModule alias_module /usr/lib/apache2/modules/mod_alias.so", "Redirect 303 /order /page"]
         (root / "conf").write_text("\n".join(lines))
         (root / "users").write_text(f"ann:a, shop:{hashlib.md5(b'ann:a, shop:right').hexdigest()}\n")
         (root / "page").write_text("{}\n")
@@ -92,6 +112,25 @@ def apache():
 def test_apache_accepts_digests_also_after_a_stale_nonce(run, apache, step):
     assert run(apache, step, step, {"wait": 2.1}, step, iterations=1, auth={"digest": "ann:right"}).counts == (3, 0)
     assert run(apache, step, auth={"digest": "ann:wrong"}).counts == (2, 2)
+
+
+@pytest.mark.parametrize(("password", "failures"), [("right", 0), ("wrong", 3)])
+def test_a_challenge_after_a_redirect_repeats_only_its_hop(run, apache, password, failures):
+    done = run(apache, {"post": "/order", "body": "a"}, iterations=3, auth={"digest": f"ann:{password}"})
+    # Each order has its POST and a GET. Only a GET that is challenged is sent again.
+    assert (done.counts, done.summary["totals"]["http_exchanges"]) == ((3, failures), 6 + (failures or 1))
+
+
+def test_a_digest_challenge_of_another_origin_is_not_answered(run, serve):
+    seen = []
+
+    def challenge(request):
+        seen.append(request.headers["Authorization"])
+        return 401, "", ("WWW-Authenticate", 'Digest realm="a", nonce="b"')
+
+    other = serve(challenge)
+    done = run(serve(lambda _: (303, "", ("Location", other))), {"post": "/"}, auth={"digest": "ann:right"})
+    assert (done.counts, seen) == ((2, 2), [None, None])
 
 
 def test_a_websocket_handshake_gets_past_the_digest(run, apache):

@@ -1006,6 +1006,13 @@ export type RunSummary = {
       "requests": number;
     }>;
   };
+  "servers"?: Array<{
+    "address": string;
+    "requests": number;
+    "failures": number;
+    "failed_connects": number;
+    "connect_error": string | null;
+  }>;
   "search"?: {
     "outcome": "running" | "found" | "above_range" | "below_range" | "generator_limited" | "not_recovered" | "disturbed" | "stopped";
     "conclusion": string;

@@ -104,6 +104,18 @@ impl Signer {
     }
 }
 
+/// Whether a header is one of those of AWS, all of which a signature covers.
+#[must_use]
+pub fn is_own_header(name: &str) -> bool {
+    name.get(..5).is_some_and(|start| start.eq_ignore_ascii_case("x-amz"))
+}
+
+/// Whether a query holds a signature.
+#[must_use]
+pub fn is_presigned(query: &str) -> bool {
+    query.split('&').any(|pair| pair.starts_with("X-Amz-Signature="))
+}
+
 /// S3 encodes a path once. Other services drop empty segments, and encode it again.
 fn push_path(text: &mut String, path: &str, is_s3: bool) {
     for segment in path.split('/').skip(1).filter(|segment| is_s3 || !segment.is_empty()) {
@@ -137,7 +149,7 @@ fn reencode(text: &str) -> String {
 fn push_headers(text: &mut String, given: &[(&str, &str)], added: &[(&str, String)]) -> String {
     let is_required = |name: &str| {
         ["host", "content-type", "content-md5"].iter().any(|known| name.eq_ignore_ascii_case(known))
-            || name.get(..5).is_some_and(|start| start.eq_ignore_ascii_case("x-amz"))
+            || is_own_header(name)
     };
     let given = given
         .iter()

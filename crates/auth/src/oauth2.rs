@@ -1,15 +1,21 @@
 //! OAuth 2 by RFC 6749: token requests, their responses, and when a token is renewed.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use serde_json::Value;
 use url::form_urlencoded;
 
 /// How long after a failed token request no other is sent.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// The longest wait that a provider can ask for.
+const RETRY_DELAY_MAX: Duration = Duration::from_mins(10);
+
+/// Tokens of these types need a proof of possession. Providers have many other names for a bearer token.
+const BOUND_TYPES: [&str; 3] = ["dpop", "mac", "pop"];
 
 /// A token is renewed when a fifth of its lifetime is left, or this.
 const RENEWAL_MARGIN_MAX: Duration = Duration::from_secs(60);
@@ -63,7 +69,12 @@ impl Token {
     ///
     /// # Errors
     /// Why it has no usable token. That quotes the server's description, and must be masked.
-    pub fn parse(status: u16, body: &[u8], default_lifetime: Option<Duration>) -> Result<Self, String> {
+    pub fn parse(
+        status: u16,
+        body: &[u8],
+        default_lifetime: Option<Duration>,
+        now: SystemTime,
+    ) -> Result<Self, String> {
         let json: Value =
             serde_json::from_slice(body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body)).unwrap_or_default();
         if !(200..300).contains(&status) || json["error"].is_string() {
@@ -81,26 +92,50 @@ impl Token {
         if !token.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
             return Err("the `access_token` has characters that cannot be sent".to_owned());
         }
-        if json["token_type"].as_str().is_some_and(|kind| !kind.to_ascii_lowercase().starts_with("bearer")) {
-            return Err("the `token_type` is not Bearer".to_owned());
+        let kind = json["token_type"].as_str().unwrap_or_default();
+        if BOUND_TYPES.iter().any(|bound| kind.eq_ignore_ascii_case(bound)) {
+            return Err(format!("the `token_type` is {kind}, which is not Bearer"));
         }
-        let lifetime = match &json["expires_in"] {
-            Value::Null => {
-                default_lifetime.ok_or("the response has no `expires_in`; set `expires_in` under `oauth2`")?
-            }
-            given => {
-                let seconds = given.as_f64().or_else(|| given.as_str()?.parse().ok()).filter(|seconds| *seconds >= 1.0);
-                Duration::from_secs_f64(
-                    seconds.ok_or("`expires_in` is not a number of seconds, at least 1")?.min(LIFETIME_MAX_S),
-                )
-            }
-        };
+        let lifetime = find_lifetime(&json, token, default_lifetime, now)?;
         Ok(Self {
             header: format!("Bearer {token}").into(),
             lifetime,
             refresh_token: json["refresh_token"].as_str().map(str::to_owned),
         })
     }
+}
+
+fn find_lifetime(
+    json: &Value,
+    token: &str,
+    default: Option<Duration>,
+    now: SystemTime,
+) -> Result<Duration, &'static str> {
+    let read = |value: &Value| value.as_f64().or_else(|| value.as_str()?.trim().parse().ok()).filter(|s| s.is_finite());
+    let to_duration = |seconds: f64| Duration::from_secs_f64(seconds.clamp(1.0, LIFETIME_MAX_S));
+    let given = match &json["expires_in"] {
+        Value::Null => None,
+        given => Some(read(given).ok_or("`expires_in` is not a number of seconds")?),
+    };
+    let by_expiry = || {
+        let claims = token.split('.').nth(1).and_then(|part| URL_SAFE_NO_PAD.decode(part).ok());
+        let claims: Value = claims.and_then(|claims| serde_json::from_slice(&claims).ok()).unwrap_or_default();
+        let expiry_s = [&json["expires_at"], &json["expires_on"], &claims["exp"]].into_iter().find_map(read)?;
+        let left_s = expiry_s - now.duration_since(UNIX_EPOCH).ok()?.as_secs_f64();
+        // Otherwise it is in another unit, or a clock is wrong.
+        (1.0..LIFETIME_MAX_S).contains(&left_s).then(|| to_duration(left_s))
+    };
+    let stated = given.filter(|seconds| *seconds > 0.0).map(to_duration).or(default).or_else(by_expiry);
+    // Providers send 0 or -1 for a token that does not expire.
+    let endless = given.map(|_| to_duration(LIFETIME_MAX_S));
+    stated.or(endless).ok_or("the response has no `expires_in`; set `expires_in` under `oauth2`")
+}
+
+/// Why a token request has failed.
+pub struct Refusal {
+    pub reason: Arc<str>,
+    /// How long the provider asks to be left alone.
+    pub retry_after: Option<Duration>,
 }
 
 /// What a user does before a request.
@@ -141,14 +176,17 @@ impl TokenState {
     }
 
     /// Takes the result of a token request that has just ended.
-    pub fn settle(&mut self, result: Result<Token, Arc<str>>, now: Instant) {
+    pub fn settle(&mut self, result: Result<Token, Refusal>, now: Instant) {
         match result {
             Ok(mut token) => {
                 let expiry = now + token.lifetime;
                 self.refresh_token = token.refresh_token.take().or(self.refresh_token.take());
                 (self.current, self.failure) = (Some((token, expiry)), None);
             }
-            Err(reason) => self.failure = Some((reason, now + RETRY_DELAY)),
+            Err(Refusal { reason, retry_after }) => {
+                self.failure =
+                    Some((reason, now + retry_after.unwrap_or_default().clamp(RETRY_DELAY, RETRY_DELAY_MAX)));
+            }
         }
     }
 }
@@ -157,19 +195,55 @@ impl TokenState {
 mod tests {
     use super::*;
 
+    fn parse(body: &str) -> Result<Token, String> {
+        Token::parse(200, body.as_bytes(), None, UNIX_EPOCH + Duration::from_secs(1_000))
+    }
+
+    fn refusal(retry_after_s: Option<u64>) -> Refusal {
+        Refusal { reason: "down".into(), retry_after: retry_after_s.map(Duration::from_secs) }
+    }
+
+    #[test]
+    fn the_provider_is_left_alone_for_as_long_as_it_asks_within_limits() {
+        let (mut state, now) = (TokenState::default(), Instant::now());
+        for (asked_s, wait_s) in [(0, 1), (30, 30), (86_400, 600)] {
+            state.settle(Err(refusal(Some(asked_s))), now);
+            assert_eq!(state.decide(now), Decision::Fail("down".into(), Duration::from_secs(wait_s)));
+        }
+    }
+
+    #[test]
+    fn types_and_lifetimes_are_read_as_providers_send_them() {
+        let jwt = format!(r#""access_token":"e30.{}.c2ln""#, URL_SAFE_NO_PAD.encode(r#"{"exp":1300}"#));
+        let endless = LIFETIME_MAX_S as u64;
+        for (members, lifetime_s) in [
+            (r#""access_token":"t","token_type":"Application Access Token","expires_in":7200"#, 7_200),
+            (r#""access_token":"t","token_type":"N_A","expires_in":" 60 ""#, 60),
+            (r#""access_token":"t","expires_in":0.5"#, 1),
+            (r#""access_token":"t","expires_in":0"#, endless),
+            (r#""access_token":"t","expires_in":-1"#, endless),
+            (r#""access_token":"t","expires_on":"1600""#, 600),
+            (&jwt, 300),
+            (&format!(r#"{jwt},"expires_in":0"#), 300),
+        ] {
+            let token = parse(&format!("{{{members}}}")).unwrap();
+            assert_eq!(token.lifetime.as_secs(), lifetime_s, "{members}");
+        }
+    }
+
     #[test]
     fn a_token_is_renewed_early_and_outlasts_a_failed_renewal() {
         let (mut state, start) = (TokenState::default(), Instant::now());
         let (at, header) = (|seconds| start + Duration::from_secs(seconds), || Arc::from("Bearer t"));
         assert_eq!(state.decide(start), Decision::Request);
-        state.settle(Token::parse(200, br#"{"access_token":"t","expires_in":"100"}"#, None).map_err(Arc::from), start);
+        state.settle(Ok(parse(r#"{"access_token":"t","expires_in":"100"}"#).unwrap()), start);
         assert_eq!(
             [79, 80, 100].map(|s| state.decide(at(s))),
             [Decision::Use(header()), Decision::Renew(header()), Decision::Request]
         );
-        state.settle(Err("down".into()), at(80));
+        state.settle(Err(refusal(None)), at(80));
         assert_eq!([80, 81].map(|s| state.decide(at(s))), [Decision::Use(header()), Decision::Renew(header())]);
-        state.settle(Err("down".into()), at(100));
+        state.settle(Err(refusal(None)), at(100));
         assert_eq!(state.decide(at(100)), Decision::Fail("down".into(), RETRY_DELAY));
     }
 
@@ -184,7 +258,7 @@ mod tests {
             (r#"{"access_token":"hidden\n"}"#, "cannot be sent"),
             (r#"{"access_token":"hidden","token_type":"DPoP"}"#, "not Bearer"),
         ] {
-            let error = Token::parse(200, body.as_bytes(), None).err().unwrap();
+            let error = parse(body).err().unwrap();
             assert!(error.contains(reason) && !error.contains("hidden"), "{error}");
         }
     }

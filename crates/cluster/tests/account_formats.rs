@@ -13,6 +13,7 @@ use akrida_model::stats::load_report::LoadReport;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::observed::Freshness;
 use akrida_model::stats::run::MergedIntervals;
+use akrida_model::stats::servers::{ServerCounts, Servers};
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::earlier_names::{EarlierNames, NameCounts};
@@ -37,6 +38,11 @@ fn measurements() -> Measurements {
         (results.incomplete, results.freshness) = (Some("a store is down".into()), freshness);
     }
     measured
+}
+
+fn servers() -> Measurements {
+    let row = ServerCounts { requests: 4, failures: 3, failed_connects: 2, connect_error: "connection refused".into() };
+    Measurements { servers: Servers([("10.0.0.1:80".into(), row)].into()), ..Measurements::default() }
 }
 
 fn merge(measured: Measurements) -> Command {
@@ -101,6 +107,7 @@ fn they_keep_their_bytes() {
         sample_of("earlier-names", &names),
         sample_of("assignment", &assignment()),
         ("snapshot".to_owned(), state().to_bytes()),
+        sample_of("servers", &merge(servers())),
     ];
     let stored = ClusterState::from_bytes(&compare("accounts", &samples)[4].1).unwrap();
     assert_eq!(stored, state());
@@ -147,6 +154,7 @@ fn what_a_timeout_leaves_keeps_its_bytes() {
 #[test]
 fn the_log_of_version_6_gets_none_of_them() {
     assert_eq!((start().find_unsupported(6), start().find_unsupported(7)), (Some("accept_gaps"), None));
+    assert_eq!(merge(servers()).find_unsupported(6), Some("servers"));
     let mut measured = measurements();
     assert_eq!(merge(measured.clone()).find_unsupported(6), Some("omissions"));
     measured.downgrade(6);

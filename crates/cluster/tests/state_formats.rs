@@ -122,7 +122,7 @@ fn merge_open() -> Command {
         let group = EndpointKey { kind: EndpointKind::Group, ..EndpointKey::request("GROUP", "visit") };
         for (key, failure) in [(EndpointKey::request("GET", "/"), Some("status 500")), (group, None)] {
             let endpoint = recorder.endpoint(&key);
-            let phases = Phases { connect_us: Some(100), tls_us: Some(200), first_byte_us: Some(300) };
+            let phases = Phases { connect_us: Some(100), tls_us: Some(200), first_byte_us: Some(300), server: None };
             let (latency_us, ended_us) = (5_000 + second * 1_000, from_us + 10_000);
             recorder.record(&Sample {
                 endpoint,

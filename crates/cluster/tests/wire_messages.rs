@@ -123,7 +123,7 @@ impl Draw {
                 failure: (latency_us % 3 == 0).then_some("status 500"),
                 class: Default::default(),
                 content_bytes: self.small.into(),
-                phases: Phases { connect_us: Some(*latency_us), tls_us: None, first_byte_us: Some(1) },
+                phases: Phases { connect_us: Some(*latency_us), tls_us: None, first_byte_us: Some(1), server: None },
                 lag_us: self.flag.then_some(latency_us / 2),
                 ended_us: 1,
             });

@@ -289,7 +289,7 @@ impl Call {
             metadata: self.metadata,
             latency: ended - self.began,
             ended,
-            phases: self.client.phases(self.began),
+            phases: self.client.meter().phases(self.began),
             exchanges: meter.exchanges_over(),
             content_bytes: self.content_bytes,
             replies: self.replies,

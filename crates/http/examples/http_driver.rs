@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use akrida_http::client::Client;
-use akrida_http::connect::Network;
+use akrida_http::network::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method, USER_AGENT};
@@ -42,6 +42,7 @@ fn main() {
         timeout: limits::REQUEST_TIMEOUT,
         redirects_max: limits::REDIRECTS_MAX,
         keep_body: false,
+        authenticator: None,
     });
     let (started, cpu) = (Instant::now(), cpu_ticks());
     let (sent, failed) = actix_rt::System::new().block_on(run(options, rules, request, users, requests, pause));

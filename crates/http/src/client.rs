@@ -10,12 +10,13 @@ use akrida_model::http::connection::ConnectionRules;
 use akrida_model::ids::UserIndex;
 use akrida_model::stats::recorder::Phases;
 
-use crate::connect::{Network, UserConnector};
+use crate::connect::{User, UserConnector};
 use crate::cookies::{Cookies, set_by_redirect};
 use crate::error::HttpError;
 use crate::http2::duplex::DuplexClient;
 use crate::last_hop::LastHop;
 use crate::meter::Meter;
+use crate::network::Network;
 use crate::observe::Watch;
 use crate::redirect::{Hop, next_hop};
 use crate::request::Outgoing;
@@ -62,10 +63,15 @@ impl Client {
     #[must_use]
     pub fn with_rules(network: Rc<Network>, user: UserIndex, rules: Rc<ConnectionRules>) -> Self {
         let meter = Rc::new(Meter::default());
-        let connector = UserConnector { network, meter, user, rules };
+        let connector = UserConnector { network, meter, user: Rc::new(User::new(user)), rules };
         let transport = AnyTransport::new(connector.clone());
         let session = Session { transport, connector, cookies: Cookies::default() };
         Self { session, watchdog: Watchdog::default(), duplex: None }
+    }
+
+    /// The user, of this class, begins a task of an open model, which may go to another address than the last one.
+    pub fn begin_arrival(&self, class: usize) {
+        self.session.connector.user.begin_arrival(class);
     }
 
     /// The user's connections for streams over HTTP/2; other ones as long as an open stream holds those.
@@ -144,15 +150,10 @@ impl<'a> Began<'a> {
     fn ended<T>(self, result: Result<Result<T, HttpError>, Elapsed>, last_hop: LastHop) -> Outcome<T> {
         let Self { meter, at, timeout } = self;
         meter.end_exchange();
-        let result = result.unwrap_or(Err(HttpError::TimedOut(timeout)));
+        let result = result.unwrap_or_else(|Elapsed| Err(meter.explain_timeout(timeout)));
         // A response is over with its last byte, whatever is done with it afterwards.
         let ended = if result.is_ok() { meter.latest() } else { meter.take_dropped_at().unwrap_or_else(Instant::now) };
-        let since_start = |then: Instant| then.saturating_duration_since(at).as_micros() as u64;
-        let phases = Phases {
-            connect_us: meter.connect().map(|took| took.as_micros() as u64),
-            tls_us: meter.tls().map(|took| took.as_micros() as u64),
-            first_byte_us: meter.first_byte().map(since_start),
-        };
+        let phases = meter.phases(at);
         Outcome { result, latency: ended - at, ended, phases, exchanges: meter.exchanges_over(), last_hop }
     }
 }
@@ -168,13 +169,23 @@ struct Session<T> {
 
 impl<T: Transport> Session<T> {
     async fn follow(&mut self, request: &Outgoing, last: &mut LastHop) -> Result<Response, HttpError> {
-        let mut followed = 0;
+        let (mut followed, mut is_answer) = (0, false);
         loop {
-            let (method, target) = match &last.redirect {
-                None => (&request.method, &request.target),
-                Some(hop) => (&hop.method, &hop.target),
+            let (method, target, sent) = match &last.redirect {
+                None => (&request.method, &request.target, request),
+                Some(hop) => (&hop.method, &hop.target, hop.request.as_ref().unwrap_or(request)),
             };
-            let response = self.exchange(request, method, target, last.redirect.as_deref(), &mut last.cookie).await?;
+            let response = self.exchange(sent, method, target, last.redirect.as_deref(), &mut last.cookie).await?;
+            // Only this hop is repeated: the request itself has had its effect.
+            if let Some(hop) = &last.redirect
+                && !std::mem::take(&mut is_answer)
+                && hop.is_challenged(request, &response)
+            {
+                let mut again = Hop::clone(hop);
+                again.authenticate(request)?;
+                (last.redirect, is_answer) = (Some(Rc::new(again)), true);
+                continue;
+            }
             let next = if request.redirects_max == 0 { None } else { next_hop(&response, method, target)? };
             let Some(mut next) = next else {
                 // Only the last response's body matters: a redirect's body is never read.
@@ -190,6 +201,7 @@ impl<T: Transport> Session<T> {
                 next.with_body &= previous.with_body;
                 next.cookies.extend(previous.cookies.iter().take(limits::COOKIES_OF_SERVER_MAX).cloned());
             }
+            next.authenticate(request)?;
             *last = LastHop { redirect: Some(Rc::new(next)), cookie: None };
         }
     }
@@ -279,6 +291,7 @@ mod tests {
             timeout: Duration::from_secs(1),
             redirects_max: 0,
             keep_body: false,
+            authenticator: None,
         };
         let bytes = std::mem::size_of_val(&client.send(&request));
         assert!(bytes <= 1_024, "{bytes} bytes");

@@ -1,5 +1,8 @@
 //! Opens connections: name, TCP, TLS, each timed.
 
+mod race;
+
+use std::cell::{Cell, OnceCell};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::rc::Rc;
@@ -10,77 +13,47 @@ use actix_http::Uri;
 use actix_http::uri::Authority;
 use actix_rt::net::TcpStream;
 use actix_service::Service;
+use actix_tls::connect::rustls_0_23::TlsConnector;
 use actix_tls::connect::rustls_0_23::reexports::AsyncTlsStream;
-use actix_tls::connect::rustls_0_23::{TlsConnector, TlsConnectorService};
 use actix_tls::connect::{ConnectError, ConnectInfo, Connection, Host};
 use akrida_model::http::connection::ConnectionRules;
 use akrida_model::ids::UserIndex;
+use akrida_model::plan::spread::Dimension;
 use futures_util::future::LocalBoxFuture;
-use rustls::ClientConfig;
+use rustls::client::Resumption;
+use rustls::{ClientConfig, HandshakeKind};
 use tokio::net::TcpSocket;
 
-use crate::allowed_hosts::AllowedHost;
+use self::race::Race;
 use crate::connection::MeteredStream;
-use crate::dns::Resolver;
 use crate::error::{GeneratorFault, HttpError};
-use crate::lean::Scratch;
 use crate::meter::Meter;
-use crate::observe::Observer;
-use crate::pinned_addresses::{self, PinnedAddresses};
+use crate::network::Network;
+use crate::routes::TakenRoute;
 use crate::stream::Stream;
-use crate::{HttpOptions, counts, proxy, unix_socket};
+use crate::{limits, pinned_addresses, proxy, unix_socket};
 
-/// What the connections of an arbiter share.
-pub struct Network {
-    resolver: Resolver,
-    pinned: Arc<[PinnedAddresses]>,
-    unix_socket: Option<Arc<str>>,
-    tls: Option<TlsConnectorService>,
-    /// The same, which also offers HTTP/2.
-    tls_http2: Option<TlsConnectorService>,
-    pub(super) scratch: Scratch,
-    /// Servers to which one user keeps an idle connection.
-    pub(super) idle_servers_max: usize,
-    allowed: Option<Arc<[AllowedHost]>>,
-    pub(super) observer: Option<Rc<dyn Observer>>,
+/// What the clients of one user share.
+pub(super) struct User {
+    index: UserIndex,
+    /// In an open model: its class, and the number of its current task.
+    arrival: Cell<Option<(u32, u32)>>,
+    tls_sessions: OnceCell<Box<Resumption>>,
 }
 
-impl std::fmt::Debug for Network {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Network").field("resolver", &self.resolver).finish_non_exhaustive()
-    }
-}
-
-impl Network {
-    /// The network as the users of one arbiter see it.
-    #[must_use]
-    pub fn new(options: &HttpOptions) -> Self {
-        counts::run_begins();
-        Self {
-            resolver: Resolver::new(options.dns, options.addresses.clone(), options.kept.names),
-            pinned: options.pinned.clone(),
-            unix_socket: options.unix_socket.clone(),
-            tls: options.tls.clone().map(TlsConnector::service),
-            tls_http2: options.tls.as_deref().map(|tls| {
-                let mut offering: ClientConfig = tls.clone();
-                offering.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-                TlsConnector::service(Arc::new(offering))
-            }),
-            scratch: Scratch::default(),
-            idle_servers_max: options.kept.idle_servers,
-            allowed: options.allowed.clone(),
-            observer: None,
-        }
+impl User {
+    pub(super) fn new(index: UserIndex) -> Self {
+        Self { index, arrival: Cell::new(None), tls_sessions: OnceCell::new() }
     }
 
-    pub(super) fn permits(&self, host: &str, port: u16) -> bool {
-        self.allowed.as_deref().is_none_or(|allowed| allowed.iter().any(|one| one.permits_server(host, Some(port))))
+    pub(super) fn begin_arrival(&self, class: usize) {
+        self.arrival.set(Some((class as u32, self.task().map_or(0, |task| task.wrapping_add(1)))));
     }
 
-    /// The same, with an observer that sees every exchange.
-    #[must_use]
-    pub fn observed_by(self, observer: Option<Rc<dyn Observer>>) -> Self {
-        Self { observer, ..self }
+    /// `None` in a closed model.
+    #[inline]
+    pub(super) fn task(&self) -> Option<u32> {
+        self.arrival.get().map(|(_, task)| task)
     }
 }
 
@@ -88,8 +61,14 @@ impl Network {
 pub(super) struct UserConnector {
     pub(super) network: Rc<Network>,
     pub(super) meter: Rc<Meter>,
-    pub(super) user: UserIndex,
+    pub(super) user: Rc<User>,
     pub(super) rules: Rc<ConnectionRules>,
+}
+
+/// A new connection, and its route if there were several to choose from.
+pub(super) struct Connected {
+    pub(super) stream: Stream,
+    pub(super) route: Option<TakenRoute>,
 }
 
 impl UserConnector {
@@ -97,7 +76,7 @@ impl UserConnector {
     /// proxy itself. A WebSocket's connection is tunnelled instead, and never uses HTTP/2.
     ///
     /// Every connection is opened here and is reused only for its own server, so this is where hosts are restricted.
-    pub(super) async fn connect(&self, server: &Authority, port: u16, websocket: bool) -> Result<Stream, HttpError> {
+    pub(super) async fn connect(&self, server: &Authority, port: u16, websocket: bool) -> Result<Connected, HttpError> {
         let host = server.host();
         if !self.network.permits(host, port) {
             return Err(HttpError::NotAllowed(server.as_str().into()));
@@ -106,50 +85,50 @@ impl UserConnector {
         let started = Instant::now();
         // A literal IPv6 address stands in brackets in a URL and nowhere else.
         let bare = host.trim_start_matches('[').trim_end_matches(']');
-        let stream = match &self.rules.proxy {
+        let (stream, route) = match &self.rules.proxy {
             None => self.open(bare, port).await?,
             Some(proxy) => {
-                let mut stream = self.open(&proxy.host, proxy.port).await.map_err(proxy::unreachable)?;
+                let (mut stream, route) = self.open(&proxy.host, proxy.port).await.map_err(proxy::unreachable)?;
                 if websocket || self.meter.https() || self.rules.http2_only {
                     let is_h2c = !websocket && !self.meter.https();
                     proxy::open_tunnel(&mut stream, proxy, (host, port), is_h2c).await?;
                 }
-                stream
+                (stream, route)
             }
         };
         self.meter.on_connected(started.elapsed());
-        Ok(if self.meter.https() {
+        self.meter.on_route(route.as_ref());
+        let stream = if self.meter.https() {
             Stream::Tls(Box::new(self.handshake(bare, stream, self.rules.http2 && !websocket).await?))
         } else {
             Stream::Plain(stream)
-        })
+        };
+        Ok(Connected { stream, route })
     }
 
-    /// Tries the addresses of a name in turn. User `k` begins with the `k`-th, so that users spread over all of them.
-    async fn open(&self, host: &str, port: u16) -> Result<TcpStream, HttpError> {
+    async fn open(&self, host: &str, port: u16) -> Result<(TcpStream, Option<TakenRoute>), HttpError> {
         if let Some(path) = self.unix_socket()? {
-            return unix_socket::connect(path).await;
+            return Ok((unix_socket::connect(path).await?, None));
         }
-        let addresses = match pinned_addresses::find(&self.network.pinned, host, port) {
-            Some(addresses) => addresses,
+        let pinned = pinned_addresses::find(&self.network.pinned, host, port);
+        let found = match &pinned {
+            Some(addresses) => Rc::clone(addresses),
             None => self.network.resolver.resolve(host, self.rules.dns).await?,
         };
-        let first = (self.user.0 % addresses.len() as u64) as usize;
-        let mut failure = None;
-        for address in addresses.iter().cycle().skip(first).take(addresses.len()) {
-            match self.dial(SocketAddr::new(*address, port)).await {
-                Ok(stream) => {
-                    // Only a latency would suffer if the kernel refused, and it refuses for a dead connection alone.
-                    let _ = stream.set_nodelay(true);
-                    return Ok(stream);
-                }
-                Err(fault) if fault.is_generator_fault() => return Err(fault),
-                // Keep the earlier error: an address that is unreachable from here reveals less about the server.
-                Err(HttpError::Unreachable | HttpError::NoSource) if failure.is_some() => {}
-                Err(error) => failure = Some(error),
-            }
+        let class = self.user.arrival.get().map(|(class, _)| class as usize);
+        if let [only] = *found
+            && (class.is_none() || self.rules.sources.len() < 2)
+        {
+            return Ok((self.dial(SocketAddr::new(only, port), None).await?, None));
         }
-        Err(failure.unwrap_or_else(|| HttpError::HostNotFound(host.into())))
+        let mut addresses = found.to_vec();
+        if pinned.is_none() {
+            // Name servers rotate their answers, and all workers must number the addresses alike.
+            addresses.sort_unstable();
+        }
+        let routes = self.network.find_routes((host.into(), port, class), addresses, &self.rules.sources);
+        let (stream, route) = Race::new(self, routes).run().await?;
+        Ok((stream, Some(route)))
     }
 
     /// The socket to connect to in place of any server. Where hosts are restricted, a scenario cannot choose one.
@@ -160,21 +139,22 @@ impl UserConnector {
         }
     }
 
-    /// Connects from the user's own source address, if there are any to choose from. User `k` has the `k`-th of those of
-    /// the target's address family.
-    async fn dial(&self, address: SocketAddr) -> Result<TcpStream, HttpError> {
-        let failed = |error: io::Error| HttpError::from_io(&error);
-        if self.rules.sources.is_empty() {
-            let connected = TcpStream::connect(address).await;
-            return connected.map_err(|error| failure_to_reach(&error, || has_way_to(address)));
-        }
-        let of_family = || self.rules.sources.iter().filter(|source| source.is_ipv4() == address.is_ipv4());
-        let count = of_family().count().max(1) as u64;
-        let source = of_family().nth((self.user.0 % count) as usize).ok_or(HttpError::NoSource)?;
-        let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }.map_err(failed)?;
-        let bound = socket.bind(SocketAddr::new(*source, 0));
-        bound.map_err(|error| GeneratorFault::of_bind(&error).map_or_else(|| failed(error), HttpError::Generator))?;
-        socket.connect(address).await.map_err(failed)
+    async fn dial(&self, address: SocketAddr, source: Option<IpAddr>) -> Result<TcpStream, HttpError> {
+        let stream = if self.rules.sources.is_empty() {
+            TcpStream::connect(address).await.map_err(|error| failure_to_reach(&error, || has_way_to(address)))?
+        } else {
+            dial_from(source.or_else(|| self.choose_source(address)).ok_or(HttpError::NoSource)?, address).await?
+        };
+        // Only a latency would suffer if the kernel refused, and it refuses for a dead connection alone.
+        let _ = stream.set_nodelay(true);
+        Ok(stream)
+    }
+
+    /// One of the target's address family. A user of an open model takes another one for each task.
+    fn choose_source(&self, address: SocketAddr) -> Option<IpAddr> {
+        let of_family = || self.rules.sources.iter().copied().filter(|source| source.is_ipv4() == address.is_ipv4());
+        let number = self.user.index.0 + u64::from(self.user.task().unwrap_or(0));
+        of_family().nth(Dimension::Source.place(number, of_family().count()))
     }
 
     async fn handshake(
@@ -183,13 +163,30 @@ impl UserConnector {
         stream: TcpStream,
         http2: bool,
     ) -> Result<AsyncTlsStream<TcpStream>, HttpError> {
-        let tls = if http2 { &self.network.tls_http2 } else { &self.network.tls };
-        let tls = tls.as_ref().ok_or(HttpError::TlsNotSetUp)?;
+        let shared = if http2 { &self.network.tls_http2 } else { &self.network.tls };
+        let mut config = shared.clone().ok_or(HttpError::TlsNotSetUp)?;
+        if self.rules.resumes_tls {
+            let create = || Box::new(Resumption::in_memory_sessions(limits::TLS_SESSIONS_MAX));
+            Arc::<ClientConfig>::make_mut(&mut config).resumption =
+                (**self.user.tls_sessions.get_or_init(create)).clone();
+        }
+        let name = ServerName(self.rules.server_name.as_deref().unwrap_or(host).into());
         let started = Instant::now();
-        let connection = tls.call(Connection::new(ServerName(host.into()), stream)).await;
+        let connection = TlsConnector::service(config).call(Connection::new(name, stream)).await;
         self.meter.on_handshake(started.elapsed());
-        connection.map(|connection| connection.into_parts().0).map_err(|error| HttpError::from_handshake(&error))
+        let stream = connection.map_err(|error| HttpError::from_handshake(&error))?.into_parts().0;
+        self.network.note_handshake(stream.get_ref().1.handshake_kind() == Some(HandshakeKind::Resumed));
+        Ok(stream)
     }
+}
+
+async fn dial_from(source: IpAddr, address: SocketAddr) -> Result<TcpStream, HttpError> {
+    let failed = |error: io::Error| HttpError::from_io(&error);
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }.map_err(failed)?;
+    akrida_os::defer_port_choice(&socket);
+    let bound = socket.bind(SocketAddr::new(source, 0));
+    bound.map_err(|error| GeneratorFault::of_bind(&error).map_or_else(|| failed(error), HttpError::Generator))?;
+    socket.connect(address).await.map_err(failed)
 }
 
 /// Classifies a connect error. The kernel returns the same error when local ports are exhausted and when this machine
@@ -230,7 +227,7 @@ impl Service<ConnectInfo<Uri>> for UserConnector {
             let meter = Rc::clone(&connector.meter);
             let server = info.request().authority().ok_or(ConnectError::InvalidInput)?;
             match connector.connect(server, info.port(), false).await {
-                Ok(stream) => Ok(Connection::new(info.request().clone(), MeteredStream::new(stream, meter))),
+                Ok(connected) => Ok(Connection::new(info.request().clone(), MeteredStream::new(connected, meter))),
                 Err(error) => {
                     // The meter carries the real error: awc's own type has no room for it.
                     meter.on_connect_error(error);
@@ -248,6 +245,7 @@ mod tests {
     use nix::errno::Errno;
 
     use super::*;
+    use crate::HttpOptions;
 
     #[test]
     fn a_machine_without_an_address_of_the_family_has_not_run_out_of_ports() {
@@ -271,7 +269,7 @@ mod tests {
         let connectors = [0, 1].map(|user| UserConnector {
             network: Rc::clone(&network),
             meter: Rc::default(),
-            user: UserIndex(user),
+            user: Rc::new(User::new(UserIndex(user))),
             rules: Rc::default(),
         });
         for connector in &connectors {
@@ -280,7 +278,7 @@ mod tests {
         drop(listener);
         for connector in &connectors {
             let failure = connector.open("server.test", port).await.expect_err("listens no more");
-            assert_eq!(failure, HttpError::ConnectionRefused, "user {}", connector.user.0);
+            assert_eq!(failure.to_string(), "connection refused at 127.0.0.1", "user {}", connector.user.index.0);
         }
     }
 }

@@ -10,18 +10,21 @@ use std::{fmt, io};
 use actix_rt::net::{ActixStream, Ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
+use crate::connect::Connected;
 use crate::meter::Meter;
+use crate::routes::TakenRoute;
 use crate::stream::Stream;
 
 /// A connection of one user.
 pub(super) struct MeteredStream {
     stream: Stream,
+    route: Option<TakenRoute>,
     meter: Rc<Meter>,
 }
 
 impl MeteredStream {
-    pub(super) fn new(stream: Stream, meter: Rc<Meter>) -> Self {
-        Self { stream, meter }
+    pub(super) fn new(Connected { stream, route }: Connected, meter: Rc<Meter>) -> Self {
+        Self { stream, route, meter }
     }
 }
 
@@ -50,6 +53,7 @@ impl AsyncWrite for MeteredStream {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
         let polled = Pin::new(&mut this.stream).poll_write(cx, bytes);
+        this.meter.on_route(this.route.as_ref());
         this.meter.on_write(if let Poll::Ready(Ok(written)) = polled { written } else { 0 });
         polled
     }
@@ -101,7 +105,8 @@ mod tests {
         let stream = TcpStream::connect(listener.local_addr().expect("is bound")).await.expect("connects");
         let (peer, _) = listener.accept().expect("accepts");
         let meter = Rc::new(Meter::default());
-        let mut stream = MeteredStream::new(Stream::Plain(stream), Rc::clone(&meter));
+        let mut stream =
+            MeteredStream::new(Connected { stream: Stream::Plain(stream), route: None }, Rc::clone(&meter));
         meter.begin_exchange(false, Duration::from_secs(1));
         assert!(stream.read_u8().now_or_never().is_none(), "the connection is open");
         drop(peer);

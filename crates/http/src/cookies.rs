@@ -201,6 +201,7 @@ mod tests {
             timeout: Duration::from_secs(1),
             redirects_max: 0,
             keep_body: false,
+            authenticator: None,
         }
     }
 

@@ -103,8 +103,9 @@ fn describe(error: &SendRequestError) -> String {
     }
 }
 
-/// Seconds, or a date.
-fn parse_retry_after(value: &str, now: SystemTime) -> Option<Duration> {
+/// The wait that `Retry-After` asks for, in seconds or by a date.
+#[must_use]
+pub fn parse_retry_after(value: &str, now: SystemTime) -> Option<Duration> {
     let seconds = value.parse().ok().map(|seconds: u32| Duration::from_secs(seconds.into()));
     seconds.or_else(|| SystemTime::from(value.parse::<HttpDate>().ok()?).duration_since(now).ok())
 }

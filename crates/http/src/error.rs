@@ -1,4 +1,4 @@
-//! The errors of requests, with texts that are keys of the error statistics: short, stable, without addresses.
+//! The errors of requests, with texts that are keys of the error statistics: short and stable.
 
 use std::time::Duration;
 use std::{fmt, io};
@@ -65,6 +65,9 @@ pub enum HttpError {
     /// The request's own timeout passed.
     #[error("timed out after {0:?}")]
     TimedOut(Duration),
+    /// No address of a name that has several took the connection: why, and which of them failed so.
+    #[error("{} at {}", .0.0, .0.1)]
+    AtAddresses(Box<(Self, Box<str>)>),
     /// The TLS handshake failed.
     #[error("TLS handshake failed: {0}")]
     Tls(Box<str>),
@@ -229,7 +232,10 @@ impl HttpError {
     /// Whether the target did not answer in time.
     #[must_use]
     pub fn is_timeout(&self) -> bool {
-        matches!(self, Self::TimedOut(_) | Self::ConnectionTimedOut | Self::NoPong(_))
+        match self {
+            Self::AtAddresses(named) => named.0.is_timeout(),
+            _ => matches!(self, Self::TimedOut(_) | Self::ConnectionTimedOut | Self::NoPong(_)),
+        }
     }
 
     /// Whether the peer ended the connection, as it may do with one that was idle.

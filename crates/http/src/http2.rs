@@ -4,6 +4,7 @@
 //! A user has one connection to a server. Requests in parallel are streams on it.
 
 pub mod duplex;
+pub(crate) mod flow;
 pub(crate) mod streamed;
 
 use std::future::poll_fn;
@@ -14,9 +15,10 @@ use std::rc::Rc;
 use actix_http::header::{HeaderMap, HeaderName};
 use bytes::Bytes;
 use h2::client::{Builder, ResponseFuture, SendRequest};
-use h2::{Reason, RecvStream, SendStream};
+use h2::{Reason, SendStream};
 
-use crate::connect::UserConnector;
+use self::flow::{Body, InTurns, Window};
+use crate::connect::{Connected, UserConnector};
 use crate::error::{HttpError, ResponseDefect};
 use crate::header_name::{CONTENT_LENGTH, COOKIE, HOST, TRANSFER_ENCODING};
 use crate::http2_pool::{Connection, Lease, Pool};
@@ -25,7 +27,6 @@ use crate::lean::{self, LeanTransport};
 use crate::meter::Meter;
 use crate::request::expects_body;
 use crate::response::{Response, ResponseHeaders};
-use crate::stream::Stream;
 use crate::target::Target;
 use crate::transport::{Exchange, Transport};
 use crate::{HeaderValue, limits};
@@ -38,13 +39,6 @@ pub(super) struct Http2Transport {
     pool: Rc<Pool>,
 }
 
-/// Flow-control window: bytes that a server may send before the client acknowledges reading them.
-const WINDOW_BYTES: u32 = 1024 * 1024;
-
-/// What h2 may charge for unread small frames, at 256 bytes each: a whole window of the smallest gRPC messages. With its
-/// default, a burst of 2000 messages ends the connection.
-const SMALL_FRAMES_BUDGET_BYTES: usize = WINDOW_BYTES as usize / 5 * 256;
-
 impl Http2Transport {
     pub(super) fn new(connector: UserConnector) -> Self {
         Self { lean: LeanTransport::new(connector.clone()), connector, pool: Rc::default() }
@@ -56,19 +50,16 @@ impl Http2Transport {
     }
 
     /// Begins to speak HTTP/2 on a new connection.
-    async fn begin(&self, stream: Stream, target: &Target) -> Result<Connection, HttpError> {
+    async fn begin(&self, Connected { stream, route }: Connected, target: &Target) -> Result<Connection, HttpError> {
         let mut builder = Builder::new();
-        builder.enable_push(false).initial_window_size(WINDOW_BYTES).initial_connection_window_size(WINDOW_BYTES);
+        builder.enable_push(false).initial_max_send_streams(limits::STREAMS_ASSUMED_MAX);
         builder.max_header_list_size(limits::RESPONSE_HEAD_BYTES_MAX as u32);
-        builder.data_frame_budget(SMALL_FRAMES_BUDGET_BYTES);
-        let begun = builder.handshake(stream).await;
+        flow::configure(&mut builder);
+        let begun = builder.handshake(InTurns::new(stream)).await;
         let (requests, connection) = begun.map_err(|error| failure(&error, &self.connector.meter))?;
-        let driver = actix_rt::spawn(async move {
-            if let Err(error) = connection.await {
-                tracing::debug!(%error, "a connection of HTTP/2 has ended");
-            }
-        });
-        Ok(Connection::new(target, requests, driver, self.connector.meter.round_trip()))
+        let window = Window::default();
+        let driver = actix_rt::spawn(window.clone().drive(connection));
+        Ok(Connection::new(target, requests, (driver, window), route, self.connector.meter.round_trip()))
     }
 
     fn is_plain_http1(&self, target: &Target) -> bool {
@@ -85,14 +76,14 @@ impl Http2Transport {
             Ok(lease) => return Ok(Route::Http2(lease)),
             Err(opening) => opening,
         };
-        let stream = self.connector.connect(target.authority(), target.port(), false).await?;
-        if target.https() && !stream.is_http2() {
+        let connected = self.connector.connect(target.authority(), target.port(), false).await?;
+        if target.https() && !connected.stream.is_http2() {
             if self.connector.rules.http2_only {
                 return Err(not_negotiated());
             }
-            return Ok(Route::Http1(lean::Connection::new(target, stream)));
+            return Ok(Route::Http1(lean::Connection::new(target, connected)));
         }
-        Ok(Route::Http2(self.pool.add(self.begin(stream, target).await?, &self.connector)))
+        Ok(Route::Http2(self.pool.add(self.begin(connected, target).await?, &self.connector)))
     }
 }
 
@@ -113,10 +104,13 @@ impl Transport for Http2Transport {
             Route::Http1(connection) => return self.lean.exchange_on(connection, exchange).await,
             Route::Http2(lease) => lease,
         };
-        let result = converse(lease.requests(), exchange, meter).await;
+        let result = converse(&lease, exchange, meter).await;
         // Streams that are reset leave their connection alone; whatever else is wrong is wrong with the connection.
         // An upload that was abandoned may have used up the connection's window for good.
-        if matches!(result, Ok((_, Upload::Ended)) | Err(HttpError::Http2(_))) {
+        // The retry of a stream beyond the server's limit waits for room on the same connection.
+        if matches!(result, Ok((_, Upload::Ended)) | Err(HttpError::Http2(_)))
+            || matches!(result, Err(HttpError::RequestRefused(Reason::REFUSED_STREAM))) && lease.exceeds_stream_limit()
+        {
             lease.keep_connection();
         }
         result.map(|(response, _)| response)
@@ -155,14 +149,10 @@ async fn send<'a>(
     Ok((response, upload))
 }
 
-async fn converse(
-    requests: SendRequest<Bytes>,
-    exchange: &Exchange<'_>,
-    meter: &Meter,
-) -> Result<(Response, Upload), HttpError> {
-    let (response, upload) = send(requests, exchange, meter).await?;
+async fn converse(lease: &Lease, exchange: &Exchange<'_>, meter: &Meter) -> Result<(Response, Upload), HttpError> {
+    let (response, upload) = send(lease.requests(), exchange, meter).await?;
     // A server may answer during the upload, and need not read the rest or reset the stream (RFC 9113, section 8.1).
-    let mut download = pin!(receive(response, exchange.keep_body, meter));
+    let mut download = pin!(receive(response, lease.window(), exchange.keep_body, meter));
     tokio::select! {
         biased;
         () = upload => Ok((download.await?, Upload::Ended)),
@@ -170,11 +160,16 @@ async fn converse(
     }
 }
 
-async fn receive(response: ResponseFuture, keep_body: bool, meter: &Meter) -> Result<Response, HttpError> {
+async fn receive(
+    response: ResponseFuture,
+    window: &Window,
+    keep_body: bool,
+    meter: &Meter,
+) -> Result<Response, HttpError> {
     let (head, body) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
     meter.on_read(1);
     let mut content = Content::new(head.status.as_u16(), keep_body, None);
-    let content_bytes = read_body(body, &mut content, meter).await?;
+    let content_bytes = read_body(Body::new(body, window), &mut content, meter).await?;
     meter.on_read(1);
     let mut response = Response::new(head.status.as_u16(), headers_of(&head), content, content_bytes);
     response.decode_body();
@@ -237,16 +232,11 @@ async fn send_body(mut stream: SendStream<Bytes>, mut body: Bytes) -> bool {
 }
 
 /// Reads a body to its end; its length as it was sent.
-async fn read_body(mut body: RecvStream, kept: &mut Content, meter: &Meter) -> Result<u64, HttpError> {
-    let mut bytes = 0;
-    while let Some(piece) = body.data().await {
-        let piece = piece.map_err(|error| failure(&error, meter))?;
-        bytes += piece.len() as u64;
+async fn read_body(mut body: Body, kept: &mut Content, meter: &Meter) -> Result<u64, HttpError> {
+    while let Some(piece) = body.next_piece().await.map_err(|error| failure(&error, meter))? {
         kept.push(&piece);
-        // It was read, so the server may send as much again; this fails only if the stream has ended.
-        let _ = body.flow_control().release_capacity(piece.len());
     }
-    Ok(bytes)
+    Ok(body.read_bytes)
 }
 
 fn not_negotiated() -> HttpError {

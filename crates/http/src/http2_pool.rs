@@ -14,8 +14,10 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::connect::UserConnector;
 use crate::counts;
+use crate::http2::flow::Window;
 use crate::lean::Usage;
 use crate::open_connections::ConnectionGuard;
+use crate::routes::{TakenRoute, choose_connection};
 use crate::target::Target;
 
 #[derive(Default)]
@@ -33,6 +35,8 @@ pub(super) struct Connection {
     requests: SendRequest<Bytes>,
     /// Carries the frames; it ends with the connection.
     driver: JoinHandle<()>,
+    window: Window,
+    route: Option<TakenRoute>,
     usage: Cell<Usage>,
     streams: Cell<usize>,
     counted: ConnectionGuard,
@@ -45,7 +49,8 @@ impl Connection {
     pub(super) fn new(
         target: &Target,
         requests: SendRequest<Bytes>,
-        driver: JoinHandle<()>,
+        (driver, window): (JoinHandle<()>, Window),
+        route: Option<TakenRoute>,
         round_trip: Duration,
     ) -> Self {
         let (authority, usage) = (target.authority().clone(), Cell::new(Usage::new()));
@@ -54,6 +59,8 @@ impl Connection {
             authority,
             requests,
             driver,
+            window,
+            route,
             usage,
             streams: Cell::new(0),
             counted: ConnectionGuard::new(),
@@ -104,13 +111,21 @@ impl Pool {
         let UserConnector { rules, meter, .. } = user;
         let mut connections = self.connections.borrow_mut();
         connections.retain(|kept| !kept.driver.is_finished() && !kept.usage.get().is_worn(rules));
-        let at = connections
-            .iter()
-            .position(|kept| kept.https == target.https() && kept.authority == *target.authority())?;
+        let is_to_target = |kept: &Connection| kept.https == target.https() && kept.authority == *target.authority();
+        let mut at = connections.iter().position(|kept| is_to_target(kept))?;
+        if let (Some(task), Some(_)) = (user.user.task(), &connections[at].route) {
+            let to_target = connections.iter().enumerate().filter(|(_, kept)| is_to_target(kept));
+            at = choose_connection(
+                to_target.filter_map(|(at, kept)| Some((at, kept.route.as_ref()?))),
+                task,
+                meter.latest(),
+            )?;
+        }
         let connection = connections.remove(at);
         drop(connections);
         let idle = meter.latest().saturating_duration_since(connection.last_used.get());
         meter.on_shared_connection(idle, connection.round_trip);
+        meter.on_route(connection.route.as_ref());
         Some(self.begin_stream(connection, rules))
     }
 
@@ -119,7 +134,8 @@ impl Pool {
         connection.streams.set(connection.streams.get() + 1);
         connection.counted.set_idle(false);
         self.connections.borrow_mut().push(Rc::clone(&connection));
-        Lease { pool: Rc::clone(self), rules: Rc::clone(rules), connection, is_kept: false }
+        let streams = connection.streams.get();
+        Lease { pool: Rc::clone(self), rules: Rc::clone(rules), connection, streams, is_kept: false }
     }
 
     fn opening_lock(&self, server: &Authority) -> Arc<Mutex<()>> {
@@ -140,12 +156,23 @@ pub(super) struct Lease {
     pool: Rc<Pool>,
     rules: Rc<ConnectionRules>,
     connection: Rc<Connection>,
+    /// The streams of the connection when this one began, itself included.
+    streams: usize,
     is_kept: bool,
 }
 
 impl Lease {
     pub(super) fn requests(&self) -> SendRequest<Bytes> {
         self.connection.requests.clone()
+    }
+
+    pub(super) fn window(&self) -> &Window {
+        &self.connection.window
+    }
+
+    /// Whether its stream was one more than the server allows, which it may have stated only afterwards.
+    pub(super) fn exceeds_stream_limit(&self) -> bool {
+        self.streams > self.connection.requests.current_max_send_streams()
     }
 
     /// Keeps the connection for as long as the rules allow.

@@ -19,6 +19,12 @@ pub struct LastHop {
 }
 
 impl LastHop {
+    /// Whether the request itself was answered with a redirect.
+    #[must_use]
+    pub fn is_redirected(&self) -> bool {
+        self.redirect.is_some()
+    }
+
     #[must_use]
     pub fn method<'a>(&'a self, request: &'a Outgoing) -> &'a Method {
         self.exchange(request).method
@@ -48,9 +54,9 @@ impl LastHop {
     }
 
     pub(crate) fn exchange<'a>(&'a self, request: &'a Outgoing) -> Exchange<'a> {
-        let (method, target, with_body) = match &self.redirect {
-            None => (&request.method, &request.target, true),
-            Some(hop) => (&hop.method, &hop.target, hop.with_body),
+        let (method, target, with_body, request) = match &self.redirect {
+            None => (&request.method, &request.target, true, request),
+            Some(hop) => (&hop.method, &hop.target, hop.with_body, hop.request.as_ref().unwrap_or(request)),
         };
         let with_secrets = request.target.may_share_secrets(target);
         Exchange {

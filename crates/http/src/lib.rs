@@ -9,7 +9,8 @@
 //! - [`last_hop`]: what was sent in the end, for samples
 //! - [`meter`]: phases of connections and what went over the wire
 //! - [`allowed_hosts`]: where requests may go
-//! - [`connect`], [`stream`], [`connection`]: connections
+//! - [`authenticator`]: credentials for each hop of a redirect
+//! - [`network`], [`connect`], [`stream`], [`connection`]: connections
 //! - [`http2`]: HTTP/2, and its [duplex streams](http2::duplex) for gRPC
 //! - [`websocket`]: WebSockets, on connections of their own
 //! - [`events`]: responses that are read as server-sent events or NDJSON
@@ -37,6 +38,7 @@
 //! reports as unprocessed (GOAWAY, or a refused stream) counts as not sent.
 
 pub mod allowed_hosts;
+pub mod authenticator;
 pub mod awc_client;
 pub mod client;
 pub mod connect;
@@ -57,6 +59,7 @@ pub mod last_hop;
 pub mod lean;
 pub mod limits;
 pub mod meter;
+pub mod network;
 pub mod observe;
 pub mod offline;
 pub mod open_connections;
@@ -67,6 +70,7 @@ pub mod redirect;
 pub mod request;
 pub mod response;
 mod retry;
+mod routes;
 pub mod stream;
 pub mod target;
 pub mod transport;

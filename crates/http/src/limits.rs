@@ -61,3 +61,28 @@ pub const IDLE_SERVERS_MAX: usize = 8;
 
 /// Default number of names in an arbiter's DNS cache. One more clears the cache.
 pub const RESOLVED_NAMES_MAX: usize = 1_024;
+
+/// Names with several addresses whose routes an arbiter remembers.
+pub const ROUTED_NAMES_MAX: usize = 1_024;
+
+/// Pairs of a server address and a source address over which arrivals are spread; with more, only the former count.
+pub const BALANCED_ROUTES_MAX: usize = 64;
+
+/// How long a connection attempt is alone before the next address is tried too: at least, and at most (RFC 8305).
+pub const ATTEMPT_DELAY_MIN: Duration = Duration::from_millis(250);
+pub const ATTEMPT_DELAY_MAX: Duration = Duration::from_secs(2);
+
+/// Attempts of one connection that wait at a time. The oldest makes room for the next.
+pub const ATTEMPTS_PENDING_MAX: usize = 4;
+
+/// How long an address is left after a failed connect.
+pub const ADDRESS_RETRY_AFTER: Duration = Duration::from_secs(10);
+
+/// Addresses that an error names.
+pub const ADDRESSES_NAMED_MAX: usize = 8;
+
+/// TLS sessions that a user keeps. rustls takes eight for each server.
+pub const TLS_SESSIONS_MAX: usize = 128;
+
+/// Streams that are opened before the server has stated its limit, as in browsers.
+pub const STREAMS_ASSUMED_MAX: usize = 100;

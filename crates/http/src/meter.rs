@@ -4,8 +4,12 @@ use std::cell::{Cell, RefCell};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
+use akrida_model::stats::recorder::Phases;
+use akrida_model::stats::servers::ServerId;
+
 use crate::error::HttpError;
 use crate::limits::ROUND_TRIP_MAX;
+use crate::routes::TakenRoute;
 use crate::stream::Stream;
 
 /// Counts and times of one user's current exchange, and of the request that it is part of.
@@ -32,6 +36,7 @@ pub struct Meter {
     counts: Cell<bool>,
     ended: Cell<bool>,
     connect_error: RefCell<Option<HttpError>>,
+    server: Cell<Option<ServerId>>,
     idle: Cell<Duration>,
     round_trip: Cell<Duration>,
     /// The socket that the server closed without a response, until the retry is decided.
@@ -63,6 +68,7 @@ impl Meter {
     /// A new exchange of the request begins, on a connection that may have been idle for this long.
     pub fn begin_exchange(&self, https: bool, idle: Duration) {
         self.first_byte.set(None);
+        self.server.set(None);
         self.https.set(https);
         self.probe.set(idle > PROBE_AFTER);
         self.idle.set(idle);
@@ -96,6 +102,19 @@ impl Meter {
     #[must_use]
     pub fn tls(&self) -> Option<Duration> {
         self.tls.get()
+    }
+
+    /// The phases of the request that began at this time.
+    #[must_use]
+    #[inline]
+    pub fn phases(&self, began: Instant) -> Phases {
+        let to_us = |took: Duration| took.as_micros() as u64;
+        Phases {
+            connect_us: self.connect().map(to_us),
+            tls_us: self.tls().map(to_us),
+            first_byte_us: self.first_byte().map(|at| to_us(at.saturating_duration_since(began))),
+            server: self.server.get(),
+        }
     }
 
     /// When the first byte of the current response came.
@@ -177,6 +196,23 @@ impl Meter {
     pub(super) fn on_connected(&self, took: Duration) {
         self.round_trip.set(self.round_trip().max(took).min(ROUND_TRIP_MAX));
         self.connect.set(Some(self.connect.get().unwrap_or_default() + took));
+    }
+
+    /// The exchange takes a connection with this route.
+    #[inline]
+    pub(super) fn on_route(&self, route: Option<&TakenRoute>) {
+        self.server.set(route.and_then(TakenRoute::server));
+    }
+
+    /// The error of a request whose timeout has passed, with the addresses that it was still waiting for.
+    #[cold]
+    pub(super) fn explain_timeout(&self, timeout: Duration) -> HttpError {
+        match self.take_connect_error() {
+            Some(HttpError::AtAddresses(named)) => {
+                HttpError::AtAddresses(Box::new((HttpError::TimedOut(timeout), named.1)))
+            }
+            _ => HttpError::TimedOut(timeout),
+        }
     }
 
     pub(super) fn on_handshake(&self, took: Duration) {

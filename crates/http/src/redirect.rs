@@ -4,13 +4,18 @@ use std::rc::Rc;
 
 use cookie_store::Cookie;
 
-use crate::Method;
+use crate::authenticator::{Headers, HopRequest};
 use crate::error::HttpError;
+use crate::header_name::{
+    AUTHORIZATION, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, HOST, TRANSFER_ENCODING,
+};
+use crate::request::Outgoing;
 use crate::response::Response;
 use crate::target::Target;
+use crate::{HeaderName, Method};
 
 /// The next hop of a request.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Hop {
     pub(super) method: Method,
     /// Shared for its size alone.
@@ -19,6 +24,40 @@ pub(super) struct Hop {
     pub(super) with_body: bool,
     /// What the redirects so far have set in place of the request's own cookies.
     pub(super) cookies: Vec<Cookie<'static>>,
+    /// The request with the credentials of this hop, if they differ.
+    pub(super) request: Option<Outgoing>,
+}
+
+impl Hop {
+    /// Gives it credentials of its own within the request's origin, and none elsewhere.
+    pub(super) fn authenticate(&mut self, request: &Outgoing) -> Result<(), HttpError> {
+        let Some(authenticator) = &request.authenticator else { return Ok(()) };
+        let with_secrets = request.target.may_share_secrets(&self.target);
+        let is_sent = |name: &HeaderName| {
+            is_sent_on(name, self.with_body, with_secrets) && (with_secrets || !authenticator.is_private(name))
+        };
+        let mut headers: Headers =
+            authenticator.plain_headers().iter().filter(|(name, _)| is_sent(name)).cloned().collect();
+        if with_secrets {
+            let body = request.body.as_deref().filter(|_| self.with_body).unwrap_or_default();
+            let hop = HopRequest { method: &self.method, target: &self.target, headers: &headers, body };
+            headers = authenticator.authenticate(hop).map_err(|reason| HttpError::InvalidRequest(reason.into()))?;
+        }
+        self.request = Some(Outgoing { headers, ..request.clone() });
+        Ok(())
+    }
+
+    /// Whether it is to be sent again, as the answer to the challenge in its response.
+    pub(super) fn is_challenged(&self, request: &Outgoing, response: &Response) -> bool {
+        let authenticator = request.authenticator.as_ref().filter(|_| request.target.may_share_secrets(&self.target));
+        authenticator.is_some_and(|authenticator| authenticator.accept_challenge(&self.target, response))
+    }
+}
+
+/// Whether a header goes to where the request was redirected to.
+pub(super) fn is_sent_on(name: &HeaderName, with_body: bool, with_secrets: bool) -> bool {
+    let describes_body = [CONTENT_TYPE, CONTENT_ENCODING, CONTENT_LENGTH, TRANSFER_ENCODING].contains(name);
+    (with_body || !describes_body) && (with_secrets || ![AUTHORIZATION, COOKIE, HOST].contains(name))
 }
 
 /// Where a response sends the request; `None` when it is no redirect.
@@ -46,6 +85,7 @@ pub(super) fn next_hop(response: &Response, method: &Method, target: &Target) ->
         target: Rc::new(next),
         with_body: keeps,
         cookies: Vec::new(),
+        request: None,
     }))
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use crate::authenticator::Authenticator;
 use crate::target::Target;
 use crate::{HeaderName, HeaderValue, Method};
 
@@ -24,6 +25,8 @@ pub struct Outgoing {
     pub redirects_max: u32,
     /// Whether the body of the response is kept, up to `limits::BODY_KEPT_BYTES_MAX`, or only counted.
     pub keep_body: bool,
+    /// Without one, the hops of a redirect repeat `Authorization` within the origin.
+    pub authenticator: Option<Rc<dyn Authenticator>>,
 }
 
 /// Whether a method may be sent again without asking (RFC 9110, section 9.2.2).

@@ -81,6 +81,7 @@ mod tests {
                 timeout: Duration::MAX,
                 redirects_max: 0,
                 keep_body: false,
+                authenticator: None,
             };
             let meter = Meter::default();
             meter.begin_request(began);

@@ -7,10 +7,11 @@ use crate::connect::UserConnector;
 use crate::error::HttpError;
 use crate::http2::Http2Transport;
 use crate::lean::LeanTransport;
+use crate::redirect::is_sent_on;
 use crate::request::Outgoing;
 use crate::response::Response;
 use crate::target::Target;
-use crate::{HeaderName, HeaderValue, Method, header_name};
+use crate::{HeaderName, HeaderValue, Method};
 
 /// One exchange: a request, or a hop of one that is being redirected.
 #[derive(Debug)]
@@ -32,7 +33,7 @@ pub(crate) struct Exchange<'a> {
 }
 
 /// A user's connections. A transport does not follow redirects, keep cookies, retry or time out. It reports wire events
-/// to its [`Meter`], and keeps at most one idle connection per server.
+/// to its [`Meter`], and keeps at most one idle connection per route.
 pub(super) trait Transport {
     /// Sends a request and reads the response to its end. May be dropped at any time; then its connection is closed.
     async fn exchange(&self, exchange: &Exchange<'_>) -> Result<Response, HttpError>;
@@ -79,16 +80,9 @@ impl Exchange<'_> {
     /// The headers to send, except for `Host`, `Content-Length` and `Cookie`.
     pub(super) fn headers(&self) -> impl Iterator<Item = &(HeaderName, HeaderValue)> {
         let sends_all = self.with_body && self.with_secrets;
-        self.request.headers.iter().filter(move |(name, _)| sends_all || self.sends(name))
-    }
-
-    /// Whether a header goes to where the request was redirected to.
-    fn sends(&self, name: &HeaderName) -> bool {
-        let describes_body = *name == header_name::CONTENT_TYPE
-            || *name == header_name::CONTENT_ENCODING
-            || *name == header_name::CONTENT_LENGTH
-            || *name == header_name::TRANSFER_ENCODING;
-        let secret = *name == header_name::AUTHORIZATION || *name == header_name::COOKIE || *name == header_name::HOST;
-        (self.with_body || !describes_body) && (self.with_secrets || !secret)
+        self.request
+            .headers
+            .iter()
+            .filter(move |(name, _)| sends_all || is_sent_on(name, self.with_body, self.with_secrets))
     }
 }

@@ -78,7 +78,7 @@ pub(super) async fn open(
 ) -> Result<(WebSocket, ResponseHeaders), HttpError> {
     let (meter, target, began) = (&connector.meter, exchange.target, Instant::now());
     meter.begin_exchange(target.https(), Duration::ZERO);
-    let mut stream = connector.connect(target.authority(), target.port(), true).await?;
+    let mut stream = connector.connect(target.authority(), target.port(), true).await?.stream;
     let key = BASE64.encode(fastrand::u128(..).to_ne_bytes());
     let mut opening = Vec::new();
     write_opening(&mut opening, exchange, &key);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use actix_service::{Service as _, ServiceFactory};
 use actix_tls::accept::rustls_0_23::Acceptor;
 use akrida_http::client::{Client, Outcome};
-use akrida_http::connect::Network;
+use akrida_http::network::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
@@ -162,6 +162,7 @@ fn request(url: &str, method: Method, body: Option<usize>) -> Outgoing {
         timeout: Duration::from_secs(20),
         redirects_max: 5,
         keep_body: true,
+        authenticator: None,
     }
 }
 
@@ -433,4 +434,44 @@ async fn streams_of_events_leave_their_connection_to_the_next_request() {
         (outcome, None) => outcome.result.unwrap_err(),
     };
     assert_eq!((error.to_string().as_str(), server.connections.get()), ("HTTP/2: stream reset (CANCEL)", 1));
+}
+
+/// The windows that a server has for a body: before it sends any, and after the client has read a long part.
+#[actix_rt::test]
+async fn the_window_grows_once_a_long_body_is_being_read() {
+    const MIB: u64 = 1024 * 1024;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}/", listener.local_addr().unwrap());
+    let frame = |kind: u8, flags: u8, stream: u32, payload: &[u8]| {
+        [&(payload.len() as u32).to_be_bytes()[1..], &[kind, flags], &stream.to_be_bytes(), payload].concat()
+    };
+    let serve = async {
+        let mut socket = listener.accept().await.unwrap().0;
+        socket.read_exact(&mut [0; 24]).await.unwrap();
+        socket.write_all(&frame(4, 0, 0, &[])).await.unwrap();
+        let (mut granted, mut first) = (65_535, None);
+        while granted < 16 * MIB {
+            let mut head = [0; 9];
+            socket.read_exact(&mut head).await.unwrap();
+            let mut payload = vec![0; u32::from_be_bytes([0, head[0], head[1], head[2]]) as usize];
+            socket.read_exact(&mut payload).await.unwrap();
+            match head[3..] {
+                [8, _, 0, 0, 0, 0] => granted += u64::from(u32::from_be_bytes(payload.try_into().unwrap())),
+                [1, ..] => first = Some(granted),
+                _ => continue,
+            }
+            if head[3] == 1 {
+                // Status 200, and three quarters of the first window.
+                let body = frame(0, 0, 1, &[0; 16_384]).repeat(48);
+                socket.write_all(&[frame(1, 4, 1, &[0x88]), body].concat()).await.unwrap();
+            }
+        }
+        socket.write_all(&frame(0, 1, 1, &[])).await.unwrap();
+        (first, socket)
+    };
+    let mut client = client(ConnectionRules { http2_only: true, ..ConnectionRules::default() });
+    let request = request(&url, Method::GET, None);
+    let ((first, _socket), outcome) = tokio::join!(serve, client.send(&request));
+    assert!(first.is_some_and(|bytes| bytes <= MIB), "{first:?}");
+    assert_eq!(outcome.result.unwrap().content_bytes, 48 * 16_384);
 }

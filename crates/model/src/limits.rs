@@ -118,6 +118,9 @@ pub const EXCEPTIONS_MAX: usize = 200;
 /// Data feeders that a run names when their rows run out; further ones are counted under [`OTHER`].
 pub const FEEDERS_REPORTED_MAX: usize = 100;
 
+/// Server addresses whose requests are counted apart.
+pub const SERVER_ADDRESSES_MAX: usize = 256;
+
 /// Distinct reasons for which requests of a locustfile left the fast path; further ones are counted under [`OTHER`].
 pub const CLIENT_REASONS_MAX: usize = 64;
 

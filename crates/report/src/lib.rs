@@ -53,6 +53,7 @@ mod origin;
 pub mod percentiles;
 pub mod samples;
 mod search;
+mod servers;
 pub mod stats_requests;
 
 pub mod summary;

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use akrida_model::limits::SLOTS;
 use akrida_model::plan::assignment::{users_in, with_users};
 use akrida_model::plan::slots::SlotSet;
+use akrida_model::plan::spread::Dimension;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use moves::Placing;
@@ -38,11 +39,17 @@ struct BySlot(Vec<u16>);
 
 impl Slots {
     /// Assigns all slots to participants that run nothing yet, for a plan with `users` users. Returns the participants
-    /// whose slots changed.
-    pub(super) fn deal(&mut self, shares: &[Share], users: u64) -> Vec<usize> {
+    /// whose slots changed. With `mixes_classes`, each round of slots begins with another participant.
+    pub(super) fn deal(&mut self, shares: &[Share], users: u64, mixes_classes: bool) -> Vec<usize> {
         let before: BTreeSet<u16> = self.owners.0.iter().copied().collect();
         (self.owners, self.next_owners) = (BySlot(vec![NOBODY; SLOTS]), BySlot::default());
-        let all: Vec<u16> = (0..=u16::MAX).collect();
+        let mut all: Vec<u16> = (0..=u16::MAX).collect();
+        if mixes_classes && !shares.is_empty() {
+            for round in all.chunks_exact_mut(shares.len()) {
+                let first = Dimension::Worker.place(round[0].into(), shares.len());
+                round.rotate_right(first);
+            }
+        }
         let (dealt, _) = Placing::new(self, users).place_by_share(&all, shares);
         dealt.iter().for_each(|(slot, owner)| self.set_owner(*slot, *owner));
         let now = shares.iter().map(|share| share.position);

@@ -322,6 +322,13 @@ impl Templates {
         names
     }
 
+    /// Whether a template names one of these functions.
+    #[must_use]
+    pub fn calls_any(&self, compiled: &Compiled, functions: &[&str]) -> bool {
+        let names = self.environment.get_template(&compiled.id).map(|template| template.undeclared_variables(false));
+        names.is_ok_and(|names| functions.iter().any(|function| names.contains(*function)))
+    }
+
     fn evaluate(&self, compiled: &Compiled, variables: &Value) -> Result<Value, TemplateError> {
         let evaluated = self
             .environment

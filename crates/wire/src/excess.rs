@@ -78,6 +78,10 @@ fn check_interval(interval: &Interval) -> Result<(), Excess> {
     )?;
     let has_short_reasons = omissions.0.values().all(|row| fits(&row.unsent_reason, limits::ERROR_TEXT_CHARS_MAX));
     holds(has_short_reasons && errors.keys().all(is_short_error), "the text of a failure")?;
+    let servers = &interval.measurements.servers.0;
+    let mut texts = servers.iter().flat_map(|(address, row)| [address, &row.connect_error]);
+    let is_short = texts.all(|text| fits(text, limits::ERROR_TEXT_CHARS_MAX));
+    holds(is_short && servers.len() <= limits::SERVER_ADDRESSES_MAX + 1, "the addresses of servers")?;
     // It is the leader that records on which worker an exception occurred.
     let is_short = exceptions.iter().all(|(key, count)| is_short_exception(key) && count.nodes.is_empty());
     holds(is_short, "an exception")?;

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use akrida_http::client::Client;
-use akrida_http::connect::Network;
+use akrida_http::network::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
@@ -95,7 +95,16 @@ impl User {
             Rc::from([(HeaderName::parse("x-script").expect("valid"), HeaderValue::from_str(script).expect("valid"))]);
         let timeout = if script == "silent" { Duration::from_millis(200) } else { Duration::from_secs(60) };
         let (method, target) = (Method::POST, Rc::clone(&self.target));
-        let request = Outgoing { method, target, headers, body: None, timeout, redirects_max: 0, keep_body: true };
+        let request = Outgoing {
+            method,
+            target,
+            headers,
+            body: None,
+            timeout,
+            redirects_max: 0,
+            keep_body: true,
+            authenticator: None,
+        };
         let head = Rc::new(RequestHead::new(&request, "/t.S/One").expect("valid"));
         let mut call = Call::begin(self.client.duplex(), head, None, ReplyRules { are_read: true, is_single });
         let (mut messages, mut replies) = (messages.iter(), Vec::new());

@@ -8,11 +8,11 @@ use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use akrida_model::http::connection::ConnectionRules;
-use akrida_model::stats::recorder::Phases;
 use bytes::Bytes;
+use h2::SendStream;
 use h2::client::ResponseFuture;
-use h2::{RecvStream, SendStream};
 
+use super::flow::Body;
 use super::{Http2Transport, failure, not_negotiated};
 use crate::connect::UserConnector;
 use crate::error::HttpError;
@@ -34,7 +34,7 @@ pub struct DuplexStream {
     sender: SendStream<Bytes>,
     response: ResponseFuture,
     /// Once the head of the response has come.
-    body: Option<RecvStream>,
+    body: Option<Body>,
     lease: Lease,
     meter: Rc<Meter>,
 }
@@ -69,17 +69,6 @@ impl DuplexClient {
         self.transport.connector.network.observer.as_deref()
     }
 
-    /// The phases of the request that began at this time.
-    #[must_use]
-    pub fn phases(&self, began: Instant) -> Phases {
-        let (meter, micros) = (self.meter(), |took: Duration| took.as_micros() as u64);
-        Phases {
-            connect_us: meter.connect().map(micros),
-            tls_us: meter.tls().map(micros),
-            first_byte_us: meter.first_byte().map(|at| micros(at.saturating_duration_since(began))),
-        }
-    }
-
     /// Runs a future until it ends; `None` if the deadline passes before.
     pub async fn until<F: Future>(&self, deadline: Instant, future: Pin<&mut F>) -> Option<F::Output> {
         let mut watchdog = self.watchdog.take();
@@ -110,11 +99,11 @@ impl DuplexClient {
     }
 
     async fn connect(&self, target: &Target) -> Result<Lease, HttpError> {
-        let stream = self.transport.connector.connect(target.authority(), target.port(), false).await?;
-        if target.https() && !stream.is_http2() {
+        let connected = self.transport.connector.connect(target.authority(), target.port(), false).await?;
+        if target.https() && !connected.stream.is_http2() {
             return Err(not_negotiated());
         }
-        Ok(self.transport.pool.add(self.transport.begin(stream, target).await?, &self.transport.connector))
+        Ok(self.transport.pool.add(self.transport.begin(connected, target).await?, &self.transport.connector))
     }
 
     /// Whether the server cannot have processed the request that failed so, and another connection may do better.
@@ -155,14 +144,12 @@ impl DuplexStream {
     fn poll_part(&mut self, cx: &mut Context<'_>) -> Poll<Result<ResponsePart, h2::Error>> {
         let Some(body) = &mut self.body else {
             let (head, body) = ready!(Pin::new(&mut self.response).poll(cx))?.into_parts();
-            self.body = Some(body);
+            self.body = Some(Body::new(body, self.lease.window()));
             return Poll::Ready(Ok(ResponsePart::Head(head.status.as_u16(), head.headers)));
         };
-        let Some(data) = ready!(body.poll_data(cx)).transpose()? else {
-            return body.poll_trailers(cx).map_ok(ResponsePart::End);
-        };
-        // This fails only if the stream has ended.
-        let _ = body.flow_control().release_capacity(data.len());
-        Poll::Ready(Ok(ResponsePart::Data(data)))
+        match ready!(body.poll_piece(cx))? {
+            Some(data) => Poll::Ready(Ok(ResponsePart::Data(data))),
+            None => body.stream.poll_trailers(cx).map_ok(ResponsePart::End),
+        }
     }
 }

@@ -4,9 +4,9 @@ use std::pin::pin;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use h2::RecvStream;
 use h2::client::ResponseFuture;
 
+use super::flow::{Body, Window};
 use super::{Http2Transport, Route, failure, headers_of, read_body, send};
 use crate::error::HttpError;
 use crate::events::{self, is_streamed};
@@ -18,7 +18,7 @@ use crate::transport::Exchange;
 
 /// A body that is still coming. Dropped, it resets its stream and retires the connection.
 pub(crate) struct OpenBody {
-    stream: RecvStream,
+    stream: Body,
     lease: Lease,
     meter: Rc<Meter>,
 }
@@ -38,7 +38,9 @@ impl Http2Transport {
         };
         let meter = &self.connector.meter;
         let (response, upload) = send(lease.requests(), exchange, meter).await?;
-        let (mut upload, mut download) = (pin!(upload), pin!(receive_head(response, exchange.keep_body, meter)));
+        let window = lease.window().clone();
+        let (mut upload, mut download) =
+            (pin!(upload), pin!(receive_head(response, &window, exchange.keep_body, meter)));
         let ((response, stream), is_uploaded) = tokio::select! {
             biased;
             () = &mut upload => (download.await?, true),
@@ -69,12 +71,13 @@ impl Http2Transport {
 /// The head of a response with events, or all of another.
 async fn receive_head(
     response: ResponseFuture,
+    window: &Window,
     keep_body: bool,
     meter: &Meter,
-) -> Result<(Response, Option<RecvStream>), HttpError> {
+) -> Result<(Response, Option<Body>), HttpError> {
     let (head, stream) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
     meter.on_read(1);
-    let (status, headers) = (head.status.as_u16(), headers_of(&head));
+    let (status, headers, stream) = (head.status.as_u16(), headers_of(&head), Body::new(stream, window));
     if is_streamed(status) {
         return Ok((Response::new(status, headers, Content::default(), 0), Some(stream)));
     }
@@ -89,9 +92,6 @@ async fn receive_head(
 impl OpenBody {
     /// The next piece of the body; `None` at its end.
     pub(crate) async fn read(&mut self) -> Result<Option<Bytes>, HttpError> {
-        let piece = self.stream.data().await.transpose().map_err(|error| failure(&error, &self.meter))?;
-        // This fails only if the stream has ended.
-        let _ = self.stream.flow_control().release_capacity(piece.as_ref().map_or(0, Bytes::len));
-        Ok(piece)
+        self.stream.next_piece().await.map_err(|error| failure(&error, &self.meter))
     }
 }

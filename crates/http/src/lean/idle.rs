@@ -1,12 +1,14 @@
-//! Idle connections that wait for the next request: one for each server.
+//! Idle connections that wait for the next request: one for each server, or in an open model for each of its routes.
 
 use std::time::{Duration, Instant};
 
 use actix_http::uri::Authority;
 use akrida_model::http::connection::ConnectionRules;
 
+use crate::connect::Connected;
 use crate::counts;
 use crate::open_connections::ConnectionGuard;
+use crate::routes::{TakenRoute, choose_connection};
 use crate::stream::Stream;
 use crate::target::Target;
 
@@ -20,6 +22,7 @@ pub(crate) struct Connection {
     https: bool,
     authority: Authority,
     pub(super) stream: Stream,
+    pub(super) route: Option<TakenRoute>,
     usage: Usage,
     /// When its last response was read to its end.
     idle_since: Option<Instant>,
@@ -53,12 +56,13 @@ impl Usage {
 
 impl Connection {
     /// One that was just opened.
-    pub(crate) fn new(target: &Target, stream: Stream) -> Box<Self> {
+    pub(crate) fn new(target: &Target, Connected { stream, route }: Connected) -> Box<Self> {
         let (https, authority) = (target.https(), target.authority().clone());
         Box::new(Self {
             https,
             authority,
             stream,
+            route,
             usage: Usage::new(),
             idle_since: None,
             counted: ConnectionGuard::new(),
@@ -87,16 +91,32 @@ impl Connection {
 
 impl IdleConnections {
     /// Takes out the connection to a server, unless the rules do not let it be used any more: then it is closed.
-    pub(super) fn take(&mut self, target: &Target, rules: &ConnectionRules) -> Option<Box<Connection>> {
-        let at = self.0.iter().position(|idle| idle.is_to(target))?;
+    pub(super) fn take(
+        &mut self,
+        target: &Target,
+        rules: &ConnectionRules,
+        task: Option<u32>,
+    ) -> Option<Box<Connection>> {
+        let mut at = self.0.iter().position(|idle| idle.is_to(target))?;
+        if let (Some(task), Some(_)) = (task, &self.0[at].route) {
+            let to_target = self.0.iter().enumerate().filter(|(_, idle)| idle.is_to(target));
+            at = choose_connection(
+                to_target.filter_map(|(at, idle)| Some((at, idle.route.as_ref()?))),
+                task,
+                Instant::now(),
+            )?;
+        }
         let kept = self.0.remove(at);
         kept.counted.set_idle(false);
         Some(kept).filter(|kept| !kept.usage.is_worn(rules))
     }
 
-    /// Keeps a connection in place of any other to its server.
+    /// Keeps a connection in place of any other on its route.
     pub(super) fn replace(&mut self, connection: Box<Connection>, count_max: usize) {
-        self.0.retain(|idle| idle.https != connection.https || idle.authority != connection.authority);
+        let route =
+            |of: &Connection| of.route.as_ref().filter(|taken| taken.routes.is_balanced).map(|taken| taken.index);
+        let is_same = |idle: &Connection| idle.https == connection.https && idle.authority == connection.authority;
+        self.0.retain(|idle| !is_same(idle) || route(idle) != route(&connection));
         self.put(connection, count_max);
     }
 

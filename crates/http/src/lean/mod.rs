@@ -46,18 +46,18 @@ impl LeanTransport {
 
     /// An idle connection to the server, if a usable one exists. Notifies the meter that an exchange begins.
     pub(super) fn kept_connection(&self, target: &Target) -> Option<Box<Connection>> {
-        let UserConnector { meter, rules, .. } = &self.connector;
-        let kept = self.idle.borrow_mut().take(target, rules);
+        let UserConnector { meter, rules, user, .. } = &self.connector;
+        let kept = self.idle.borrow_mut().take(target, rules, user.task());
         let idle_for = kept.as_ref().map_or(Duration::ZERO, |kept| kept.idle_for(meter.latest()));
         meter.begin_exchange(target.https(), idle_for);
         let mut kept = kept?;
         let has_ended = wire::has_input(&mut kept.stream) || (meter.take_probe() && kept.stream.peer_has_ended());
+        meter.on_route(kept.route.as_ref().filter(|_| !has_ended));
         (!has_ended).then_some(kept)
     }
 
     async fn new_connection(&self, target: &Target) -> Result<Box<Connection>, HttpError> {
-        let stream = self.connector.connect(target.authority(), target.port(), false).await?;
-        Ok(Connection::new(target, stream))
+        Ok(Connection::new(target, self.connector.connect(target.authority(), target.port(), false).await?))
     }
 }
 

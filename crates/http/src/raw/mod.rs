@@ -21,6 +21,7 @@ use actix_service::Service as _;
 use actix_tls::connect::Connection;
 use actix_tls::connect::rustls_0_23::TlsConnector;
 use akrida_model::http::dns::DnsPolicy;
+use akrida_model::plan::spread::Dimension;
 use bytes::Bytes;
 pub use framer::Regular;
 use framer::{Framer, Progress};
@@ -272,7 +273,7 @@ impl RawConnection {
             Some(addresses) => addresses,
             None => network.resolver.resolve(&self.host, DnsPolicy::PerConnection).await.map_err(|_| Fault::Lookup)?,
         };
-        let first = if network.has_dns_policy { (self.number % addresses.len() as u64) as usize } else { 0 };
+        let first = if network.has_dns_policy { Dimension::Address.place(self.number, addresses.len()) } else { 0 };
         let mut connected = Err(Fault::Lookup);
         for address in addresses.iter().cycle().skip(first).take(addresses.len()) {
             connected = within(limit, TcpStream::connect(SocketAddr::new(*address, self.port))).await;

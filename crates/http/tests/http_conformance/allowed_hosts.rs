@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use akrida_http::client::Client;
-use akrida_http::connect::Network;
+use akrida_http::network::Network;
 use akrida_http::{HttpOptions, Method};
 use akrida_model::http::connection::ConnectionRules;
 use akrida_model::ids::UserIndex;

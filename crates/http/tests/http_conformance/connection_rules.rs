@@ -4,8 +4,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use akrida_http::client::Client;
-use akrida_http::connect::Network;
 use akrida_http::error::GeneratorFault;
+use akrida_http::network::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HttpOptions, KeptMax, Method};

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use actix_service::{Service as _, ServiceFactory};
 use actix_tls::accept::rustls_0_23::Acceptor;
 use akrida_http::client::Client;
-use akrida_http::connect::Network;
+use akrida_http::network::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HttpOptions, Method};

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use akrida_http::client::{Client, Outcome};
-use akrida_http::connect::Network;
+use akrida_http::network::Network;
 use akrida_http::request::Outgoing;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
@@ -23,6 +23,7 @@ pub(crate) fn request(address: SocketAddr, method: Method) -> Outgoing {
         timeout: Duration::from_secs(20),
         redirects_max: 5,
         keep_body: true,
+        authenticator: None,
     }
 }
 

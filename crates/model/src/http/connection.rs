@@ -32,6 +32,10 @@ pub struct ConnectionRules {
     pub client: HttpClient,
     /// The Unix socket that every connection goes to, whatever server a URL names.
     pub unix_socket: Option<Arc<str>>,
+    /// Whether a user resumes its earlier TLS sessions.
+    pub resumes_tls: bool,
+    /// The name that TLS asks for and verifies, in place of a URL's host.
+    pub server_name: Option<Arc<str>>,
 }
 
 /// The implementations of HTTP/1.1.

@@ -10,6 +10,7 @@ pub mod loads;
 pub mod mixed;
 pub mod rate;
 pub mod slots;
+pub mod spread;
 
 use serde::{Deserialize, Serialize};
 

@@ -14,6 +14,7 @@ use super::observed::Observed;
 use super::omissions::Omissions;
 use super::resolution::{NameQuota, Resolution};
 use super::script::ScriptReport;
+use super::servers::Servers;
 use super::sources::Sources;
 use super::stored::StoredMeasurements;
 use super::text::{error_text, traceback_text};
@@ -62,6 +63,7 @@ pub struct Measurements {
     /// Of a script that drives its own load.
     pub script: ScriptReport,
     pub omissions: Omissions,
+    pub servers: Servers,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -286,6 +288,7 @@ impl Measurements {
         self.observed.merge(&other.observed);
         self.script.merge(&other.script);
         self.omissions.merge(&other.omissions);
+        self.servers.merge(&other.servers);
     }
 
     /// Records the worker on which the exceptions occurred.

@@ -25,6 +25,7 @@ pub mod resolution;
 pub mod run;
 pub mod script;
 pub mod series;
+pub mod servers;
 pub mod sources;
 pub mod stored;
 pub mod sum;

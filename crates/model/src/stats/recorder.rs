@@ -9,6 +9,7 @@ use super::measurements::{ExceptionKey, Measurements};
 use super::metrics::builtin::{Builtin, INTERRUPTED, SENT_BEFORE_RESET};
 use super::metrics::{Fixed, MetricId, MetricRecorder, StreamMetric};
 use super::recording::{EndpointTimers, Recording};
+use super::servers::ServerId;
 use super::sources::LoadSet;
 use super::text::error_text;
 use super::unanswered::RequestState;
@@ -57,6 +58,8 @@ pub struct Phases {
     pub tls_us: Option<u64>,
     /// Time to the first byte of the response.
     pub first_byte_us: Option<u64>,
+    /// Where its last hop went, if the name has several addresses.
+    pub server: Option<ServerId>,
 }
 
 /// Records samples until they are drained.
@@ -176,6 +179,20 @@ impl Recorder {
         if let Some(text) = sample.failure {
             self.record_error(sample.endpoint, text, sample.class, sample.ended_us);
         }
+    }
+
+    /// Counts a recorded request for the address of its server.
+    pub fn count_for_server(&mut self, address: &Arc<str>, sample: &Sample<'_>) {
+        if !self.leaves_out(sample) {
+            let row = self.open.rest.servers.row_mut(address);
+            row.requests += 1;
+            row.failures += u64::from(sample.failure.is_some());
+        }
+    }
+
+    pub fn count_failed_connects(&mut self, address: &Arc<str>, count: u64, error: &str) {
+        let row = self.open.rest.servers.row_mut(address);
+        (row.failed_connects, row.connect_error) = (row.failed_connects + count, error_text(error));
     }
 
     /// Records a request that could not be built. Masters before 0.4.0 need it as a failure, without a latency.

@@ -23,6 +23,7 @@ use super::observed::Observed;
 use super::omissions::Omissions;
 use super::resolution::Resolution;
 use super::script::ScriptReport;
+use super::servers::Servers;
 use super::sources::Sources;
 use super::unanswered::Unanswered;
 use crate::layout::Versioned;
@@ -80,6 +81,8 @@ pub(super) struct StoredMeasurements<'a> {
     script: Cow<'a, ScriptReport>,
     #[serde(default)]
     omissions: Cow<'a, Omissions>,
+    #[serde(default)]
+    servers: Cow<'a, Servers>,
 }
 
 crate::layout!(StoredMeasurements<'_> {
@@ -89,7 +92,7 @@ crate::layout!(StoredMeasurements<'_> {
 } since 6 {
     unanswered, builtins, sources, unfinished_timings, observed, script
 } since 7 {
-    omissions
+    omissions, servers
 });
 
 /// The schedule lag with the digits that it is recorded with, as the released formats have it. The table keeps each of its
@@ -126,6 +129,7 @@ impl<'a> From<&'a Measurements> for StoredMeasurements<'a> {
             observed: Cow::Borrowed(&measured.observed),
             script: Cow::Borrowed(&measured.script),
             omissions: Cow::Borrowed(&measured.omissions),
+            servers: Cow::Borrowed(&measured.servers),
         }
     }
 }
@@ -148,6 +152,7 @@ impl From<StoredMeasurements<'_>> for Measurements {
             observed: stored.observed.into_owned(),
             script: stored.script.into_owned(),
             omissions: stored.omissions.into_owned(),
+            servers: stored.servers.into_owned(),
         };
         stored.schedule_lag.iter().for_each(|lag| measured.add_times(&SCHEDULE_LAG, lag));
         measured

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use nix::fcntl::{FcntlArg, fcntl};
 use nix::sys::memfd::{MFdFlags, memfd_create};
 use nix::sys::resource::{Resource, getrlimit};
+use nix::sys::socket::{setsockopt, sockopt};
 use nix::sys::time::TimeSpec;
 use nix::sys::timerfd::{self, Expiration, TimerFd, TimerFlags, TimerSetTimeFlags};
 use nix::time::ClockId;
@@ -102,6 +103,12 @@ pub fn is_hangup_ignored() -> bool {
     let status = read_status("self");
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 != 0)
+}
+
+/// Lets a socket that is bound to an address get its port when it connects. A port that is chosen earlier cannot be
+/// shared with connections to other servers. The socket works without it.
+pub fn defer_port_choice(socket: &impl AsFd) {
+    let _ = setsockopt(socket, sockopt::IpBindAddressNoPort, &true);
 }
 
 /// Asks for a larger buffer. The pipe works without it.

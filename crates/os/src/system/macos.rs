@@ -104,6 +104,9 @@ pub fn is_hangup_ignored() -> bool {
     Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).output().is_ok_and(|output| output.status.success())
 }
 
+/// A socket gets its port when it is bound.
+pub fn defer_port_choice(_: &impl std::os::fd::AsFd) {}
+
 /// The kernel decides the size of a pipe.
 pub fn enlarge_pipe(_: &PipeReader, _: usize) {}
 

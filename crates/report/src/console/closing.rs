@@ -20,6 +20,9 @@ const FALLBACKS_SHOWN: usize = 5;
 /// The same for names with unanswered requests.
 const UNANSWERED_SHOWN: usize = 10;
 
+/// The same for the addresses of servers.
+const ADDRESSES_SHOWN: usize = 10;
+
 pub(super) fn block(view: &RunView, layout: Layout) -> String {
     let mut text = String::new();
     if !view.groups.is_empty() {
@@ -54,6 +57,7 @@ fn labelled_lines(view: &RunView) -> String {
     if let count @ 1.. = SENT_BEFORE_RESET.count_in(&view.builtins) {
         text += &line("Left out", &format!("{count} requests, sent before the statistics began"));
     }
+    text += &addresses(view);
     text += &locust_client(view);
     text += &generator_errors(view);
     text.extend(crate::hooks::lines(&view.hooks).iter().map(|(label, hook)| line(label, &printable(hook))));
@@ -130,6 +134,15 @@ fn unanswered(view: &RunView) -> String {
         text += &line("", &format!("and {} more; --summary-json has all names", rows.len() - UNANSWERED_SHOWN));
     }
     text
+}
+
+fn addresses(view: &RunView) -> String {
+    let mut lines = crate::servers::lines(view);
+    if lines.len() > ADDRESSES_SHOWN {
+        let more = lines.split_off(ADDRESSES_SHOWN).len();
+        lines.push(format!("and {more} more; --summary-json has all addresses"));
+    }
+    lines.iter().enumerate().map(|(at, text)| line(if at == 0 { "Addresses" } else { "" }, &printable(text))).collect()
 }
 
 fn locust_client(view: &RunView) -> String {

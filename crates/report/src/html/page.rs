@@ -20,6 +20,7 @@ pub(super) struct Page {
     /// When it ran.
     during: String,
     unanswered: Vec<String>,
+    addresses: Vec<String>,
     /// Scripts do not report the sizes of responses.
     has_sizes: bool,
     requests: Vec<Row>,
@@ -101,6 +102,7 @@ pub(super) fn content(view: &RunView) -> Page {
         failures: view.errors.iter().map(failure).collect(),
         exceptions: view.exceptions.iter().map(exception).collect(),
         generator_errors: view.generator_errors.iter().map(|(kind, n)| (kind.to_string(), grouped(*n))).collect(),
+        addresses: crate::servers::lines(view),
         client_paths: client_path_rows(&view.client_paths),
         version: env!("CARGO_PKG_VERSION"),
         run_id: view.run.id.to_string(),

@@ -31,6 +31,7 @@ use self::results::{RunVerdict, Search, Threshold, Validity};
 use self::run::{Arrivals, Hooks, LocustClient, Run};
 use self::samples::Samples;
 use crate::observed::{self, ObservedQuery};
+use crate::servers::{self, ServerAddress};
 use crate::unanswered::{self, UnansweredRow};
 
 /// The summary as indented JSON with a line end.
@@ -146,6 +147,9 @@ pub(super) struct Overview<'v> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "LocustClient")]
     locust_client: Option<LocustClient>,
+    /// The addresses of names that have several; absent without any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    servers: Vec<ServerAddress>,
     /// The capacity search; absent without one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Search")]
@@ -179,6 +183,7 @@ impl<'v> Overview<'v> {
             builtin_metrics: view.builtins.0.iter().map(|(name, values)| Metric::new(name, values, view)).collect(),
             hooks: (!view.hooks.is_empty()).then(|| Hooks::new(&view.hooks)),
             locust_client: (!view.client_paths.is_empty()).then(|| LocustClient::new(&view.client_paths)),
+            servers: servers::rows(view),
             search: view.search.as_ref().map(Search::new),
         }
     }

@@ -6,6 +6,7 @@ use akrida_model::stats::client_paths::ClientPaths;
 use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::Metrics;
+use akrida_model::stats::servers::Servers;
 
 use super::breakdown::BreakdownView;
 use super::hooks::HooksView;
@@ -62,6 +63,7 @@ impl RunView {
             master_side: None,
             hooks: HooksView::default(),
             client_paths: ClientPaths::default(),
+            servers: Servers::default(),
             loads: Vec::new(),
             search: None,
             metrics: Metrics::default(),

@@ -69,6 +69,7 @@ impl RunView {
             breakdown: BreakdownView::from_run(run),
             rounded_latencies: stats.total.count(&ROUNDED_LATENCIES),
             client_paths: stats.total.client_paths.clone(),
+            servers: stats.total.servers.clone(),
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
             samples: SamplesView::from_run(run),
             unanswered: stats.total.unanswered.clone(),

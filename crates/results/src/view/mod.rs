@@ -35,6 +35,7 @@ use akrida_model::stats::heat::HeatMap;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::metrics::Metrics;
+use akrida_model::stats::servers::Servers;
 use akrida_model::stats::unanswered::Unanswered;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::drill::DrillNote;
@@ -154,6 +155,9 @@ pub struct RunView {
     /// The load so far, of the run and of each of its loads. Empty for a script, and from masters before 0.4.0.
     #[serde(default)]
     pub load_totals: Vec<LoadTotals>,
+    /// The addresses of names that have several.
+    #[serde(default, skip_serializing_if = "Servers::is_empty")]
+    pub servers: Servers,
     /// Whether it has passed.
     #[serde(default)]
     pub verdict: Verdict,

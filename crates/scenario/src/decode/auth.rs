@@ -78,13 +78,11 @@ impl<'n> Decoder<'n> {
         let is_shared =
             self.optional(&object, "per", |decoder, at| decoder.word(at, &[("worker", true), ("user", false)]));
         let default_lifetime = self.optional(&object, "expires_in", Self::token_lifetime);
-        let mut fields = vec![("grant_type".into(), Template::Literal(grant?.into()))];
-        fields.extend(
-            credentials?
-                .into_iter()
-                .chain(scope?.map(|scope| ("scope".into(), scope)))
-                .chain(params?.unwrap_or_default()),
-        );
+        let (grant, params) = (Template::Literal(grant?.into()), params?.unwrap_or_default());
+        // Extension grants, such as that of RFC 7523, are named among the parameters.
+        let names_grant = params.iter().any(|(name, _)| &**name == "grant_type");
+        let mut fields = Vec::from_iter((!names_grant).then(|| ("grant_type".into(), grant)));
+        fields.extend(credentials?.into_iter().chain(scope?.map(|scope| ("scope".into(), scope))).chain(params));
         Some(OAuth2 {
             token_url: token_url??,
             fields,

@@ -40,6 +40,9 @@ impl<'n> Decoder<'n> {
         let dns = self.optional(&object, "dns", Self::dns);
         let client = self.optional(&object, "client", Self::client);
         let unix_socket = self.optional(&object, "unix_socket", Self::unix_socket);
+        let resumes_tls =
+            self.optional(&object, "tls_sessions", |decoder, at| decoder.word(at, &[("new", false), ("resume", true)]));
+        let server_name = self.optional(&object, "server_name", Self::server_name);
         let (http2, http2_only) = http2?.unwrap_or((around.http2, around.http2_only));
         let rules = ConnectionRules {
             max_age: max_age?.or(around.max_age),
@@ -51,6 +54,8 @@ impl<'n> Decoder<'n> {
             dns: dns?.unwrap_or(around.dns),
             client: client?.unwrap_or(around.client),
             unix_socket: unix_socket?.or_else(|| around.unix_socket.clone()),
+            resumes_tls: resumes_tls?.unwrap_or(around.resumes_tls),
+            server_name: server_name?.or_else(|| around.server_name.clone()),
         };
         if rules.unix_socket.is_some() && (rules.proxy.is_some() || !rules.sources.is_empty()) {
             self.problem(cursor, "`unix_socket` cannot be combined with `proxy` or `source`");
@@ -77,6 +82,19 @@ impl<'n> Decoder<'n> {
             return None;
         }
         check_socket_path(path).map(|()| path.into()).map_err(|reason| self.problem(cursor, reason)).ok()
+    }
+
+    fn server_name(&mut self, cursor: &Cursor<'n>) -> Option<Arc<str>> {
+        const NAME: &str = "a host name such as `shop.example`";
+        let text = self.text_or_environment(cursor, NAME)?;
+        let is_plain = |name: &str| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte));
+        match url::Host::parse(&text) {
+            Ok(url::Host::Domain(name)) if is_plain(&name) => Some(name.into()),
+            _ => {
+                self.problem(cursor, format!("found {:?}, expected {NAME}", shown(&text)));
+                None
+            }
+        }
     }
 
     fn client(&mut self, cursor: &Cursor<'n>) -> Option<HttpClient> {
@@ -124,8 +142,8 @@ impl<'n> Decoder<'n> {
     }
 
     fn proxy(&mut self, cursor: &Cursor<'n>) -> Option<Proxy> {
-        let text = self.text(cursor, PROXY)?;
-        match Proxy::parse(text) {
+        let text = self.text_or_environment(cursor, PROXY)?;
+        match Proxy::parse(&text) {
             Ok(proxy) => Some(proxy),
             Err(reason) => {
                 self.problem(cursor, format!("invalid proxy: {reason}, expected {PROXY}"));

@@ -116,7 +116,9 @@ tables! {
     /// An entry of `data` with options beside its file.
     FEEDER = "feeder" ["file" "format" "delimiter" "encoding" "header_line" "pick" "on_exhausted" "per" "secret"];
     /// The value of `connection`.
-    CONNECTION = "connection" ["max_age" "max_requests" "source" "proxy" "http2" "dns" "client" "unix_socket"];
+    CONNECTION = "connection" [
+        "max_age" "max_requests" "source" "proxy" "http2" "dns" "client" "unix_socket" "tls_sessions" "server_name"
+    ];
     /// An entry of `thresholds` with options beside its expression.
     THRESHOLD = "threshold" ["expr" "abort" "after"];
     /// The value of `validity`.

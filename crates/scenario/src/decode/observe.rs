@@ -71,7 +71,7 @@ impl<'n> Decoder<'n> {
         })
     }
 
-    fn text_or_environment(&mut self, cursor: &Cursor<'n>, what: &str) -> Option<String> {
+    pub(super) fn text_or_environment(&mut self, cursor: &Cursor<'n>, what: &str) -> Option<String> {
         let text = self.text(cursor, what)?;
         let value = match EnvironmentVariable::parse(text) {
             Some(variable) => variable.value((self.read_file)(&variable.key())),

@@ -183,3 +183,30 @@ fn parallel_steps_bounds_header_lists_and_sockets_are_checked() {
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }
+
+#[test]
+fn everyday_patterns_compile_and_a_huge_one_is_refused() {
+    let check = |pattern: &str| {
+        problems(
+            &format!("users: {{ A: {{ tasks: {{ t: [ {{ get: /, check: {{ regex: '{pattern}' }} }} ] }} }} }}"),
+            Format::Yaml,
+        )
+    };
+    let found = check(r"\w{32}\w{3000}");
+    assert!(found.len() == 1 && found[0].contains("it is too large"), "{found:?}");
+    let both = r"users: { A: { tasks: { t: [ { get: /, check: { regex: '\w{32}-\w{1,255}', time: -1s } } ] } } }";
+    let found = problems(both, Format::Yaml);
+    assert!(found.len() == 1 && found[0].contains("check.time"), "{found:?}");
+}
+
+#[test]
+fn tls_settings_are_checked() {
+    let text = "connection: { tls_sessions: yes, server_name: 'shop.example:443' }\nusers: { A: { tasks: { t: / } } }";
+    let found = problems(text, Format::Yaml);
+    assert!(
+        found[0].starts_with("1:29: connection.tls_sessions:") && found[0].contains("`new`, `resume`"),
+        "{found:?}"
+    );
+    let name = r#"1:47: connection.server_name: found "shop.example:443", expected a host name such as `shop.example`"#;
+    assert_eq!(found[1..], [name]);
+}

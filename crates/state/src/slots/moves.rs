@@ -204,7 +204,7 @@ impl Placing {
         (placed, left)
     }
 
-    /// Distributes `slots`, given in ascending order. Returns the assignments and the slots left over.
+    /// Distributes `slots`, the lowest first. Returns the assignments and the slots left over.
     fn place(&mut self, slots: &[u16], takers: &mut [SlotRecipient]) -> (Vec<(u16, u16)>, Vec<u16>) {
         let mut with_room = takers.to_vec();
         for taker in &mut with_room {
@@ -220,8 +220,8 @@ impl Placing {
                 None => left.push(slot),
             }
         }
-        let with_users = placed.partition_point(|(slot, _)| users_in(*slot, self.users) > 0);
-        placed[..with_users].iter().for_each(|(slot, owner)| self.add(*owner, *slot));
+        let users = self.users;
+        placed.iter().filter(|(slot, _)| users_in(*slot, users) > 0).for_each(|(slot, owner)| self.add(*owner, *slot));
         (placed, left)
     }
 }

@@ -39,7 +39,7 @@ impl Cluster {
         let workers = caps.iter().map(fresh).collect();
         let mut cluster = Self { slots: Slots::default(), workers, users };
         let shares = cluster.shares();
-        cluster.slots.deal(&shares, users);
+        cluster.slots.deal(&shares, users, false);
         (0..caps.len()).for_each(|at| cluster.tell(at));
         (0..caps.len()).for_each(|at| cluster.obey(at));
         cluster
@@ -207,4 +207,22 @@ fn slots_come_back_from_their_bytes() {
     let bytes = rmp_serde::to_vec(&cluster.slots).expect("serializes");
     assert!(bytes.len() < 300_000, "{}", bytes.len());
     assert_eq!(rmp_serde::from_slice::<Slots>(&bytes).expect("its own bytes"), cluster.slots);
+}
+
+#[test]
+fn every_worker_gets_users_of_every_class() {
+    for (workers, classes) in [(2, 2), (2, 4), (3, 6), (4, 2), (5, 5)] {
+        let share = |position| Share { position, weight: 1, users_max: Some(1_000), is_full: false };
+        let (mut slots, users) = (Slots::default(), 600);
+        slots.deal(&Vec::from_iter((0..workers).map(share)), users, true);
+        let mut counts = vec![0_u64; usize::from(workers * classes)];
+        for (slot, owner) in slots.owned().take(users as usize) {
+            counts[owner * usize::from(classes) + usize::from(slot % classes)] += 1;
+        }
+        let even = users / counts.len() as u64;
+        assert!(counts.iter().all(|count| count.abs_diff(even) <= 4), "{counts:?}");
+        assert!(
+            counts.chunks(classes.into()).all(|of_worker| of_worker.iter().sum::<u64>() * u64::from(workers) == users)
+        );
+    }
 }

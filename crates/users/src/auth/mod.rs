@@ -1,18 +1,19 @@
 //! Authentication that needs more than a fixed header: a token request, a signature or a challenge.
 
+mod grant_identity;
 mod oauth2;
 pub(crate) mod program;
 pub(crate) mod retry;
+mod signing;
 pub(crate) mod state;
 
 use std::borrow::Cow;
 use std::rc::Rc;
 
-use akrida_auth::aws::{self, Signer};
+use akrida_auth::aws::Signer;
 use akrida_auth::digest::Challenge;
-use akrida_http::HeaderName;
+use akrida_http::authenticator::HopRequest;
 use akrida_http::client::Outcome;
-use akrida_http::header_name::{AUTHORIZATION, HOST};
 use akrida_http::request::Outgoing;
 use akrida_http::response::Response;
 use akrida_model::http::headers::Headers as _;
@@ -20,14 +21,12 @@ use akrida_template::Template;
 use jiff::Timestamp;
 
 use self::program::AuthProgram;
+use self::signing::{RequestSigner, Scheme, with_credentials};
 use self::state::AuthState;
 pub use self::state::SharedTokens;
 use crate::flow::Flow;
 use crate::runner::Runner;
-use crate::steps::request_program::{RequestProgram, header_value, text};
-
-/// Servers whose challenges a user remembers.
-const CHALLENGES_MAX: usize = 16;
+use crate::steps::request_program::{RequestProgram, text};
 
 impl RequestProgram {
     pub(crate) fn uses_digest(&self) -> bool {
@@ -46,70 +45,39 @@ impl Runner {
 
     /// Sets the headers that authenticate a finished request.
     pub(crate) fn authenticate(&mut self, auth: &AuthProgram, request: &mut Outgoing) -> Result<(), String> {
-        let (target, body) = (Rc::clone(&request.target), request.body.as_deref().unwrap_or_default());
-        let method = match request.method.as_str() {
-            akrida_scenario::websocket::METHOD => "GET",
-            method => method,
-        };
-        let added = match auth {
-            AuthProgram::OAuth2(program) => vec![("Authorization", self.find_token(program)?.to_string())],
-            AuthProgram::Digest(login) => {
-                let (login, uri) =
-                    (self.render_all(login)?, target.uri().path_and_query().map_or("/", |uri| uri.as_str()));
-                let known = self.auth_state().challenges.iter_mut().find(|(host, _)| host == target.host_header());
-                Vec::from_iter(known.map(|(_, challenge)| {
-                    ("Authorization", challenge.answer([&login[0], &login[1]], method, uri, body))
-                }))
+        let scheme = match auth {
+            AuthProgram::OAuth2(program) => {
+                let token = self.find_token(program)?.to_string();
+                request.headers = with_credentials(&request.headers, vec![("Authorization", token)])?;
+                return Ok(());
             }
+            AuthProgram::Digest(login) => Scheme::Digest {
+                login: self.render_all(login)?.map(Cow::into_owned),
+                challenges: self.auth_state().challenges.clone(),
+                context: Rc::clone(&self.context),
+            },
             AuthProgram::Aws(credentials, signer) => {
                 let (rendered, now, mut signer) =
                     (self.render_all(credentials)?, Timestamp::now(), signer.borrow_mut());
                 let credentials = rendered.each_ref().map(|text| &**text);
                 signer.take_if(|signer| !signer.is_for(credentials, now));
-                let host =
-                    request.headers.iter().all(|(name, _)| *name != HOST).then(|| ("host", target.host_header()));
-                let headers = request.headers.iter().map(|(name, value)| (name.as_str(), value)).chain(host);
-                let headers =
-                    headers.map(|(name, value)| (name, str::from_utf8(value.as_bytes()).unwrap_or_default())).collect();
-                let (path, query) = (target.uri().path(), target.uri().query().unwrap_or_default());
-                signer.get_or_insert_with(|| Signer::new(credentials, now).into()).sign(&aws::Request {
-                    method,
-                    path,
-                    query,
-                    headers,
-                    body,
-                })
+                Scheme::Aws(Rc::clone(signer.get_or_insert_with(|| Signer::new(credentials, now).into())))
             }
         };
-        let mut headers = Vec::with_capacity(request.headers.len() + added.len());
-        headers.extend(request.headers.iter().filter(|(name, _)| *name != AUTHORIZATION).cloned());
-        for (name, text) in added {
-            let name = HeaderName::from_static(name);
-            let value = header_value(&name, &text)?;
-            headers.retain(|(known, _)| *known != name);
-            headers.push((name, value));
-        }
-        request.headers = headers.into();
+        let signer = RequestSigner { scheme, plain_headers: Rc::clone(&request.headers) };
+        let Outgoing { method, target, headers, body, .. } = &*request;
+        request.headers =
+            signer.sign(HopRequest { method, target, headers, body: body.as_deref().unwrap_or_default() })?;
+        request.authenticator = Some(Rc::new(signer));
         Ok(())
     }
 
-    /// Takes the digest challenge of a response. If there is one, the request is to be sent again.
+    /// Takes the digest challenge of a response. If there is one, the request is to be sent again. The client has
+    /// answered those after a redirect.
     pub(crate) fn accept_challenge(&mut self, request: &RequestProgram, sent: &Outgoing, outcome: &Outcome) -> bool {
-        let Some(response) =
-            outcome.result.as_ref().ok().filter(|response| response.status == 401 && request.uses_digest())
-        else {
-            return false;
-        };
-        let (offered, client_nonce) =
-            (response.headers.header_values("www-authenticate"), format!("{:032x}", fastrand::u128(..)));
-        let Some(challenge) = offered.iter().find_map(|header| Challenge::parse(header, &client_nonce)) else {
-            return false;
-        };
-        let (challenges, host) = (&mut self.auth_state().challenges, sent.target.host_header());
-        challenges.retain(|(known, _)| known != host);
-        challenges.insert(0, (host.clone(), challenge));
-        challenges.truncate(CHALLENGES_MAX);
-        true
+        let response =
+            outcome.result.as_ref().ok().filter(|_| request.uses_digest() && !outcome.last_hop.is_redirected());
+        response.is_some_and(|response| self.auth_state().challenges.accept(&sent.target, response))
     }
 
     fn auth_state(&mut self) -> &mut AuthState {

@@ -2,9 +2,11 @@
 
 use std::borrow::Cow;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
-use akrida_auth::oauth2::{Decision, Grant, Token};
+use akrida_auth::oauth2::{Decision, Grant, Refusal, Token};
+use akrida_http::destination::parse_retry_after;
+use akrida_model::http::headers::Headers as _;
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::metrics::builtin::{REJECTED_REFRESHES, TOKEN_WAIT};
 
@@ -19,7 +21,7 @@ use crate::steps::request_program::RequestProgram;
 
 impl Runner {
     pub(super) async fn acquire(&mut self, program: &TokenProgram, request: &RequestProgram) -> Result<(), Flow> {
-        let grant = self.session.render(&self.program.templates, |renderer| program.render(renderer));
+        let grant = self.session.render(&self.program.templates, |renderer| program.identify(renderer));
         let grant = grant.map_err(|reason| self.record_unsent(request, &reason))?;
         let slot = self.find_slot(program, grant);
         let began = Instant::now();
@@ -84,18 +86,24 @@ impl Runner {
         &mut self,
         program: &TokenProgram,
         slot: &TokenSlot,
-    ) -> Result<Result<Token, Arc<str>>, Flow> {
+    ) -> Result<Result<Token, Refusal>, Flow> {
         loop {
             let refresh_token = slot.state().refresh_token.clone();
-            let request = match program.build_request(&slot.grant, refresh_token.as_deref()) {
+            let grant = self.session.render(&self.program.templates, |renderer| program.render(renderer));
+            let request = match grant.and_then(|grant| program.build_request(&grant, refresh_token.as_deref())) {
                 Ok(request) => request,
-                Err(reason) => return Ok(Err(reason.into())),
+                Err(reason) => return Ok(Err(Refusal { reason: reason.into(), retry_after: None })),
             };
             let outcome = self.exchange(program.endpoint, &request).await?;
+            let now = SystemTime::now();
+            let asked_wait = outcome.result.as_ref().ok().and_then(|response| response.headers.header("retry-after"));
+            let retry_after = asked_wait.and_then(|value| parse_retry_after(value.trim(), now));
             let result = match &outcome.result {
                 // Refresh tokens expire too, so that is no failure: the grant itself is next.
                 Ok(response) if refresh_token.is_some() && matches!(response.status, 400 | 401 | 403) => None,
-                Ok(response) => Some(Token::parse(response.status, &response.body, program.rules.default_lifetime)),
+                Ok(response) => {
+                    Some(Token::parse(response.status, &response.body, program.rules.default_lifetime, now))
+                }
                 Err(error) => Some(Err(error.to_string())),
             };
             let exchange = HttpExchange::new(&request, &outcome);
@@ -110,7 +118,7 @@ impl Runner {
             );
             self.put_lag_back(lag_us);
             if let Some(result) = result {
-                return Ok(result);
+                return Ok(result.map_err(|reason| Refusal { reason, retry_after }));
             }
             self.context.recorder.borrow_mut().add(&REJECTED_REFRESHES, 1);
             slot.state().refresh_token = None;

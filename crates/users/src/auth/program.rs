@@ -1,5 +1,6 @@
 //! The compiled `auth` of a request.
 
+use std::borrow::Cow;
 use std::cell::RefCell;
 use std::fmt;
 use std::rc::Rc;
@@ -19,12 +20,13 @@ use akrida_scenario::auth::{Auth, OAuth2};
 use akrida_scenario::render::Renderer;
 use akrida_template::Template;
 
+use super::grant_identity::VolatileField;
 use crate::steps::compiler::Compiler;
 use crate::steps::request_program::{completed, is_absolute, is_literal, text};
 
 pub(crate) enum AuthProgram {
     OAuth2(TokenProgram),
-    Aws(Arc<[Template; 5]>, RefCell<Option<Box<Signer>>>),
+    Aws(Arc<[Template; 5]>, RefCell<Option<Rc<Signer>>>),
     Digest(Arc<[Template; 2]>),
 }
 
@@ -50,6 +52,8 @@ pub(crate) struct TokenProgram {
     pub(super) base: Option<String>,
     pub(super) endpoint: EndpointId,
     pub(super) timeout: Duration,
+    /// For each field of the rules.
+    volatile: Vec<Option<VolatileField>>,
 }
 
 impl TokenProgram {
@@ -62,14 +66,31 @@ impl TokenProgram {
             base: compiler.host.map(|host| host.trim_end_matches('/').to_owned()),
             endpoint: compiler.recorder.endpoint(&EndpointKey::request("POST", &name)),
             timeout: compiler.defaults.timeout,
+            volatile: rules
+                .fields
+                .iter()
+                .map(|(name, value)| VolatileField::find(name, value, compiler.templates))
+                .collect(),
         }
     }
 
+    /// What a token request sends.
     pub(super) fn render(&self, renderer: &Renderer<'_>) -> Result<Grant, String> {
+        self.render_with(renderer, |_| None)
+    }
+
+    /// What is equal for the token requests that ask for the same token.
+    pub(super) fn identify(&self, renderer: &Renderer<'_>) -> Result<Grant, String> {
+        self.render_with(renderer, |at| Some(self.volatile[at].as_ref()?.identify(renderer.variables)))
+    }
+
+    fn render_with(&self, renderer: &Renderer<'_>, replace: impl Fn(usize) -> Option<String>) -> Result<Grant, String> {
         let url = text(renderer, &self.rules.token_url)?;
         let base = self.base.as_deref().filter(|_| !is_absolute(&url)).unwrap_or_default();
-        let fields =
-            self.rules.fields.iter().map(|(name, value)| Ok((Arc::clone(name), text(renderer, value)?.into_owned())));
+        let fields = self.rules.fields.iter().enumerate().map(|(at, (name, value))| {
+            let rendered = replace(at).map_or_else(|| text(renderer, value).map(Cow::into_owned), Ok)?;
+            Ok((Arc::clone(name), rendered))
+        });
         Ok(Grant {
             url: [base, &url].concat(),
             fields: fields.collect::<Result<_, String>>()?,
@@ -93,6 +114,7 @@ impl TokenProgram {
             timeout: self.timeout,
             redirects_max: 0,
             keep_body: true,
+            authenticator: None,
         })
     }
 }

@@ -5,10 +5,10 @@ use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use akrida_auth::digest::Challenge;
 use akrida_auth::oauth2::{Decision, Grant, TokenState};
-use akrida_http::HeaderValue;
 use akrida_scenario::auth::OAuth2;
+
+use super::signing::Challenges;
 
 /// Grants whose tokens a worker keeps. Beyond that, users do not share further ones.
 const SHARED_GRANTS_MAX: usize = 100_000;
@@ -18,6 +18,7 @@ const SHARED_GRANTS_MAX: usize = 100_000;
 pub struct SharedTokens(Mutex<HashMap<Grant, Arc<TokenSlot>>>);
 
 pub(super) struct TokenSlot {
+    /// Only to tell it from others: each token request is rendered anew.
     pub(super) grant: Grant,
     pub(super) state: Mutex<TokenState>,
     /// Held during a token request.
@@ -65,6 +66,5 @@ impl fmt::Debug for SharedTokens {
 #[derive(Default)]
 pub(crate) struct AuthState {
     pub(super) tokens: Vec<HeldToken>,
-    /// By host.
-    pub(super) challenges: Vec<(HeaderValue, Challenge)>,
+    pub(super) challenges: Challenges,
 }

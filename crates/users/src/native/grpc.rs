@@ -161,7 +161,16 @@ impl<'a> GrpcRequest<'a> {
         let target = self.user.target(url)?;
         let headers = completed(std::mem::replace(&mut self.metadata, Ok(Vec::new()))?, &target, None, &[]);
         let (method, timeout) = (Method::POST, self.timeout);
-        let mut request = Outgoing { method, target, headers, body: None, timeout, redirects_max: 0, keep_body: true };
+        let mut request = Outgoing {
+            method,
+            target,
+            headers,
+            body: None,
+            timeout,
+            redirects_max: 0,
+            keep_body: true,
+            authenticator: None,
+        };
         if self.user.context.capture.trace_sampled_ppm().is_some() {
             add_traceparent(&mut request, &self.user.context.capture);
         }

@@ -320,6 +320,7 @@ impl HttpRequest<'_, &mut UserContext> {
             timeout: self.timeout,
             redirects_max: self.redirects_max,
             keep_body: self.keep_body,
+            authenticator: None,
         };
         if self.user.context.capture.trace_sampled_ppm().is_some() {
             add_traceparent(&mut outgoing, &self.user.context.capture);

@@ -121,7 +121,10 @@ impl Runner {
 
     #[inline]
     fn count_sample(&self, sample: &Sample<'_>, exchange: Option<&dyn Exchange>) {
-        self.context.recorder.borrow_mut().record(sample);
+        let mut recorder = self.context.recorder.borrow_mut();
+        recorder.record(sample);
+        self.program.network.record(sample, &mut recorder);
+        drop(recorder);
         if self.context.sampler.borrow().is_interested(sample) {
             self.observe(sample, exchange);
         }

@@ -63,6 +63,9 @@ impl Runner {
     pub(crate) fn new(context: SharedContext, program: Rc<Program>, spec: UserSpec, stop: Rc<StopSignal>) -> Self {
         let class = &program.classes[spec.class];
         let client = Client::with_rules(Rc::clone(&program.network), spec.index, Rc::clone(&class.connection));
+        if context.dispatcher.is_some() {
+            client.begin_arrival(spec.class);
+        }
         let seed = match context.dispatcher {
             Some(_) => context.seeds.for_open(spec.index),
             None => context.seeds.take_for_closed(spec.index),

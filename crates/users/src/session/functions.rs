@@ -14,6 +14,9 @@ use jiff::fmt::strtime;
 use minijinja::value::ValueKind;
 use minijinja::{Environment, Error, ErrorKind, Value};
 
+/// The functions whose value differs from call to call.
+pub(crate) const VOLATILE: [&str; 5] = ["random_int", "random_choice", "random_string", "uuid", "now"];
+
 /// Adds the functions to an environment.
 ///
 /// - `random_int(low, high)`: a whole number, both bounds included

@@ -101,7 +101,7 @@ mod tests {
     use std::rc::Rc;
 
     use akrida_http::HttpOptions;
-    use akrida_http::connect::Network;
+    use akrida_http::network::Network;
     use akrida_model::ids::UserIndex;
 
     use super::functions::register;

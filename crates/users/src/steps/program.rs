@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use akrida_http::connect::Network;
+use akrida_http::network::Network;
 use akrida_http::target::Target;
 use akrida_model::http::connection::ConnectionRules;
 use akrida_model::stats::endpoint::EndpointKey;

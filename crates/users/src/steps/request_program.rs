@@ -195,6 +195,7 @@ impl RequestTemplate {
             timeout: self.timeout,
             redirects_max: self.redirects_max,
             keep_body: self.keep_body,
+            authenticator: None,
         })
     }
 

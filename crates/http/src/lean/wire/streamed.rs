@@ -12,12 +12,13 @@ use tokio::io::{AsyncRead as _, ReadBuf};
 
 use super::{Writing, poll_early, take};
 use crate::Method;
-use crate::connect::{Network, UserConnector};
+use crate::connect::UserConnector;
 use crate::error::HttpError;
 use crate::events::{self, is_streamed};
 use crate::lean::reader::streamed::BodyReader;
 use crate::lean::reader::{Progress, ResponseReader};
 use crate::lean::{Connection, LeanTransport};
+use crate::network::Network;
 use crate::response::Response;
 use crate::transport::Exchange;
 

@@ -44,6 +44,10 @@ pub const TOKEN_WAIT: Builtin = Builtin::time("akrida.token_wait");
 pub const POOL_WAIT: Builtin = Builtin::time("akrida.pool_wait");
 /// How long a Locust process was blocked at least, for each time that it was for about a second or more.
 pub const PROCESS_STALL: Builtin = Builtin::time("akrida.process_stall");
+/// TLS handshakes in which the server showed its certificate.
+pub const FULL_HANDSHAKES: Builtin = Builtin::counter("akrida.tls_full_handshakes").only_if(has_handshakes);
+/// TLS handshakes that resumed an earlier session.
+pub const RESUMED_HANDSHAKES: Builtin = Builtin::counter("akrida.tls_resumed_handshakes").only_if(has_handshakes);
 /// WebSocket replies that were measured from a later message than their own.
 pub const OVERLAPPING_REPLIES: Builtin = Builtin::counter("akrida.overlapping_replies");
 /// Iterations of a script that were cut off.
@@ -69,6 +73,8 @@ const ALL: &[Builtin] = &[
     TOKEN_WAIT,
     POOL_WAIT,
     PROCESS_STALL,
+    FULL_HANDSHAKES,
+    RESUMED_HANDSHAKES,
     INTERRUPTED_ITERATIONS,
     Builtin::sum("akrida.client_fast", |all| all.client_paths.requests(ClientPath::Fast)).only_if(has_paths),
     Builtin::sum("akrida.client_transport", |all| all.client_paths.requests(ClientPath::Transport)).only_if(has_paths),
@@ -81,6 +87,10 @@ const INTERNAL: &[Builtin] =
 
 fn has_arrivals(all: &Measurements) -> bool {
     all.arrivals() != Arrivals::default()
+}
+
+fn has_handshakes(all: &Measurements) -> bool {
+    all.builtins.0.keys().any(|name| name.starts_with("akrida.tls_"))
 }
 
 fn has_paths(all: &Measurements) -> bool {

@@ -1,0 +1,141 @@
+//! Connects to one of several addresses as in RFC 8305: an attempt that has no answer soon gets a rival.
+
+use std::cell::Cell;
+use std::future::poll_fn;
+use std::net::SocketAddr;
+use std::rc::Rc;
+use std::task::Poll;
+use std::time::Instant;
+
+use actix_rt::net::TcpStream;
+use futures_util::future::LocalBoxFuture;
+use tokio::time::timeout;
+
+use super::UserConnector;
+use crate::error::HttpError;
+use crate::limits::{ADDRESSES_NAMED_MAX, ATTEMPTS_PENDING_MAX};
+use crate::routes::{Routes, TakenRoute};
+
+/// Dropped while it waits, as by a timeout, it tells the meter which addresses were silent.
+pub(super) struct Race<'a> {
+    connector: &'a UserConnector,
+    routes: Rc<Routes>,
+    /// The oldest first.
+    pending: Vec<Attempt<'a>>,
+    tried: Vec<SocketAddr>,
+    failed: Vec<(SocketAddr, HttpError)>,
+}
+
+struct Attempt<'a> {
+    route: usize,
+    began: Instant,
+    connecting: LocalBoxFuture<'a, Result<TcpStream, HttpError>>,
+}
+
+impl<'a> Race<'a> {
+    pub(super) fn new(connector: &'a UserConnector, routes: Rc<Routes>) -> Self {
+        Self { connector, routes, pending: Vec::new(), tried: Vec::new(), failed: Vec::new() }
+    }
+
+    pub(super) async fn run(mut self) -> Result<(TcpStream, TakenRoute), HttpError> {
+        loop {
+            self.begin_next();
+            if self.pending.is_empty() {
+                return Err(self.describe_failures());
+            }
+            let has_untried = self.routes.all.iter().any(|route| !self.tried.contains(&route.server.address));
+            let ended = if has_untried {
+                timeout(self.routes.attempt_delay(), self.next_end()).await.ok()
+            } else {
+                Some(self.next_end().await)
+            };
+            let Some((at, result)) = ended else { continue };
+            let attempt = self.pending.remove(at);
+            match result {
+                Ok(stream) => return Ok((stream, self.finish(at, &attempt))),
+                Err(fault) if fault.is_generator_fault() => {
+                    self.pending.clear();
+                    return Err(fault);
+                }
+                Err(error) => self.note_failure(attempt.route, error),
+            }
+        }
+    }
+
+    fn begin_next(&mut self) {
+        let (connector, began) = (self.connector, Instant::now());
+        let Some(route) = self.routes.choose(connector.user.index.0, &self.tried, began) else { return };
+        let (address, source) = (self.routes.all[route].server.address, self.routes.all[route].source);
+        self.tried.push(address);
+        self.pending.push(Attempt { route, began, connecting: Box::pin(connector.dial(address, source)) });
+        if self.pending.len() > ATTEMPTS_PENDING_MAX {
+            let oldest = self.pending.remove(0);
+            self.note_failure(oldest.route, HttpError::ConnectionTimedOut);
+        }
+    }
+
+    /// The position of an attempt that ends, and its result.
+    async fn next_end(&mut self) -> (usize, Result<TcpStream, HttpError>) {
+        poll_fn(|cx| {
+            let mut polled = self.pending.iter_mut().map(|attempt| attempt.connecting.as_mut().poll(cx)).enumerate();
+            polled.find(|(_, poll)| poll.is_ready()).map_or(Poll::Pending, |(at, poll)| poll.map(|result| (at, result)))
+        })
+        .await
+    }
+
+    /// The attempt that was at this position has won. Later ones have had less time, so they show nothing.
+    fn finish(&mut self, at: usize, winner: &Attempt<'_>) -> TakenRoute {
+        self.pending.truncate(at);
+        self.give_up_pending();
+        self.routes.note_success(winner.route, winner.began.elapsed());
+        let task = Cell::new(self.connector.user.task().unwrap_or(0));
+        TakenRoute { routes: Rc::clone(&self.routes), index: winner.route as u32, task }
+    }
+
+    fn give_up_pending(&mut self) {
+        for attempt in std::mem::take(&mut self.pending) {
+            if attempt.began.elapsed() >= self.routes.attempt_delay() {
+                self.note_failure(attempt.route, HttpError::ConnectionTimedOut);
+            }
+        }
+    }
+
+    fn note_failure(&mut self, route: usize, error: HttpError) {
+        let server = &self.routes.all[route].server;
+        self.connector.network.note_failed_connect(server, &error);
+        self.failed.push((server.address, error));
+    }
+
+    /// The error that tells most about the server, with the addresses that have it. It is the same for all users.
+    fn describe_failures(&mut self) -> HttpError {
+        let is_local = |error: &HttpError| matches!(error, HttpError::Unreachable | HttpError::NoSource);
+        self.failed.sort_by_key(|(address, error)| (is_local(error), *address));
+        let error = self.failed.first().map_or(HttpError::Unreachable, |(_, error)| error.clone());
+        let addresses = self.failed.iter().filter(|(_, other)| *other == error).map(|(address, _)| *address);
+        self.name(error.clone(), addresses.collect())
+    }
+
+    fn name(&self, error: HttpError, mut addresses: Vec<SocketAddr>) -> HttpError {
+        if self.routes.all.iter().all(|route| route.server.address == self.routes.all[0].server.address) {
+            return error;
+        }
+        addresses.sort_unstable();
+        let names = addresses.iter().take(ADDRESSES_NAMED_MAX).map(|address| address.ip().to_string());
+        let more = (addresses.len() > ADDRESSES_NAMED_MAX).then(|| "and more".to_owned());
+        HttpError::AtAddresses(Box::new((error, Vec::from_iter(names.chain(more)).join(", ").into())))
+    }
+}
+
+impl Drop for Race<'_> {
+    fn drop(&mut self) {
+        if self.pending.is_empty() {
+            return;
+        }
+        let pending = self.pending.iter().map(|attempt| self.routes.all[attempt.route].server.address);
+        let given_up = self.failed.iter().filter(|(_, error)| error.is_timeout()).map(|(address, _)| *address);
+        self.connector
+            .meter
+            .on_connect_error(self.name(HttpError::ConnectionTimedOut, pending.chain(given_up).collect()));
+        self.give_up_pending();
+    }
+}

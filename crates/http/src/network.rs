@@ -1,0 +1,163 @@
+//! What the connections of an arbiter share: names, routes, TLS settings, and counts that are yet to be recorded.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::num::NonZeroU16;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Instant;
+
+use akrida_model::limits::SERVER_ADDRESSES_MAX;
+use akrida_model::stats::metrics::builtin::{FULL_HANDSHAKES, RESUMED_HANDSHAKES};
+use akrida_model::stats::recorder::{Recorder, Sample};
+use akrida_model::stats::servers::ServerId;
+use rustls::ClientConfig;
+
+use crate::allowed_hosts::AllowedHost;
+use crate::dns::Resolver;
+use crate::error::HttpError;
+use crate::lean::Scratch;
+use crate::limits::ROUTED_NAMES_MAX;
+use crate::observe::Observer;
+use crate::pinned_addresses::PinnedAddresses;
+use crate::routes::{Routes, Server};
+use crate::{HttpOptions, counts};
+
+/// What the connections of an arbiter share.
+pub struct Network {
+    pub(super) resolver: Resolver,
+    pub(super) pinned: Arc<[PinnedAddresses]>,
+    pub(super) unix_socket: Option<Arc<str>>,
+    pub(super) tls: Option<Arc<ClientConfig>>,
+    /// The same, which also offers HTTP/2.
+    pub(super) tls_http2: Option<Arc<ClientConfig>>,
+    pub(super) scratch: Scratch,
+    /// Servers to which one user keeps an idle connection.
+    pub(super) idle_servers_max: usize,
+    pub(super) allowed: Option<Arc<[AllowedHost]>>,
+    pub(super) observer: Option<Rc<dyn Observer>>,
+    /// The addresses of names that have several, by their ids.
+    servers: RefCell<Vec<Rc<Server>>>,
+    routes: RefCell<BTreeMap<RoutesKey, KnownRoutes>>,
+    /// The full and the resumed ones that are not recorded yet.
+    handshakes: Cell<[u64; 2]>,
+    has_unrecorded: Cell<bool>,
+}
+
+/// A host, a port, and in an open model a class.
+type RoutesKey = (Box<str>, u16, Option<usize>);
+
+/// Addresses, and the routes to them.
+type KnownRoutes = (Vec<IpAddr>, Rc<Routes>);
+
+impl std::fmt::Debug for Network {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Network").field("resolver", &self.resolver).finish_non_exhaustive()
+    }
+}
+
+impl Network {
+    /// The network as the users of one arbiter see it.
+    #[must_use]
+    pub fn new(options: &HttpOptions) -> Self {
+        counts::run_begins();
+        Self {
+            resolver: Resolver::new(options.dns, options.addresses.clone(), options.kept.names),
+            pinned: options.pinned.clone(),
+            unix_socket: options.unix_socket.clone(),
+            tls: options.tls.clone(),
+            tls_http2: options.tls.as_deref().map(|tls| {
+                let mut offering: ClientConfig = tls.clone();
+                offering.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+                Arc::new(offering)
+            }),
+            scratch: Scratch::default(),
+            idle_servers_max: options.kept.idle_servers,
+            allowed: options.allowed.clone(),
+            observer: None,
+            servers: RefCell::default(),
+            routes: RefCell::default(),
+            handshakes: Cell::default(),
+            has_unrecorded: Cell::new(false),
+        }
+    }
+
+    pub(super) fn permits(&self, host: &str, port: u16) -> bool {
+        self.allowed.as_deref().is_none_or(|allowed| allowed.iter().any(|one| one.permits_server(host, Some(port))))
+    }
+
+    /// The same, with an observer that sees every exchange.
+    #[must_use]
+    pub fn observed_by(self, observer: Option<Rc<dyn Observer>>) -> Self {
+        Self { observer, ..self }
+    }
+
+    /// The routes to a name that has these addresses now.
+    pub(super) fn find_routes(&self, key: RoutesKey, addresses: Vec<IpAddr>, sources: &[IpAddr]) -> Rc<Routes> {
+        let mut known = self.routes.borrow_mut();
+        match known.get(&key) {
+            Some((earlier, routes)) if *earlier == addresses => return Rc::clone(routes),
+            Some((_, routes)) => routes.is_outdated.set(true),
+            None if known.len() >= ROUTED_NAMES_MAX => {
+                known.pop_first().into_iter().for_each(|(_, (_, routes))| routes.is_outdated.set(true));
+            }
+            None => {}
+        }
+        let find = |address: &IpAddr| self.find_server(SocketAddr::new(*address, key.1), addresses.len() > 1);
+        let servers = addresses.iter().map(find).collect();
+        let routes =
+            Rc::new(if key.2.is_some() { Routes::balanced(servers, sources) } else { Routes::by_user(servers) });
+        known.insert(key, (addresses, Rc::clone(&routes)));
+        routes
+    }
+
+    fn find_server(&self, address: SocketAddr, is_counted: bool) -> Rc<Server> {
+        let mut servers = self.servers.borrow_mut();
+        if let Some(known) = servers.iter().find(|server| server.address == address) {
+            return Rc::clone(known);
+        }
+        let has_id = is_counted && servers.len() < SERVER_ADDRESSES_MAX;
+        let id = NonZeroU16::new(servers.len() as u16 + 1).filter(|_| has_id).map(ServerId);
+        let server = Rc::new(Server::new(address, id));
+        servers.extend(id.map(|_| Rc::clone(&server)));
+        server
+    }
+
+    pub(super) fn note_failed_connect(&self, server: &Server, error: &HttpError) {
+        server.note_failure(error, Instant::now());
+        self.has_unrecorded.set(true);
+    }
+
+    pub(super) fn note_handshake(&self, is_resumed: bool) {
+        let [full, resumed] = self.handshakes.get();
+        self.handshakes.set([full + u64::from(!is_resumed), resumed + u64::from(is_resumed)]);
+        self.has_unrecorded.set(true);
+    }
+
+    /// Counts a request for its server's address, and records the connects and handshakes since the last call.
+    #[inline]
+    pub fn record(&self, sample: &Sample<'_>, recorder: &mut Recorder) {
+        if let Some(ServerId(id)) = sample.phases.server
+            && let Some(server) = self.servers.borrow().get(usize::from(id.get() - 1))
+        {
+            recorder.count_for_server(&server.label, sample);
+        }
+        if self.has_unrecorded.get() {
+            self.record_connects(recorder);
+        }
+    }
+
+    #[cold]
+    fn record_connects(&self, recorder: &mut Recorder) {
+        self.has_unrecorded.set(false);
+        let [full, resumed] = self.handshakes.take();
+        recorder.add(&FULL_HANDSHAKES, full);
+        recorder.add(&RESUMED_HANDSHAKES, resumed);
+        for server in self.servers.borrow().iter() {
+            if let Some((count, error)) = server.unrecorded.take() {
+                recorder.count_failed_connects(&server.label, count, &error.to_string());
+            }
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! The addresses of names that have several, as reports show them.
+
+use std::sync::Arc;
+
+use akrida_results::view::RunView;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct ServerAddress {
+    /// The IP address and port.
+    address: Arc<str>,
+    /// Requests whose last hop went there, failed ones included.
+    requests: u64,
+    failures: u64,
+    /// Connection attempts that failed, after which users went on to another address.
+    failed_connects: u64,
+    /// Why one of them failed; null without any.
+    connect_error: Option<Arc<str>>,
+}
+
+pub(crate) fn rows(view: &RunView) -> Vec<ServerAddress> {
+    let rows = view.servers.0.iter().map(|(address, counts)| ServerAddress {
+        address: Arc::clone(address),
+        requests: counts.requests,
+        failures: counts.failures,
+        failed_connects: counts.failed_connects,
+        connect_error: (counts.failed_connects > 0).then(|| Arc::clone(&counts.connect_error)),
+    });
+    rows.collect()
+}
+
+/// A line for each address, those with trouble first.
+pub(crate) fn lines(view: &RunView) -> Vec<String> {
+    let mut rows = rows(view);
+    rows.sort_by_key(|row| (row.failed_connects == 0, row.failures == 0));
+    let describe = |ServerAddress { address, requests, failures, failed_connects, connect_error }| {
+        let left = connect_error.map(|error| format!("; left after {failed_connects} failed connects: {error}"));
+        format!("{address}: {requests} requests, {failures} failed{}", left.unwrap_or_default())
+    };
+    rows.into_iter().map(describe).collect()
+}
