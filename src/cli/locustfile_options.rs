@@ -40,8 +40,6 @@ pub(super) struct OfLocustfile {
     pub(super) contested: Vec<Vec<String>>,
     /// What is wrong with the keys of files among it if the locustfile does not know them either.
     pub(super) unknown_keys: Vec<Problem>,
-    /// Where the command line means something else than in Locust.
-    pub(super) notices: Vec<String>,
 }
 
 /// Reads all layers of options. If a locustfile is run, what Akrida does not know comes apart, and is no problem here;
@@ -68,7 +66,7 @@ pub(super) fn read(
     }
     let unknown = std::mem::take(&mut reading.unknown);
     reading.problems.retain(|problem| unknown.iter().all(|key| key.problem != *problem));
-    let mut of_locustfile = OfLocustfile { notices: find_repeated_tags(&arguments), ..OfLocustfile::default() };
+    let mut of_locustfile = OfLocustfile::default();
     let left = [std::mem::take(&mut reading.left), typed.contested].concat();
     match claims {
         Claims::Unknown => of_locustfile.contested = left,
@@ -80,15 +78,6 @@ pub(super) fn read(
     }
     of_locustfile.arguments.extend(typed.arguments);
     Ok((reading, Some(of_locustfile)))
-}
-
-fn find_repeated_tags(arguments: &[OsString]) -> Vec<String> {
-    let names = || arguments.iter().filter_map(|argument| name_of(argument.to_str()?));
-    let is_repeated = |spellings: &[&str; 2]| names().filter(|name| spellings.contains(name)).count() > 1;
-    let repeated = [["--tags", "-T"], ["--exclude-tags", "-E"]].into_iter().filter(is_repeated);
-    repeated
-        .map(|[name, _]| format!("{name} is repeated, and all its tags apply; Locust takes only the last"))
-        .collect()
 }
 
 impl OfLocustfile {

@@ -356,8 +356,7 @@ fn with_those_of_locustfile(options: RunOptions, of_locustfile: OfLocustfile, ro
     if role == Role::Worker {
         notices.extend(of_locustfile.notices_of_worker(starts_locust));
     }
-    let OfLocustfile { arguments, contested, unknown_keys, notices: of_options } = of_locustfile;
-    notices.extend(of_options);
+    let OfLocustfile { arguments, contested, unknown_keys } = of_locustfile;
     RunOptions { locust: LocustOptions { arguments, contested, unknown_keys, ..options.locust }, notices, ..options }
 }
 

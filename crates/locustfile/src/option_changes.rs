@@ -35,6 +35,21 @@ pub(super) fn apply_defaults(Outline { defaults, ignored_defaults, .. }: &Outlin
     }
 }
 
+/// The options for tags that these words repeat. Here they add up, and Locust takes the last.
+fn find_repeated_tags(words: &[String]) -> Vec<&'static str> {
+    let is_repeated = |[long, short]: &[&str; 2]| {
+        words.iter().filter(|word| word.split('=').next() == Some(long) || word.starts_with(short)).count() > 1
+    };
+    [["--tags", "-T"], ["--exclude-tags", "-E"]].into_iter().filter(is_repeated).map(|[long, _]| long).collect()
+}
+
+pub(super) fn warn_of_repeated_tags() {
+    let typed = Vec::from_iter(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
+    for option in find_repeated_tags(&typed) {
+        tracing::warn!("{option} is repeated, and all its tags apply; Locust takes only the last");
+    }
+}
+
 pub(super) fn apply_stats_settings(outline: &Outline, options: &mut RunOptions) {
     options.locust.stats_settings = outline.stats_settings.clone();
     for name in &outline.ignored_settings {
@@ -67,5 +82,17 @@ pub(super) fn apply(changes: &OptionChanges, options: &mut RunOptions) {
         (changes.exclude_tags, &mut options.exclude_tags),
     ] {
         *names = changed.unwrap_or(std::mem::take(names));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tags_are_repeated_in_any_spelling() {
+        let find = |line: &str| find_repeated_tags(&Vec::from_iter(line.split(' ').map(str::to_owned)));
+        assert_eq!(find("-Ta --tags=b -E c"), ["--tags"]);
+        assert!(find("-T a b --tags-file c -E d").is_empty());
     }
 }

@@ -254,15 +254,6 @@ fn a_worker_keeps_the_options_of_its_locustfile() {
 }
 
 #[test]
-fn repeated_tags_of_a_locustfile_are_named_as_a_difference() {
-    let notices =
-        |tags: &[&str]| Surroundings::empty().worker(&[&["--worker", "-f", "l.py"], tags].concat()).options.notices;
-    let notice = "--tags is repeated, and all its tags apply; Locust takes only the last".to_owned();
-    assert!(notices(&["-T", "a", "--tags=b"]).contains(&notice));
-    assert!(!notices(&["-T", "a", "b", "-E", "c"]).contains(&notice));
-}
-
-#[test]
 fn a_worker_names_an_option_that_looks_mistyped() {
     let notice = "--master-hots is passed to the locustfile; did you mean --master-host?";
     let pod = Surroundings::empty().variable("LOCUST_LOCUSTFILE", "/l.py");
