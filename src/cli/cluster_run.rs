@@ -13,7 +13,7 @@ use akrida_state::command::LossPolicy;
 use clap::{Arg, CommandFactory, FromArgMatches};
 
 use super::cluster_args::ClusterRunArgs;
-use super::locustfile_options::Claims;
+use super::locustfile_options::{Claims, name_of, text_of};
 use super::scenario_source::Source;
 use super::{CliError, Environment, Invocation, argument_text, parse_run, role_help};
 
@@ -76,11 +76,9 @@ pub(super) fn parse(
         && matches!(source, Source::FileForCluster)
         && akrida_locustfile::is_one(&options.scenario)
     {
-        let texts = |words: Vec<OsString>| words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        options
-            .locust
-            .contested
-            .extend(own.extract_if(.., |words| CONTESTED.contains(&&*name_of(&words[0]))).map(texts));
+        let is_contested = |word: &OsString| CONTESTED.contains(&name_of(&word.to_string_lossy()).unwrap_or_default());
+        let contested = own.extract_if(.., |words| is_contested(&words[0]));
+        options.locust.contested.extend(contested.map(|words| words.into_iter().map(text_of).collect()));
     }
     match (cluster_run(own.concat(), environment), run) {
         (Ok(cluster), Ok(Invocation::Run(mut options))) => {
@@ -91,10 +89,6 @@ pub(super) fn parse(
         (Ok(_), other) => other,
         (Err(problem), _) => Err(CliError::of_problems(&[problem])),
     }
-}
-
-fn name_of(argument: &OsString) -> String {
-    argument.to_string_lossy().split('=').next().unwrap_or_default().to_owned()
 }
 
 /// The options of the cluster, each with its value, and all else; both with the program's name first.
@@ -112,16 +106,17 @@ fn split(arguments: Vec<OsString>, claims: Claims) -> (Vec<Vec<OsString>>, Vec<O
     let mut arguments = arguments.skip(1).peekable();
     while let Some(argument) = arguments.next() {
         let text = argument.to_string_lossy().into_owned();
-        let name = name_of(&argument);
+        let name = name_of(&text).unwrap_or_default();
         if text == "--" {
             rest.push(argument);
             rest.extend(arguments);
             break;
         }
-        if let Some(takes_value) = options.get(&name) {
+        if let Some(takes_value) = options.get(name) {
             let is_value_next = *takes_value && !text.contains('=');
             // It may be a locustfile's option without a value.
-            let may_be_value = |next: &OsString| !(CONTESTED.contains(&&*name) && name_of(next).starts_with('-'));
+            let may_be_value =
+                |next: &OsString| !(CONTESTED.contains(&name) && next.to_string_lossy().starts_with('-'));
             let value = arguments.next_if(|next| is_value_next && may_be_value(next));
             own.push([argument].into_iter().chain(value).collect());
         } else {

@@ -156,7 +156,7 @@ pub(super) fn name_of(word: &str) -> Option<&str> {
     is_option(word).then(|| &word[..end.unwrap_or(word.len())])
 }
 
-fn text_of(argument: OsString) -> String {
+pub(super) fn text_of(argument: OsString) -> String {
     argument.to_string_lossy().into_owned()
 }
 

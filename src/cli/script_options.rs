@@ -5,7 +5,7 @@ use std::path::Path;
 
 use akrida_run::kinds::{is_script, k6_takes_value};
 
-use super::locustfile_options::{name_of, named_by};
+use super::locustfile_options::{name_of, named_by, text_of};
 use super::option_table;
 
 /// Akrida's arguments, and those of k6 if a script is named. Where both have a name it is Akrida's, except after `--`.
@@ -14,20 +14,19 @@ pub(super) fn set_aside(arguments: Vec<OsString>) -> (Vec<OsString>, Vec<String>
         return (arguments, Vec::new());
     }
     let (mut ours, mut theirs, mut rest) = (Vec::new(), Vec::new(), arguments.into_iter().peekable());
-    let to_text = |word: OsString| word.to_string_lossy().into_owned();
     while let Some(argument) = rest.next() {
-        let word = to_text(argument.clone());
+        let word = text_of(argument.clone());
         if word == "--" {
-            theirs.extend(rest.by_ref().map(to_text));
+            theirs.extend(rest.by_ref().map(text_of));
             break;
         }
         let name = name_of(&word).unwrap_or_default();
-        let value = if word == name { rest.peek().cloned().map(to_text).unwrap_or_default() } else { word.clone() };
+        let value = if word == name { rest.peek().cloned().map(text_of).unwrap_or_default() } else { word.clone() };
         let is_ours = option_table::is_known(name) && !(name == "--config" && value.ends_with(".json"));
         match k6_takes_value(name).filter(|_| !is_ours) {
             Some(takes_value) => {
                 let value = rest.next_if(|_| takes_value && word == name);
-                theirs.extend([word].into_iter().chain(value.map(to_text)));
+                theirs.extend([word].into_iter().chain(value.map(text_of)));
             }
             None => ours.push(argument),
         }
