@@ -448,7 +448,8 @@ async fn the_window_grows_once_a_long_body_is_being_read() {
     let serve = async {
         let mut socket = listener.accept().await.unwrap().0;
         socket.read_exact(&mut [0; 24]).await.unwrap();
-        socket.write_all(&frame(4, 0, 0, &[])).await.unwrap();
+        // Its settings, and the acknowledgement of the client's.
+        socket.write_all(&[frame(4, 0, 0, &[]), frame(4, 1, 0, &[])].concat()).await.unwrap();
         let (mut granted, mut first) = (65_535, None);
         while granted < 16 * MIB {
             let mut head = [0; 9];

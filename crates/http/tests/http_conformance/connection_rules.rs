@@ -68,10 +68,10 @@ async fn a_user_keeps_connections_to_as_many_servers_as_it_may() {
 }
 
 #[actix_rt::test]
-async fn users_take_the_source_addresses_in_turn() {
+async fn users_take_the_source_addresses_evenly() {
     let sources = ["::1", "127.0.0.2", "127.0.0.3"].map(|text| text.parse().unwrap());
     for transport in BOTH {
-        for (user, expected) in [(0, "127.0.0.2"), (1, "127.0.0.3"), (2, "127.0.0.2")] {
+        for (user, expected) in [(0, "127.0.0.2"), (1, "127.0.0.3"), (2, "127.0.0.3"), (3, "127.0.0.2")] {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             let request = request(listener.local_addr().unwrap(), Method::GET);
             let request = Outgoing { timeout: Duration::from_millis(200), ..request };

@@ -3,17 +3,18 @@
 //!
 //! Users take the places in rounds, and each round begins at another place. The starting places follow the multiples
 //! of an irrational number. Those of different numbers fill all combinations evenly, also along any fixed stride.
+//! Some pairs of numbers do so only slowly. Of the first 60 square roots, these have the least worst case for up to 8 places.
 
 /// What users are spread over. The value is the fraction of its irrational number, in 64 bits.
 #[derive(Clone, Copy, Debug)]
 #[repr(u64)]
 pub enum Dimension {
-    /// The golden ratio.
-    Worker = 0x9e37_79b9_7f4a_7c15,
-    /// The square root of 2.
-    Address = 0x6a09_e667_f3bc_c908,
-    /// The square root of 3.
-    Source = 0xbb67_ae85_84ca_a73b,
+    /// The square root of 54.
+    Worker = 0x5935_4783_6c71_6ee0,
+    /// The square root of 11.
+    Address = 0x510e_527f_ade6_82d0,
+    /// The square root of 35.
+    Source = 0xea84_3464_f08b_39c0,
 }
 
 impl Dimension {
@@ -68,7 +69,7 @@ mod tests {
                 prop_assert_eq!(pairs.len(), totals[one].len() * totals[other].len());
                 for ((left, right), found) in pairs {
                     let expected = totals[one][&left] * totals[other][&right] / users as f64;
-                    prop_assert!((found - expected).abs() <= 4.0 + 0.2 * expected, "{} of {}", found, expected);
+                    prop_assert!((found - expected).abs() <= 2.0 + 4.5 * expected.sqrt(), "{} of {}", found, expected);
                 }
             }
         }

@@ -203,10 +203,7 @@ fn everyday_patterns_compile_and_a_huge_one_is_refused() {
 fn tls_settings_are_checked() {
     let text = "connection: { tls_sessions: yes, server_name: 'shop.example:443' }\nusers: { A: { tasks: { t: / } } }";
     let found = problems(text, Format::Yaml);
-    assert!(
-        found[0].starts_with("1:29: connection.tls_sessions:") && found[0].contains("`new`, `resume`"),
-        "{found:?}"
-    );
+    assert!(found[0].starts_with("1:29: connection.tls_sessions:") && found[0].contains("new, resume"), "{found:?}");
     let name = r#"1:47: connection.server_name: found "shop.example:443", expected a host name such as `shop.example`"#;
     assert_eq!(found[1..], [name]);
 }
