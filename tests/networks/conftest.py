@@ -19,7 +19,7 @@ http {{
     log_format fields '{fields}';
     access_log access.log fields;
     ssl_certificate server.pem; ssl_certificate_key server.key; ssl_protocols {protocol};
-    http2_max_concurrent_streams 2;
+    http2_max_concurrent_streams 2; keepalive_requests {keepalive};
     server {{
         {listen}
         location / {{ return 200 ok; }}
@@ -48,7 +48,7 @@ class Farm:
         self.directory, self.stack = directory, stack
         self.ports = {scheme: reserve_port(stack) for scheme in ("http", "https")}
 
-    def start(self, addresses=ADDRESSES, protocol="TLSv1.3"):
+    def start(self, addresses=ADDRESSES, protocol="TLSv1.3", keepalive=1000):
         server = "-subj /CN=shop.test -addext subjectAltName=DNS:shop.test -addext basicConstraints=CA:FALSE"
         for name, options in {"ca": "-subj /CN=ca", "server": f"{server} -CA ca.pem -CAkey ca.key"}.items():
             command = f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes {options}"
@@ -57,7 +57,9 @@ class Farm:
         plain, secure = self.ports.values()
         listen = "".join(f"listen {one}:{plain}; listen {one}:{secure} ssl http2;" for one in addresses)
         fields = " ".join(f"${field}" for field in FIELDS)
-        text = CONFIGURATION.format(fields=fields, listen=listen, protocol=protocol, root=self.directory)
+        text = CONFIGURATION.format(
+            fields=fields, listen=listen, protocol=protocol, keepalive=keepalive, root=self.directory
+        )
         (self.directory / "nginx.conf").write_text(text)
         (self.directory / "file").write_bytes(b"x" * 30_000)
         server = subprocess.Popen(["/usr/sbin/nginx", "-p", self.directory, "-c", "nginx.conf", "-e", "stderr"])
@@ -73,11 +75,12 @@ class Farm:
 
     def run(self, scenario, *arguments, scheme="http", host="shop.test", addresses=ADDRESSES, **variables):
         """The result has our `summary`, and nginx's `requests`."""
-        (self.directory / "s.yml").write_text(scenario)
+        file = "locustfile.py" if "from locust" in scenario else "s.yml"
+        (self.directory / file).write_text(scenario)
         server = f"{host}:{self.ports[scheme]}"
         options = ["-H", f"{scheme}://{server}", "--resolve", f"{server}:{','.join(addresses)}"]
         options += ["--cacert", "ca.pem"] if scheme == "https" else []
-        command = [AKRIDA, "-f", "s.yml", "--headless", "--only-summary", "--summary-json", "s.json", *options]
+        command = [AKRIDA, "-f", file, "--headless", "--only-summary", "--summary-json", "s.json", *options]
         done = subprocess.run(
             [*command, *arguments],
             cwd=self.directory,

@@ -1,5 +1,7 @@
 """Where requests go when a name has several addresses."""
 
+from pathlib import Path
+
 import pytest
 from conftest import ADDRESSES
 
@@ -77,6 +79,24 @@ def test_silent_addresses_fail_a_request_at_its_timeout_and_are_named(farm):
     assert [(row["error"], row["occurrences"]) for row in done.summary["errors"]] == [
         ("timed out after 2s at 127.0.0.2, 127.0.0.3", 2)
     ]
+
+
+@pytest.mark.parametrize("client", ["HttpUser", "FastHttpUser"])
+def test_a_locustfile_spreads_over_pinned_addresses_and_leaves_a_silent_one(farm, client):
+    farm.start(ADDRESSES[1:])
+    farm.silence(ADDRESSES[0])
+    locustfile = f"""from locust import {client}, constant, task
+class A({client}):
+    wait_time = constant(60)
+    @task
+    def get(self):
+        self.client.get("/")
+"""
+    python = Path(__file__).resolve().parents[2] / "target/tools/locust/bin/python"
+    done = farm.run(locustfile, "--python", python, "-u", "30", "-r", "30", "-t", "4s")
+    assert done.counts == (30, 0)
+    assert_even(done.count_by("server_addr"), 3, 1)
+    assert f"{ADDRESSES[0]}:{farm.ports['http']} of shop.test: connection timed out" in done.stderr
 
 
 def test_an_open_model_says_that_it_may_leave_accounts_unused(farm):

@@ -44,6 +44,25 @@ def test_requests_beyond_the_stream_limit_wait_on_their_connection(farm):
     assert list(done.count_by("connection", "status").values()) == [24]
 
 
+def test_requests_that_wait_for_a_stream_outlast_many_goaways(farm):
+    farm.start(ONE, keepalive=3)
+    step = json.dumps({"parallel": [f"POST /?{number}" for number in range(30)], "concurrency": 30})
+    scenario = f"users: {{ A: {{ tasks: {{ t: [{step}] }} }} }}\nconnection: {{ http2: always }}\n"
+    done = farm.run(scenario + "load: { iterations: 1 }", scheme="https", addresses=ONE)
+    assert (done.counts, done.count_by("status")["200"]) == ((30, 0), 30)
+
+
+def test_another_host_keeps_its_own_server_name(farm):
+    farm.start(ONE)
+    other = f"shop.test:{farm.ports['https']}"
+    scenario = (
+        f"users: {{ A: {{ tasks: {{ t: 'GET https://{other}/' }} }} }}\nconnection: {{ server_name: own.test }}\n"
+    )
+    pinned = "--resolve", f"{other}:{ONE[0]}"
+    done = farm.run(scenario + "load: { iterations: 1 }", *pinned, scheme="https", host="node-1.test", addresses=ONE)
+    assert (done.counts, done.count_by("ssl_server_name")) == ((1, 0), {"shop.test": 1})
+
+
 def test_a_source_address_shares_its_ports_among_servers(tmp_path):
     steps = [f"GET http://127.0.0.1:{port}/" for port in (8001, 8002, 8003)]
     scenario = {
@@ -72,12 +91,13 @@ def test_the_credentials_of_a_proxy_come_from_the_environment_and_are_in_no_outp
     class Proxy(RecorderHandler):
         def do_GET(self):
             logins.append(self.headers["Proxy-Authorization"])
-            self.answer(500)
+            body = f"{logins[0]} is ann with hunter-22".encode()
+            self.wfile.write(b"HTTP/1.1 502 Bad Gateway\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 
     proxy = Server(("127.0.0.1", 0), Proxy)
     farm.stack.callback(proxy.close)
     url = f"http://ann:hunter-22@127.0.0.1:{proxy.server_address[1]}"
     done = farm.run(ONE_CLASS + "connection: { proxy: '${PROXY}' }\nload: { iterations: 1 }", PROXY=url)
     login = base64.b64encode(b"ann:hunter-22").decode()
-    assert logins == [f"Basic {login}"]
+    assert logins == [f"Basic {login}"] and "is ann with ***" in json.dumps(done.summary)
     assert not any(secret in done.stderr + json.dumps(done.summary) for secret in ("hunter-22", login))

@@ -110,10 +110,10 @@ pub fn is_own_header(name: &str) -> bool {
     name.get(..5).is_some_and(|start| start.eq_ignore_ascii_case("x-amz"))
 }
 
-/// Whether a query holds a signature.
+/// Whether a query holds a signature, of version 4 or 2.
 #[must_use]
 pub fn is_presigned(query: &str) -> bool {
-    query.split('&').any(|pair| pair.starts_with("X-Amz-Signature="))
+    query.split('&').any(|pair| pair.starts_with("X-Amz-Signature=") || pair.starts_with("AWSAccessKeyId="))
 }
 
 /// S3 encodes a path once. Other services drop empty segments, and encode it again.

@@ -128,7 +128,7 @@ fn find_lifetime(
     let stated = given.filter(|seconds| *seconds > 0.0).map(to_duration).or(default).or_else(by_expiry);
     // Providers send 0 or -1 for a token that does not expire.
     let endless = given.map(|_| to_duration(LIFETIME_MAX_S));
-    stated.or(endless).ok_or("the response has no `expires_in`; set `expires_in` under `oauth2`")
+    stated.or(endless).ok_or("the response has no `expires_in`, and no expiry in Unix seconds that is ahead; set `expires_in` under `oauth2`")
 }
 
 /// Why a token request has failed.

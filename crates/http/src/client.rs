@@ -234,7 +234,10 @@ impl<T: Transport> Session<T> {
             if !Box::pin(may_retry(&error, &exchange, &self.connector.meter)).await || retries == limits::RETRIES_MAX {
                 return Err(error);
             }
-            retries += 1;
+            // A GOAWAY refuses all that waited behind the request that opened the connection. That one counts its retries.
+            let has_waited =
+                matches!(error, HttpError::RequestRefused(h2::Reason::NO_ERROR)) && self.connector.meter.reused();
+            retries += u32::from(!has_waited);
         };
         self.connector.meter.end_exchange();
         if proxy.is_some() && response.status == proxy::CREDENTIALS_WANTED {

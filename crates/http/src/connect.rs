@@ -1,6 +1,6 @@
 //! Opens connections: name, TCP, TLS, each timed.
 
-mod race;
+pub(crate) mod race;
 
 use std::cell::{Cell, OnceCell};
 use std::io;
@@ -24,12 +24,12 @@ use rustls::client::Resumption;
 use rustls::{ClientConfig, HandshakeKind};
 use tokio::net::TcpSocket;
 
-use self::race::Race;
+use self::race::{Dialer, Race};
 use crate::connection::MeteredStream;
 use crate::error::{GeneratorFault, HttpError};
 use crate::meter::Meter;
 use crate::network::Network;
-use crate::routes::TakenRoute;
+use crate::routes::{Server, TakenRoute};
 use crate::stream::Stream;
 use crate::{limits, pinned_addresses, proxy, unix_socket};
 
@@ -126,9 +126,9 @@ impl UserConnector {
             // Name servers rotate their answers, and all workers must number the addresses alike.
             addresses.sort_unstable();
         }
-        let routes = self.network.find_routes((host.into(), port, class), addresses, &self.rules.sources);
-        let (stream, route) = Race::new(self, routes).run().await?;
-        Ok((stream, Some(route)))
+        let routes = self.network.routes.find_routes((host.into(), port, class), addresses, &self.rules.sources);
+        let (stream, index) = Race::new(self, &routes).run().await?;
+        Ok((stream, Some(TakenRoute { routes, index: index as u32, task: Cell::new(self.user.task().unwrap_or(0)) })))
     }
 
     /// The socket to connect to in place of any server. Where hosts are restricted, a scenario cannot choose one.
@@ -170,13 +170,31 @@ impl UserConnector {
             Arc::<ClientConfig>::make_mut(&mut config).resumption =
                 (**self.user.tls_sessions.get_or_init(create)).clone();
         }
-        let name = ServerName(self.rules.server_name.as_deref().unwrap_or(host).into());
+        let name = ServerName(self.rules.find_server_name(host).into());
         let started = Instant::now();
         let connection = TlsConnector::service(config).call(Connection::new(name, stream)).await;
         self.meter.on_handshake(started.elapsed());
         let stream = connection.map_err(|error| HttpError::from_handshake(&error))?.into_parts().0;
         self.network.note_handshake(stream.get_ref().1.handshake_kind() == Some(HandshakeKind::Resumed));
         Ok(stream)
+    }
+}
+
+impl Dialer for UserConnector {
+    fn number(&self) -> u64 {
+        self.user.index.0
+    }
+
+    fn attempt(&self, address: SocketAddr, source: Option<IpAddr>) -> LocalBoxFuture<'_, Result<TcpStream, HttpError>> {
+        Box::pin(self.dial(address, source))
+    }
+
+    fn note_failure(&self, server: &Server, error: &HttpError) {
+        self.network.note_failed_connect(server, error);
+    }
+
+    fn note_interruption(&self, error: HttpError) {
+        self.meter.on_connect_error(error);
     }
 }
 
@@ -191,7 +209,7 @@ async fn dial_from(source: IpAddr, address: SocketAddr) -> Result<TcpStream, Htt
 
 /// Classifies a connect error. The kernel returns the same error when local ports are exhausted and when this machine
 /// has no source address that the peer could reply to, as with IPv6 in a container that lacks it.
-fn failure_to_reach(error: &io::Error, has_way: impl Fn() -> bool) -> HttpError {
+pub(crate) fn failure_to_reach(error: &io::Error, has_way: impl Fn() -> bool) -> HttpError {
     match HttpError::from_io(error) {
         HttpError::Generator(GeneratorFault::LocalPorts) if !has_way() => HttpError::Unreachable,
         other => other,
@@ -199,7 +217,7 @@ fn failure_to_reach(error: &io::Error, has_way: impl Fn() -> bool) -> HttpError 
 }
 
 /// Whether this machine has an address that another one could answer to. Sends nothing.
-fn has_way_to(address: SocketAddr) -> bool {
+pub(crate) fn has_way_to(address: SocketAddr) -> bool {
     let any = if address.is_ipv4() { IpAddr::from(Ipv4Addr::UNSPECIFIED) } else { Ipv6Addr::UNSPECIFIED.into() };
     let found = UdpSocket::bind((any, 0)).and_then(|socket| socket.connect(address));
     !found.is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable)

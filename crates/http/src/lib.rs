@@ -70,6 +70,7 @@ pub mod redirect;
 pub mod request;
 pub mod response;
 mod retry;
+mod route_table;
 mod routes;
 pub mod stream;
 pub mod target;

@@ -1,14 +1,10 @@
 //! What the connections of an arbiter share: names, routes, TLS settings, and counts that are yet to be recorded.
 
-use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr};
-use std::num::NonZeroU16;
+use std::cell::Cell;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
-use akrida_model::limits::SERVER_ADDRESSES_MAX;
 use akrida_model::stats::metrics::builtin::{FULL_HANDSHAKES, RESUMED_HANDSHAKES};
 use akrida_model::stats::recorder::{Recorder, Sample};
 use akrida_model::stats::servers::ServerId;
@@ -18,10 +14,10 @@ use crate::allowed_hosts::AllowedHost;
 use crate::dns::Resolver;
 use crate::error::HttpError;
 use crate::lean::Scratch;
-use crate::limits::ROUTED_NAMES_MAX;
 use crate::observe::Observer;
 use crate::pinned_addresses::PinnedAddresses;
-use crate::routes::{Routes, Server};
+use crate::route_table::RouteTable;
+use crate::routes::Server;
 use crate::{HttpOptions, counts};
 
 /// What the connections of an arbiter share.
@@ -37,19 +33,11 @@ pub struct Network {
     pub(super) idle_servers_max: usize,
     pub(super) allowed: Option<Arc<[AllowedHost]>>,
     pub(super) observer: Option<Rc<dyn Observer>>,
-    /// The addresses of names that have several, by their ids.
-    servers: RefCell<Vec<Rc<Server>>>,
-    routes: RefCell<BTreeMap<RoutesKey, KnownRoutes>>,
+    pub(super) routes: RouteTable,
     /// The full and the resumed ones that are not recorded yet.
     handshakes: Cell<[u64; 2]>,
     has_unrecorded: Cell<bool>,
 }
-
-/// A host, a port, and in an open model a class.
-type RoutesKey = (Box<str>, u16, Option<usize>);
-
-/// Addresses, and the routes to them.
-type KnownRoutes = (Vec<IpAddr>, Rc<Routes>);
 
 impl std::fmt::Debug for Network {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -76,8 +64,7 @@ impl Network {
             idle_servers_max: options.kept.idle_servers,
             allowed: options.allowed.clone(),
             observer: None,
-            servers: RefCell::default(),
-            routes: RefCell::default(),
+            routes: RouteTable::default(),
             handshakes: Cell::default(),
             has_unrecorded: Cell::new(false),
         }
@@ -91,37 +78,6 @@ impl Network {
     #[must_use]
     pub fn observed_by(self, observer: Option<Rc<dyn Observer>>) -> Self {
         Self { observer, ..self }
-    }
-
-    /// The routes to a name that has these addresses now.
-    pub(super) fn find_routes(&self, key: RoutesKey, addresses: Vec<IpAddr>, sources: &[IpAddr]) -> Rc<Routes> {
-        let mut known = self.routes.borrow_mut();
-        match known.get(&key) {
-            Some((earlier, routes)) if *earlier == addresses => return Rc::clone(routes),
-            Some((_, routes)) => routes.is_outdated.set(true),
-            None if known.len() >= ROUTED_NAMES_MAX => {
-                known.pop_first().into_iter().for_each(|(_, (_, routes))| routes.is_outdated.set(true));
-            }
-            None => {}
-        }
-        let find = |address: &IpAddr| self.find_server(SocketAddr::new(*address, key.1), addresses.len() > 1);
-        let servers = addresses.iter().map(find).collect();
-        let routes =
-            Rc::new(if key.2.is_some() { Routes::balanced(servers, sources) } else { Routes::by_user(servers) });
-        known.insert(key, (addresses, Rc::clone(&routes)));
-        routes
-    }
-
-    fn find_server(&self, address: SocketAddr, is_counted: bool) -> Rc<Server> {
-        let mut servers = self.servers.borrow_mut();
-        if let Some(known) = servers.iter().find(|server| server.address == address) {
-            return Rc::clone(known);
-        }
-        let has_id = is_counted && servers.len() < SERVER_ADDRESSES_MAX;
-        let id = NonZeroU16::new(servers.len() as u16 + 1).filter(|_| has_id).map(ServerId);
-        let server = Rc::new(Server::new(address, id));
-        servers.extend(id.map(|_| Rc::clone(&server)));
-        server
     }
 
     pub(super) fn note_failed_connect(&self, server: &Server, error: &HttpError) {
@@ -139,7 +95,7 @@ impl Network {
     #[inline]
     pub fn record(&self, sample: &Sample<'_>, recorder: &mut Recorder) {
         if let Some(ServerId(id)) = sample.phases.server
-            && let Some(server) = self.servers.borrow().get(usize::from(id.get() - 1))
+            && let Some(server) = self.routes.servers.borrow().get(usize::from(id.get() - 1))
         {
             recorder.count_for_server(&server.label, sample);
         }
@@ -154,7 +110,7 @@ impl Network {
         let [full, resumed] = self.handshakes.take();
         recorder.add(&FULL_HANDSHAKES, full);
         recorder.add(&RESUMED_HANDSHAKES, resumed);
-        for server in self.servers.borrow().iter() {
+        for server in self.routes.servers.borrow().iter() {
             if let Some((count, error)) = server.unrecorded.take() {
                 recorder.count_failed_connects(&server.label, count, &error.to_string());
             }

@@ -63,7 +63,7 @@ impl Server {
 pub(crate) struct Route {
     pub(crate) server: Rc<Server>,
     pub(crate) source: Option<IpAddr>,
-    /// The tasks that have taken it, in an open model.
+    /// The tasks that have taken it, in an open model; else the users that have left their own for it.
     uses: Cell<u64>,
 }
 
@@ -115,7 +115,9 @@ impl Routes {
         let first = mixed(mixed(user) ^ tried.len() as u64).checked_rem(left.len() as u64)?;
         left.rotate_left(first as usize);
         let chosen = if takes_own { own } else { left.into_iter().min_by_key(|at| self.all[*at].uses.get())? };
-        self.begin_attempt(&self.all[chosen], now);
+        let route = &self.all[chosen];
+        self.begin_attempt(route, now);
+        route.uses.set(route.uses.get() + u64::from(!takes_own));
         Some(chosen)
     }
 
@@ -125,7 +127,6 @@ impl Routes {
             route.server.failure.set(Some(Failure { retry_at: now + ADDRESS_RETRY_AFTER, ..failure }));
             self.forgive(route, now);
         }
-        route.uses.set(route.uses.get() + u64::from(self.is_balanced));
     }
 
     /// A server that returns does not get all that it has missed.
@@ -218,7 +219,7 @@ mod tests {
         assert_eq!(count_choices(&routes, 1_200, now), [300; 4], "a refusal costs little");
         routes.all[1].server.note_failure(&HttpError::ConnectionTimedOut, now);
         let counts = count_choices(&routes, 1_200, now);
-        assert!(counts[1] == 0 && [0, 2, 3].iter().all(|at| (370..430).contains(&counts[*at])), "{counts:?}");
+        assert_eq!(counts, [400, 0, 400, 400]);
         assert_eq!(count_choices(&routes, 1_200, now + ADDRESS_RETRY_AFTER)[1], 1);
         routes.note_success(1, Duration::ZERO);
         assert_eq!(count_choices(&routes, 1_200, now), [300; 4]);

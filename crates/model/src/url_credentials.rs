@@ -44,6 +44,13 @@ pub fn basic_authorization(url: &Url) -> Option<String> {
     Some(format!("Basic {}", BASE64.encode(pair)))
 }
 
+/// The password of a URL, and its login in Base64; none if it has no password.
+#[must_use]
+pub fn list_secrets_of(url: &str) -> Vec<String> {
+    let list = |url: Url| Some(vec![decoded(url.password()?), basic_authorization(&url)?.replace("Basic ", "")]);
+    Url::parse(url).ok().and_then(list).unwrap_or_default()
+}
+
 /// Undoes the percent-encoding of a part of a URL.
 fn decoded(part: &str) -> String {
     let pair = format!("v={}", part.replace('+', "%2B").replace('&', "%26"));

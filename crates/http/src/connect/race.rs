@@ -1,9 +1,7 @@
 //! Connects to one of several addresses as in RFC 8305: an attempt that has no answer soon gets a rival.
 
-use std::cell::Cell;
 use std::future::poll_fn;
-use std::net::SocketAddr;
-use std::rc::Rc;
+use std::net::{IpAddr, SocketAddr};
 use std::task::Poll;
 use std::time::Instant;
 
@@ -11,15 +9,26 @@ use actix_rt::net::TcpStream;
 use futures_util::future::LocalBoxFuture;
 use tokio::time::timeout;
 
-use super::UserConnector;
 use crate::error::HttpError;
 use crate::limits::{ADDRESSES_NAMED_MAX, ATTEMPTS_PENDING_MAX};
-use crate::routes::{Routes, TakenRoute};
+use crate::routes::{Routes, Server};
 
-/// Dropped while it waits, as by a timeout, it tells the meter which addresses were silent.
-pub(super) struct Race<'a> {
-    connector: &'a UserConnector,
-    routes: Rc<Routes>,
+/// What makes the attempts of a race, and learns of their failures.
+pub(crate) trait Dialer {
+    /// The number by which routes are chosen.
+    fn number(&self) -> u64;
+
+    fn attempt(&self, address: SocketAddr, source: Option<IpAddr>) -> LocalBoxFuture<'_, Result<TcpStream, HttpError>>;
+
+    fn note_failure(&self, server: &Server, error: &HttpError);
+
+    /// The race was dropped while it waited, as by a timeout. The error names the silent addresses.
+    fn note_interruption(&self, _error: HttpError) {}
+}
+
+pub(crate) struct Race<'a> {
+    dialer: &'a dyn Dialer,
+    routes: &'a Routes,
     /// The oldest first.
     pending: Vec<Attempt<'a>>,
     tried: Vec<SocketAddr>,
@@ -33,11 +42,12 @@ struct Attempt<'a> {
 }
 
 impl<'a> Race<'a> {
-    pub(super) fn new(connector: &'a UserConnector, routes: Rc<Routes>) -> Self {
-        Self { connector, routes, pending: Vec::new(), tried: Vec::new(), failed: Vec::new() }
+    pub(crate) fn new(dialer: &'a dyn Dialer, routes: &'a Routes) -> Self {
+        Self { dialer, routes, pending: Vec::new(), tried: Vec::new(), failed: Vec::new() }
     }
 
-    pub(super) async fn run(mut self) -> Result<(TcpStream, TakenRoute), HttpError> {
+    /// The connection, and the position of its route.
+    pub(crate) async fn run(mut self) -> Result<(TcpStream, usize), HttpError> {
         loop {
             self.begin_next();
             if self.pending.is_empty() {
@@ -52,7 +62,10 @@ impl<'a> Race<'a> {
             let Some((at, result)) = ended else { continue };
             let attempt = self.pending.remove(at);
             match result {
-                Ok(stream) => return Ok((stream, self.finish(at, &attempt))),
+                Ok(stream) => {
+                    self.finish(at, &attempt);
+                    return Ok((stream, attempt.route));
+                }
                 Err(fault) if fault.is_generator_fault() => {
                     self.pending.clear();
                     return Err(fault);
@@ -63,11 +76,11 @@ impl<'a> Race<'a> {
     }
 
     fn begin_next(&mut self) {
-        let (connector, began) = (self.connector, Instant::now());
-        let Some(route) = self.routes.choose(connector.user.index.0, &self.tried, began) else { return };
+        let (dialer, began) = (self.dialer, Instant::now());
+        let Some(route) = self.routes.choose(dialer.number(), &self.tried, began) else { return };
         let (address, source) = (self.routes.all[route].server.address, self.routes.all[route].source);
         self.tried.push(address);
-        self.pending.push(Attempt { route, began, connecting: Box::pin(connector.dial(address, source)) });
+        self.pending.push(Attempt { route, began, connecting: dialer.attempt(address, source) });
         if self.pending.len() > ATTEMPTS_PENDING_MAX {
             let oldest = self.pending.remove(0);
             self.note_failure(oldest.route, HttpError::ConnectionTimedOut);
@@ -84,12 +97,10 @@ impl<'a> Race<'a> {
     }
 
     /// The attempt that was at this position has won. Later ones have had less time, so they show nothing.
-    fn finish(&mut self, at: usize, winner: &Attempt<'_>) -> TakenRoute {
+    fn finish(&mut self, at: usize, winner: &Attempt<'_>) {
         self.pending.truncate(at);
         self.give_up_pending();
         self.routes.note_success(winner.route, winner.began.elapsed());
-        let task = Cell::new(self.connector.user.task().unwrap_or(0));
-        TakenRoute { routes: Rc::clone(&self.routes), index: winner.route as u32, task }
     }
 
     fn give_up_pending(&mut self) {
@@ -102,7 +113,7 @@ impl<'a> Race<'a> {
 
     fn note_failure(&mut self, route: usize, error: HttpError) {
         let server = &self.routes.all[route].server;
-        self.connector.network.note_failed_connect(server, &error);
+        self.dialer.note_failure(server, &error);
         self.failed.push((server.address, error));
     }
 
@@ -133,9 +144,7 @@ impl Drop for Race<'_> {
         }
         let pending = self.pending.iter().map(|attempt| self.routes.all[attempt.route].server.address);
         let given_up = self.failed.iter().filter(|(_, error)| error.is_timeout()).map(|(address, _)| *address);
-        self.connector
-            .meter
-            .on_connect_error(self.name(HttpError::ConnectionTimedOut, pending.chain(given_up).collect()));
+        self.dialer.note_interruption(self.name(HttpError::ConnectionTimedOut, pending.chain(given_up).collect()));
         self.give_up_pending();
     }
 }

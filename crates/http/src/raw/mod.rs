@@ -3,25 +3,23 @@
 //! Bytes pass unchanged, and nothing is retried or redirected. A response is read to its end in one operation where its
 //! framing allows that, so that its time does not depend on how busy the caller is.
 
+mod dialing;
 mod framer;
 mod large_body;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::future::{Future, poll_fn};
 use std::io;
-use std::net::SocketAddr;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{Poll, ready};
 use std::time::{Duration, Instant};
 
-use actix_rt::net::TcpStream;
 use actix_service::Service as _;
 use actix_tls::connect::Connection;
 use actix_tls::connect::rustls_0_23::TlsConnector;
 use akrida_model::http::dns::DnsPolicy;
-use akrida_model::plan::spread::Dimension;
 use bytes::Bytes;
 pub use framer::Regular;
 use framer::{Framer, Progress};
@@ -36,7 +34,8 @@ use crate::lean::wire::has_input;
 use crate::limits;
 use crate::meter::PROBE_AFTER;
 use crate::open_connections::ConnectionGuard;
-use crate::pinned_addresses::{self, PinnedAddresses};
+use crate::pinned_addresses::PinnedAddresses;
+use crate::route_table::RouteTable;
 use crate::stream::Stream;
 
 const READ_BYTES: usize = 64 * 1024;
@@ -50,15 +49,20 @@ pub struct RawNetwork {
     resolver: Resolver,
     pinned: Arc<[PinnedAddresses]>,
     has_dns_policy: bool,
+    routes: RouteTable,
+    /// Of a name whose addresses are not used evenly.
+    has_warned: Cell<bool>,
     input: RefCell<Box<[u8]>>,
 }
 
 impl RawNetwork {
-    /// Without a policy, each connection resolves its name and tries the addresses in the resolver's order.
+    /// Without a policy, each connection resolves its name and prefers its first address.
     #[must_use]
     pub fn new(dns: Option<DnsPolicy>, pinned: Arc<[PinnedAddresses]>) -> Self {
         let resolver = Resolver::new(dns, KnownAddresses::default(), limits::RESOLVED_NAMES_MAX);
-        Self { resolver, pinned, has_dns_policy: dns.is_some(), input: RefCell::new(vec![0; READ_BYTES].into()) }
+        let (routes, has_warned, input) =
+            (RouteTable::default(), Cell::new(false), RefCell::new(vec![0; READ_BYTES].into()));
+        Self { resolver, pinned, has_dns_policy: dns.is_some(), routes, has_warned, input }
     }
 }
 
@@ -269,19 +273,7 @@ impl RawConnection {
             Security::Unusable => return Err(Fault::Handshake),
         };
         let began = Instant::now();
-        let addresses = match pinned_addresses::find(&network.pinned, &self.host, self.port) {
-            Some(addresses) => addresses,
-            None => network.resolver.resolve(&self.host, DnsPolicy::PerConnection).await.map_err(|_| Fault::Lookup)?,
-        };
-        let first = if network.has_dns_policy { Dimension::Address.place(self.number, addresses.len()) } else { 0 };
-        let mut connected = Err(Fault::Lookup);
-        for address in addresses.iter().cycle().skip(first).take(addresses.len()) {
-            connected = within(limit, TcpStream::connect(SocketAddr::new(*address, self.port))).await;
-            if connected.is_ok() {
-                break;
-            }
-        }
-        let tcp = connected?;
+        let tcp = dialing::dial(network, self, limit).await?;
         // The kernel refuses this only for a dead connection, which the next step notices.
         let _ = tcp.set_nodelay(true);
         out.connect = Some(began.elapsed());

@@ -34,8 +34,10 @@ pub struct ConnectionRules {
     pub unix_socket: Option<Arc<str>>,
     /// Whether a user resumes its earlier TLS sessions.
     pub resumes_tls: bool,
-    /// The name that TLS asks for and verifies, in place of a URL's host.
+    /// The name that TLS asks for and verifies, in place of `own_host` or an IP address.
     pub server_name: Option<Arc<str>>,
+    /// The host of the class, once that is known.
+    pub own_host: Option<Arc<str>>,
 }
 
 /// The implementations of HTTP/1.1.
@@ -49,6 +51,13 @@ pub enum HttpClient {
 }
 
 impl ConnectionRules {
+    /// The name that TLS asks a host for. An IPv6 address has no brackets.
+    #[must_use]
+    pub fn find_server_name<'a>(&'a self, host: &'a str) -> &'a str {
+        let applies = |_: &&str| self.own_host.as_deref() == Some(host) || host.parse::<IpAddr>().is_ok();
+        self.server_name.as_deref().filter(applies).unwrap_or(host)
+    }
+
     /// Whether a connection of this age, on which so many requests were sent, is not to be used again.
     #[must_use]
     pub fn is_worn(&self, age: Duration, requests: u64) -> bool {

@@ -3,6 +3,7 @@
 use core::net::IpAddr;
 use std::sync::Arc;
 
+use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
 use akrida_model::http::connection::{ConnectionRules, HttpClient, Proxy, check_socket_path};
 use akrida_model::http::dns::DnsPolicy;
@@ -56,6 +57,7 @@ impl<'n> Decoder<'n> {
             unix_socket: unix_socket?.or_else(|| around.unix_socket.clone()),
             resumes_tls: resumes_tls?.unwrap_or(around.resumes_tls),
             server_name: server_name?.or_else(|| around.server_name.clone()),
+            own_host: None,
         };
         if rules.unix_socket.is_some() && (rules.proxy.is_some() || !rules.sources.is_empty()) {
             self.problem(cursor, "`unix_socket` cannot be combined with `proxy` or `source`");
@@ -144,7 +146,11 @@ impl<'n> Decoder<'n> {
     fn proxy(&mut self, cursor: &Cursor<'n>) -> Option<Proxy> {
         let text = self.text_or_environment(cursor, PROXY)?;
         match Proxy::parse(&text) {
-            Ok(proxy) => Some(proxy),
+            Ok(proxy) => {
+                let is_literal = matches!(&cursor.node.value, NodeValue::Text(written) if *written == text);
+                self.note_login(&text, is_literal);
+                Some(proxy)
+            }
             Err(reason) => {
                 self.problem(cursor, format!("invalid proxy: {reason}, expected {PROXY}"));
                 None

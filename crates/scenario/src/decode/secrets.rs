@@ -6,6 +6,7 @@ use std::sync::Arc;
 use akrida_model::document::node::NodeValue;
 use akrida_model::document::problem::shown;
 use akrida_model::secret_names::{is_secret_field, is_secret_header, is_secret_name};
+use akrida_model::url_credentials::list_secrets_of;
 use akrida_template::{Parsed, Template};
 use minijinja::Value;
 
@@ -35,6 +36,13 @@ impl<'n> Decoder<'n> {
             self.secrets.rules.values.insert(strip_scheme(template.source()).to_owned());
             self.secrets.rules.has_literal = true;
         }
+    }
+
+    /// Notes the password in a URL, and the header that it is sent as.
+    pub(super) fn note_login(&mut self, url: &str, is_literal: bool) {
+        let found = list_secrets_of(url);
+        self.secrets.rules.has_literal |= is_literal && !found.is_empty();
+        self.secrets.rules.values.extend(found);
     }
 
     /// What fills a field such as `password` is secret, whatever its own name.

@@ -183,9 +183,10 @@ fn compile(scenario: &Scenario, recorder: &mut Recorder) -> Compiled {
 
 impl Compiler<'_> {
     fn class(&mut self, class: &UserClass) -> ClassProgram {
+        let own_host = self.base.iter().flatten().next().map(|base| base.authority().host().into());
         ClassProgram {
             name: Arc::clone(&class.name),
-            connection: Rc::new(class.connection.clone()),
+            connection: Rc::new(ConnectionRules { own_host, ..class.connection.clone() }),
             variables: class.variables.clone().into(),
             on_start: self.steps(&class.on_start),
             on_stop: self.steps(&class.on_stop),
