@@ -41,6 +41,8 @@ pub(crate) struct Script {
     /// What its setup has returned, if that ran in this process.
     pub(crate) setup_values: OnceLock<HookValues>,
     variables: BTreeMap<String, String>,
+    /// What k6 has said of the load as it packed the script. No worker's k6 repeats it.
+    load_warnings: Vec<String>,
 }
 
 impl Script {
@@ -80,8 +82,11 @@ impl Script {
             if has_no_thresholds {
                 archive.metadata["options"]["thresholds"] = Value::Null;
             }
-            let mut script = Self { program, archive, outline, per_process, summary_export, setup_values, variables };
-            script.resolve_lone_vus(&log)?;
+            let of_load = log.into_iter().filter(|line| line.level == "warning" && line.source.is_empty());
+            let load_warnings = of_load.map(|line| line.message).filter(|text| text.contains("vus=")).collect();
+            let mut script =
+                Self { program, archive, outline, per_process, summary_export, setup_values, variables, load_warnings };
+            script.resolve_lone_vus()?;
             script.outline = Outline { flags: (vus.unwrap_or(1), duration), ..script.describe()? };
             Ok(script)
         };
@@ -95,6 +100,7 @@ impl Script {
         let mut variables = BTreeMap::from_iter(variables);
         let per_process = variables.remove(PROCESS_OPTIONS).map(|text| serde_json::from_str(&text)).transpose()?;
         Ok(Self {
+            load_warnings: Vec::new(),
             program: Program::find(run.options.script.program.as_deref())?,
             archive: Archive::read(&file_in(run.bundle, ARCHIVE, run.read_large)?)?,
             outline: Outline::from_bundle(run.bundle)?,
@@ -141,6 +147,7 @@ impl Script {
     pub(crate) fn find_caveats(&self, is_divided: bool) -> Vec<String> {
         let has_hooks = self.outline.hooks != HookPlan::default();
         let mut found = caveats::find_ignored(&self.variables, |name| env::var_os(name).is_some());
+        found.extend(self.load_warnings.iter().map(|text| format!("k6: {text}")));
         if let [first, rest @ ..] = self.outline.split_unjudged().1 {
             found.push(format!("there are too many submetrics: the summary lacks {first} and {} more", rest.len()));
         }
@@ -196,14 +203,11 @@ impl Script {
 
     /// Since 2.1, `vus` by itself replaces the scenarios, and before that it is ignored. Workers must do what this k6
     /// does, whatever their version.
-    fn resolve_lone_vus(&mut self, log: &[LogLine]) -> anyhow::Result<()> {
+    fn resolve_lone_vus(&mut self) -> anyhow::Result<()> {
         let options = &self.archive.metadata["options"];
         if options["vus"].is_null() || ["duration", "iterations", "stages"].iter().any(|key| !options[key].is_null()) {
             return Ok(());
         }
-        let of_vus =
-            |line: &&LogLine| line.level == "warning" && line.source.is_empty() && line.message.contains("vus");
-        log.iter().filter(of_vus).for_each(|line| tracing::warn!("k6: {}", line.message));
         let mut inspected: Value = serde_json::from_slice(&self.inspect(&self.archive, self.metadata())?.0)?;
         let options = &mut self.archive.metadata["options"];
         (options["scenarios"], options["vus"]) = (inspected["scenarios"].take(), Value::Null);
