@@ -32,7 +32,7 @@ http {{
 
 def reserve_port(stack):
     reserved = stack.enter_context(socket.socket())
-    reserved.bind(("127.0.0.1", 0))
+    reserved.bind(("127.0.0.250", 0))
     return reserved.getsockname()[1]
 
 

@@ -72,6 +72,20 @@ def test_an_address_that_fails_is_left_and_the_others_share_its_load(farm, fault
     assert f"left after {left['failed_connects']} failed connects" in done.stderr
 
 
+def test_an_address_that_was_left_in_the_warm_up_is_reported(farm):
+    farm.start(ADDRESSES[1:])
+    scenario = "users: { A: { wait_time: 200ms, tasks: { t: GET / } } }\n"
+    done = farm.run(scenario + "load: { users: 8, spawn_rate: 100, warm_up: 2s, for: 4s }")
+    assert f"{ADDRESSES[0]}:{farm.ports['http']}: 0 requests, 0 failed; left before the statistics began" in done.stderr
+
+
+def test_a_name_that_is_resolved_again_counts_from_its_first_request(farm):
+    farm.start(["127.0.0.1"])
+    step = f"GET http://localhost:{farm.ports['http']}/"
+    done = farm.run(f"users: {{ A: {{ tasks: {{ t: '{step}' }} }} }}\nload: {{ iterations: 3 }}", "--dns", "ttl")
+    assert read_servers(done)["127.0.0.1"]["requests"] == 3
+
+
 def test_silent_addresses_fail_a_request_at_its_timeout_and_are_named(farm):
     for address in ADDRESSES[:2]:
         farm.silence(address)

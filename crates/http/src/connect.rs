@@ -116,7 +116,11 @@ impl UserConnector {
             None => self.network.resolver.resolve(host, self.rules.dns).await?,
         };
         let class = self.user.arrival.get().map(|(class, _)| class as usize);
+        // The counts by address must be whole if the name gets other addresses later.
+        let is_counted =
+            found.len() > 1 || (pinned.is_none() && self.network.resolver.may_change(host, self.rules.dns));
         if let [only] = *found
+            && !is_counted
             && (class.is_none() || self.rules.sources.len() < 2)
         {
             return Ok((self.dial(SocketAddr::new(only, port), None).await?, None));
@@ -126,7 +130,8 @@ impl UserConnector {
             // Name servers rotate their answers, and all workers must number the addresses alike.
             addresses.sort_unstable();
         }
-        let routes = self.network.routes.find_routes((host.into(), port, class), addresses, &self.rules.sources);
+        let routes =
+            self.network.routes.find_routes((host.into(), port, class), addresses, &self.rules.sources, is_counted);
         let (stream, index) = Race::new(self, &routes).run().await?;
         Ok((stream, Some(TakenRoute { routes, index: index as u32, task: Cell::new(self.user.task().unwrap_or(0)) })))
     }

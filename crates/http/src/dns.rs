@@ -91,6 +91,11 @@ impl Resolver {
         addresses
     }
 
+    /// Whether a name can have other addresses later in the run.
+    pub(crate) fn may_change(&self, name: &str, of_rules: DnsPolicy) -> bool {
+        self.policy.unwrap_or(of_rules) != DnsPolicy::Once && literal(name).is_none()
+    }
+
     fn entry(&self, name: &str, policy: DnsPolicy) -> Rc<Entry> {
         let mut caches = self.caches.borrow_mut();
         if let Some(entry) = caches.get(&policy).and_then(|cache| cache.get(name)) {

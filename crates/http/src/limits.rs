@@ -78,6 +78,9 @@ pub const ATTEMPTS_PENDING_MAX: usize = 4;
 /// How long an address is left after a failed connect.
 pub const ADDRESS_RETRY_AFTER: Duration = Duration::from_secs(10);
 
+/// How often an address is recorded as left while it is.
+pub const LEFT_REPEATED_AFTER: Duration = Duration::from_millis(100);
+
 /// Addresses that an error names.
 pub const ADDRESSES_NAMED_MAX: usize = 8;
 

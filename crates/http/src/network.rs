@@ -14,6 +14,7 @@ use crate::allowed_hosts::AllowedHost;
 use crate::dns::Resolver;
 use crate::error::HttpError;
 use crate::lean::Scratch;
+use crate::limits::LEFT_REPEATED_AFTER;
 use crate::observe::Observer;
 use crate::pinned_addresses::PinnedAddresses;
 use crate::route_table::RouteTable;
@@ -37,6 +38,8 @@ pub struct Network {
     /// The full and the resumed ones that are not recorded yet.
     handshakes: Cell<[u64; 2]>,
     has_unrecorded: Cell<bool>,
+    /// When the addresses that are left are recorded again, since a reset erases them.
+    repeat_at: Cell<Option<Instant>>,
 }
 
 impl std::fmt::Debug for Network {
@@ -67,6 +70,7 @@ impl Network {
             routes: RouteTable::default(),
             handshakes: Cell::default(),
             has_unrecorded: Cell::new(false),
+            repeat_at: Cell::new(None),
         }
     }
 
@@ -99,7 +103,7 @@ impl Network {
         {
             recorder.count_for_server(&server.label, sample);
         }
-        if self.has_unrecorded.get() {
+        if self.has_unrecorded.get() || self.repeat_at.get().is_some_and(|at| Instant::now() >= at) {
             self.record_connects(recorder);
         }
     }
@@ -107,12 +111,16 @@ impl Network {
     #[cold]
     fn record_connects(&self, recorder: &mut Recorder) {
         self.has_unrecorded.set(false);
+        self.repeat_at.set(None);
         let [full, resumed] = self.handshakes.take();
         recorder.add(&FULL_HANDSHAKES, full);
         recorder.add(&RESUMED_HANDSHAKES, resumed);
         for server in self.routes.servers.borrow().iter() {
-            if let Some((count, error)) = server.unrecorded.take() {
-                recorder.count_failed_connects(&server.label, count, &error.to_string());
+            if let Some((count, error)) = &mut *server.failed_connects.borrow_mut()
+                && (*count > 0 || server.is_left())
+            {
+                recorder.count_failed_connects(&server.label, std::mem::take(count), &error.to_string());
+                self.repeat_at.set(Some(Instant::now() + LEFT_REPEATED_AFTER));
             }
         }
     }

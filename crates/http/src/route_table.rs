@@ -14,7 +14,7 @@ use crate::routes::{Routes, Server};
 
 #[derive(Debug, Default)]
 pub(crate) struct RouteTable {
-    /// The addresses of names that have several, by their ids.
+    /// The addresses of names that have or may get several, by their ids.
     pub(crate) servers: RefCell<Vec<Rc<Server>>>,
     routes: RefCell<BTreeMap<RoutesKey, KnownRoutes>>,
 }
@@ -27,7 +27,13 @@ type KnownRoutes = (Vec<IpAddr>, Rc<Routes>);
 
 impl RouteTable {
     /// The routes to a name that has these addresses now.
-    pub(crate) fn find_routes(&self, key: RoutesKey, addresses: Vec<IpAddr>, sources: &[IpAddr]) -> Rc<Routes> {
+    pub(crate) fn find_routes(
+        &self,
+        key: RoutesKey,
+        addresses: Vec<IpAddr>,
+        sources: &[IpAddr],
+        is_counted: bool,
+    ) -> Rc<Routes> {
         let mut known = self.routes.borrow_mut();
         match known.get(&key) {
             Some((earlier, routes)) if *earlier == addresses => return Rc::clone(routes),
@@ -37,7 +43,7 @@ impl RouteTable {
             }
             None => {}
         }
-        let find = |address: &IpAddr| self.find_server(SocketAddr::new(*address, key.1), addresses.len() > 1);
+        let find = |address: &IpAddr| self.find_server(SocketAddr::new(*address, key.1), is_counted);
         let servers = addresses.iter().map(find).collect();
         let routes =
             Rc::new(if key.2.is_some() { Routes::balanced(servers, sources) } else { Routes::by_user(servers) });

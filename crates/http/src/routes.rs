@@ -4,6 +4,7 @@
 //! takes the route that its class has used least.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -26,7 +27,7 @@ pub(crate) struct Server {
     /// Until a connect succeeds.
     failure: Cell<Option<Failure>>,
     /// The failed connects that are not recorded yet, and the error of the last one.
-    pub(crate) unrecorded: RefCell<Option<(u64, HttpError)>>,
+    pub(crate) failed_connects: RefCell<Option<(u64, HttpError)>>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -43,14 +44,19 @@ impl Server {
             label: address.to_string().into(),
             id,
             failure: Cell::new(None),
-            unrecorded: RefCell::default(),
+            failed_connects: RefCell::default(),
         }
     }
 
     pub(crate) fn note_failure(&self, error: &HttpError, now: Instant) {
         self.failure.set(Some(Failure { retry_at: now + ADDRESS_RETRY_AFTER, is_silent: error.is_timeout() }));
-        self.unrecorded
+        self.failed_connects
             .replace_with(|earlier| Some((earlier.as_ref().map_or(0, |(count, _)| *count) + 1, error.clone())));
+    }
+
+    /// Whether its last connect has failed.
+    pub(crate) fn is_left(&self) -> bool {
+        self.failure.get().is_some()
     }
 
     fn find_failure(&self, now: Instant) -> Option<Failure> {
@@ -75,6 +81,9 @@ pub(crate) struct Routes {
     /// Whether the name has other addresses now.
     pub(crate) is_outdated: Cell<bool>,
     last_connect: Cell<Duration>,
+    /// The routes of users that have left their own. If they chose anew for each connection, they would gather on the
+    /// server that closes fewest.
+    moved: RefCell<BTreeMap<u64, usize>>,
 }
 
 impl Routes {
@@ -99,7 +108,13 @@ impl Routes {
 
     fn new(pairs: impl Iterator<Item = (Rc<Server>, Option<IpAddr>)>, is_balanced: bool) -> Self {
         let all = pairs.map(|(server, source)| Route { server, source, uses: Cell::new(0) }).collect();
-        Self { all, is_balanced, is_outdated: Cell::new(false), last_connect: Cell::default() }
+        Self {
+            all,
+            is_balanced,
+            is_outdated: Cell::new(false),
+            last_connect: Cell::default(),
+            moved: RefCell::default(),
+        }
     }
 
     /// The route of a user's next attempt, to a server that it has not `tried`.
@@ -114,10 +129,15 @@ impl Routes {
         }
         let first = mixed(mixed(user) ^ tried.len() as u64).checked_rem(left.len() as u64)?;
         left.rotate_left(first as usize);
-        let chosen = if takes_own { own } else { left.into_iter().min_by_key(|at| self.all[*at].uses.get())? };
+        let moved = self.moved.borrow().get(&user).copied().filter(|at| left.contains(at));
+        let kept = if takes_own { Some(own) } else { moved };
+        let chosen = kept.or_else(|| left.into_iter().min_by_key(|at| self.all[*at].uses.get()))?;
         let route = &self.all[chosen];
         self.begin_attempt(route, now);
-        route.uses.set(route.uses.get() + u64::from(!takes_own));
+        if kept.is_none() {
+            route.uses.set(route.uses.get() + 1);
+            self.moved.borrow_mut().extend((!self.is_balanced).then_some((user, chosen)));
+        }
         Some(chosen)
     }
 
@@ -223,6 +243,16 @@ mod tests {
         assert_eq!(count_choices(&routes, 1_200, now + ADDRESS_RETRY_AFTER)[1], 1);
         routes.note_success(1, Duration::ZERO);
         assert_eq!(count_choices(&routes, 1_200, now), [300; 4]);
+    }
+
+    #[test]
+    fn a_user_that_has_left_its_address_keeps_the_next() {
+        let (routes, now) = (Routes::by_user(servers(3)), Instant::now());
+        routes.all[0].server.note_failure(&HttpError::ConnectionTimedOut, now);
+        let first = Vec::from_iter((0..30).map(|user| routes.choose(user, &[], now)));
+        for user in (0..30).filter(|user| first[*user as usize] == Some(1)) {
+            assert_eq!(routes.choose(user, &[], now), Some(1));
+        }
     }
 
     #[test]

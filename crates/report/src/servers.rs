@@ -25,17 +25,23 @@ pub(crate) fn rows(view: &RunView) -> Vec<ServerAddress> {
         requests: counts.requests,
         failures: counts.failures,
         failed_connects: counts.failed_connects,
-        connect_error: (counts.failed_connects > 0).then(|| Arc::clone(&counts.connect_error)),
+        connect_error: (!counts.connect_error.is_empty()).then(|| Arc::clone(&counts.connect_error)),
     });
     rows.collect()
 }
 
-/// A line for each address, those with trouble first.
+/// A line for each address, those with trouble first; none for a single one.
 pub(crate) fn lines(view: &RunView) -> Vec<String> {
     let mut rows = rows(view);
-    rows.sort_by_key(|row| (row.failed_connects == 0, row.failures == 0));
+    if rows.len() == 1 {
+        return Vec::new();
+    }
+    rows.sort_by_key(|row| (row.connect_error.is_none(), row.failures == 0));
     let describe = |ServerAddress { address, requests, failures, failed_connects, connect_error }| {
-        let left = connect_error.map(|error| format!("; left after {failed_connects} failed connects: {error}"));
+        let left = connect_error.map(|error| match failed_connects {
+            0 => format!("; left before the statistics began: {error}"),
+            _ => format!("; left after {failed_connects} failed connects: {error}"),
+        });
         format!("{address}: {requests} requests, {failures} failed{}", left.unwrap_or_default())
     };
     rows.into_iter().map(describe).collect()

@@ -43,7 +43,7 @@ pub(super) async fn dial(
             addresses.len()
         );
     }
-    let routes = network.routes.find_routes((host.clone(), *port, is_spread.then_some(0)), addresses, &[]);
+    let routes = network.routes.find_routes((host.clone(), *port, is_spread.then_some(0)), addresses, &[], true);
     let dialer =
         RawDialer { host, number: if is_spread { *number } else { 0 }, limit, fault: Cell::new(Fault::Timeout) };
     let won = Race::new(&dialer, &routes).run().await;
@@ -76,7 +76,7 @@ impl Dialer for RawDialer<'_> {
     fn note_failure(&self, server: &Server, error: &HttpError) {
         // Many machines and local servers have no IPv6.
         let is_usual = server.address.is_ipv6() && !error.is_timeout();
-        if server.id.is_some() && server.unrecorded.borrow().is_none() && !is_usual {
+        if server.id.is_some() && server.failed_connects.borrow().is_none() && !is_usual {
             tracing::warn!("{} of {}: {error}; connections try its other addresses", server.address, self.host);
         }
         server.note_failure(error, Instant::now());
