@@ -85,9 +85,11 @@ def test_features_of_an_edition_and_an_unknown_any(run, shop, source):
 def test_reflection_authenticates(run, shop, serve):
     step, issuer = {"grpc": "shop.Items/Get"}, serve(lambda _: (200, {"access_token": "valid", "expires_in": 60}))
     assert run(shop.url, step, auth={"oauth2": {"token_url": issuer, "client_id": "a"}}).counts == (3, 0)
-    for token, failures in ("valid", 0), ("wrong", 2):
+    for token, sent in ("valid", True), ("wrong", False):
         done = run(shop.url, step, auth={"bearer": "{{ t | default('old') }}"}, on_unauthorized=[{"set": {"t": token}}])
-        assert done.counts == (2, failures)
+        # A call cannot be built without its descriptor.
+        assert (done.counts, done.returncode) == (((2, 0), 0) if sent else ((0, 0), 1))
+        assert ("2 unsent" in done.stdout) != sent
 
 
 def test_missed_deadlines_keep_the_connection(run, shop):
