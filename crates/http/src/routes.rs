@@ -81,8 +81,8 @@ pub(crate) struct Routes {
     /// Whether the name has other addresses now.
     pub(crate) is_outdated: Cell<bool>,
     last_connect: Cell<Duration>,
-    /// The routes of users that have left their own. If they chose anew for each connection, they would gather on the
-    /// server that closes fewest.
+    /// The routes of users that have left their own. If they chose again for each connection, they would gather on
+    /// the server that closes fewest.
     moved: RefCell<BTreeMap<u64, usize>>,
 }
 

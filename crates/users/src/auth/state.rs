@@ -18,7 +18,7 @@ const SHARED_GRANTS_MAX: usize = 100_000;
 pub struct SharedTokens(Mutex<HashMap<Grant, Arc<TokenSlot>>>);
 
 pub(super) struct TokenSlot {
-    /// Only to tell it from others: each token request is rendered anew.
+    /// Only to tell it from others: each token request is rendered again.
     pub(super) grant: Grant,
     pub(super) state: Mutex<TokenState>,
     /// Held during a token request.
