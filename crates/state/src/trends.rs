@@ -2,12 +2,15 @@
 //!
 //! A verdict is computed outside of this crate, so the leader proposes the record. Until then the run is not evicted.
 
-use std::collections::{BTreeMap, VecDeque};
+mod packed;
+
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::ids::RunId;
 use serde::{Deserialize, Serialize};
 
+pub use self::packed::PackedRecords;
 use crate::ClusterState;
 use crate::cluster_version::RELEASE_0_4;
 use crate::provenance::Version;
@@ -40,36 +43,39 @@ pub struct TrendRecord {
 
 /// The records of each named scenario, in the order in which they were added.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Trends(BTreeMap<Arc<str>, Arc<VecDeque<TrendRecord>>>);
+pub struct Trends(BTreeMap<Arc<str>, Arc<PackedRecords>>);
 
 impl Trends {
     #[must_use]
-    pub fn get(&self, scenario: &str) -> Option<&Arc<VecDeque<TrendRecord>>> {
+    pub fn get(&self, scenario: &str) -> Option<&Arc<PackedRecords>> {
         self.0.get(scenario)
     }
 
     /// The number of records in the longest one.
     #[must_use]
     pub fn longest(&self) -> usize {
-        self.0.values().map(|records| records.len()).max().unwrap_or(0)
+        self.0.values().map(|records| records.runs().len()).max().unwrap_or(0)
     }
 
     pub(super) fn find_scenario(&self, run: RunId) -> Option<&Arc<str>> {
-        self.0.iter().find(|(_, records)| records.iter().any(|record| record.run == run)).map(|(name, _)| name)
+        self.0.iter().find(|(_, records)| records.runs().contains(&run)).map(|(name, _)| name)
     }
 
-    fn find_records_mut(&mut self, run: RunId) -> Option<&mut VecDeque<TrendRecord>> {
-        self.0.values_mut().find(|records| records.iter().any(|record| record.run == run)).map(Arc::make_mut)
+    /// Replaces the record of a run, or removes it. Returns whether the run had one.
+    fn replace(&mut self, run: RunId, change: impl Fn(TrendRecord) -> Option<TrendRecord>) -> bool {
+        let Some(records) = self.0.values_mut().find(|records| records.runs().contains(&run)) else { return false };
+        let changed = records.iter().filter_map(|record| if record.run == run { change(record) } else { Some(record) });
+        *records = Arc::new(changed.collect());
+        true
     }
 
     pub(super) fn set_label(&mut self, run: RunId, label: Option<&str>) {
-        let records = self.find_records_mut(run).into_iter().flatten();
-        records.filter(|record| record.run == run).for_each(|record| record.label = label.map(Box::from));
+        self.replace(run, |record| Some(TrendRecord { label: label.map(Box::from), ..record }));
     }
 
     /// Returns whether the run had a record.
     pub(super) fn remove_run(&mut self, run: RunId) -> bool {
-        self.find_records_mut(run).map(|records| records.retain(|record| record.run != run)).is_some()
+        self.replace(run, |_| None)
     }
 
     pub(super) fn remove_scenario(&mut self, scenario: &str) {
@@ -77,8 +83,8 @@ impl Trends {
     }
 
     pub(super) fn truncate(&mut self, runs_max: usize) {
-        for records in self.0.values_mut().filter(|records| records.len() > runs_max).map(Arc::make_mut) {
-            records.drain(..records.len() - runs_max);
+        for records in self.0.values_mut().filter(|records| records.runs().len() > runs_max) {
+            Arc::make_mut(records).keep_newest(runs_max);
         }
     }
 }
@@ -114,7 +120,7 @@ impl ClusterState {
         run.extension.has_trend_record = true;
         // The label may have changed since the record was made.
         let record = TrendRecord { label: run.spec.profile.as_deref().map(Box::from), ..record.clone() };
-        Arc::make_mut(self.trends.0.entry(Arc::clone(&run.spec.scenario)).or_default()).push_back(record);
+        Arc::make_mut(self.trends.0.entry(Arc::clone(&run.spec.scenario)).or_default()).push(&record);
         self.trends.truncate(self.retention.trend_runs as usize);
         self.forget_old_runs();
     }

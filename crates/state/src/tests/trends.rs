@@ -85,7 +85,7 @@ fn a_record_follows_the_label_and_the_deletion_of_its_run_or_scenario() {
     }
     let words = RunDescription { label: Some("v2".into()), notes: None };
     log.apply(Command::DescribeRun { run: RunId(5), words }).expect("is kept");
-    assert_eq!(log.state.trends().get("shop").and_then(|records| records[4].label.as_deref()), Some("v2"));
+    assert_eq!(log.state.trends().get("shop").and_then(|records| records.iter().nth(4)?.label), Some("v2".into()));
     let deletions = [1, 4, 4].map(|run| change(&mut log, LibraryChange::DeleteRun { run: RunId(run) }));
     assert_eq!((deletions, trend(&log)), ([Ok(()), Ok(()), Err(Refusal::NoSuchRun)], vec![2, 3, 5]));
     change(&mut log, LibraryChange::Delete { name: "shop".into() }).expect("exists");

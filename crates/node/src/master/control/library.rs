@@ -148,7 +148,8 @@ impl LibraryControl for Control {
             let (runs, records) = runs.await?;
             apart(move || {
                 let points: Vec<_> = runs.iter().rev().map(|run| TrendPoint::from_run(run)).collect();
-                Trend::new(scenario, &points, records.as_deref().into_iter().flatten())
+                let records = Vec::from_iter(records.iter().flat_map(|records| records.iter()));
+                Trend::new(scenario, &points, &records)
             })
             .await
         })
