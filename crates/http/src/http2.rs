@@ -6,30 +6,31 @@
 pub mod duplex;
 pub(crate) mod flow;
 pub(crate) mod streamed;
+mod turns;
 
 use std::future::poll_fn;
 use std::io;
 use std::pin::pin;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 
-use actix_http::header::{HeaderMap, HeaderName};
 use bytes::Bytes;
 use h2::client::{Builder, ResponseFuture, SendRequest};
 use h2::{Reason, SendStream};
 
-use self::flow::{Body, InTurns, Window};
+use self::flow::{Body, Driver};
 use crate::connect::{Connected, UserConnector};
 use crate::error::{HttpError, ResponseDefect};
 use crate::header_name::{CONTENT_LENGTH, COOKIE, HOST, TRANSFER_ENCODING};
 use crate::http2_pool::{Connection, Lease, Pool};
 use crate::lean::content::Content;
+use crate::lean::header_block::HeaderBlock;
 use crate::lean::{self, LeanTransport};
+use crate::limits;
 use crate::meter::Meter;
 use crate::request::expects_body;
 use crate::response::{Response, ResponseHeaders};
 use crate::target::Target;
 use crate::transport::{Exchange, Transport};
-use crate::{HeaderValue, limits};
 
 /// One user's connections.
 pub(super) struct Http2Transport {
@@ -54,12 +55,9 @@ impl Http2Transport {
         let mut builder = Builder::new();
         builder.enable_push(false).initial_max_send_streams(limits::STREAMS_ASSUMED_MAX);
         builder.max_header_list_size(limits::RESPONSE_HEAD_BYTES_MAX as u32);
-        flow::configure(&mut builder);
-        let begun = builder.handshake(InTurns::new(stream)).await;
-        let (requests, connection) = begun.map_err(|error| failure(&error, &self.connector.meter))?;
-        let window = Window::default();
-        let driver = actix_rt::spawn(window.clone().drive(connection));
-        Ok(Connection::new(target, requests, (driver, window), route, self.connector.meter.round_trip()))
+        let started = Driver::start(&mut builder, stream).await;
+        let (requests, task, driver) = started.map_err(|error| failure(&error, &self.connector.meter))?;
+        Ok(Connection::new(target, requests, (task, driver), route, self.connector.meter.round_trip()))
     }
 
     fn is_plain_http1(&self, target: &Target) -> bool {
@@ -152,7 +150,7 @@ async fn send<'a>(
 async fn converse(lease: &Lease, exchange: &Exchange<'_>, meter: &Meter) -> Result<(Response, Upload), HttpError> {
     let (response, upload) = send(lease.requests(), exchange, meter).await?;
     // A server may answer during the upload, and need not read the rest or reset the stream (RFC 9113, section 8.1).
-    let mut download = pin!(receive(response, lease.window(), exchange.keep_body, meter));
+    let mut download = pin!(receive(response, lease.driver(), exchange.keep_body, meter));
     tokio::select! {
         biased;
         () = upload => Ok((download.await?, Upload::Ended)),
@@ -162,30 +160,30 @@ async fn converse(lease: &Lease, exchange: &Exchange<'_>, meter: &Meter) -> Resu
 
 async fn receive(
     response: ResponseFuture,
-    window: &Window,
+    driver: &Weak<Driver>,
     keep_body: bool,
     meter: &Meter,
 ) -> Result<Response, HttpError> {
     let (head, body) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
     meter.on_read(1);
     let mut content = Content::new(head.status.as_u16(), keep_body, None);
-    let content_bytes = read_body(Body::new(body, window), &mut content, meter).await?;
+    let content_bytes = read_body(Body::new(body, driver), &mut content, meter).await?;
     meter.on_read(1);
     let mut response = Response::new(head.status.as_u16(), headers_of(&head), content, content_bytes);
     response.decode_body();
     Ok(response)
 }
 
+/// Writes them as a head of HTTP/1.1, which takes no allocation for each. h2 has rejected line breaks in them.
 fn headers_of(head: &http::response::Parts) -> ResponseHeaders {
-    let mut headers = HeaderMap::new();
+    let mut block = Vec::with_capacity(512);
+    block.extend_from_slice(b"HTTP/2");
     for (name, value) in &head.headers {
-        let name = HeaderName::from_bytes(name.as_str().as_bytes());
-        let value = HeaderValue::from_bytes(value.as_bytes());
-        if let (Ok(name), Ok(value)) = (name, value) {
-            headers.append(name, value);
+        for part in [b"\n", name.as_str().as_bytes(), b":", value.as_bytes()] {
+            block.extend_from_slice(part);
         }
     }
-    ResponseHeaders::new(headers)
+    ResponseHeaders::of_block(HeaderBlock::new(&block, false), head.headers.contains_key(http::header::SET_COOKIE))
 }
 
 /// Request line and headers. What speaks of the connection has no place in HTTP/2, nor has white space around
@@ -255,6 +253,8 @@ fn failure(error: &h2::Error, meter: &Meter) -> HttpError {
     }
     if let Some(error) = error.get_io() {
         return match HttpError::from_io(error) {
+            // How h2 reports an end within a frame.
+            HttpError::Io(_) if error.to_string() == "bytes remaining on stream" => HttpError::EndedEarly,
             HttpError::EndedEarly | HttpError::ConnectionReset if has_answered => HttpError::EndedEarly,
             HttpError::EndedEarly => HttpError::ClosedBeforeResponse,
             // How h2 reports an end that was announced.

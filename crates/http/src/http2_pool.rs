@@ -1,7 +1,7 @@
 //! The HTTP/2 connections of one user, which its requests in parallel share.
 
 use std::cell::{Cell, RefCell};
-use std::rc::Rc;
+use std::rc::{self, Rc};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
@@ -14,7 +14,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::connect::UserConnector;
 use crate::counts;
-use crate::http2::flow::Window;
+use crate::http2::flow::Driver;
 use crate::lean::Usage;
 use crate::open_connections::ConnectionGuard;
 use crate::routes::{TakenRoute, choose_connection};
@@ -33,9 +33,9 @@ pub(super) struct Connection {
     https: bool,
     authority: Authority,
     requests: SendRequest<Bytes>,
-    /// Carries the frames; it ends with the connection.
-    driver: JoinHandle<()>,
-    window: Window,
+    /// That of the driver; it ends with the connection.
+    task: JoinHandle<()>,
+    driver: rc::Weak<Driver>,
     route: Option<TakenRoute>,
     usage: Cell<Usage>,
     streams: Cell<usize>,
@@ -49,7 +49,7 @@ impl Connection {
     pub(super) fn new(
         target: &Target,
         requests: SendRequest<Bytes>,
-        (driver, window): (JoinHandle<()>, Window),
+        (task, driver): (JoinHandle<()>, rc::Weak<Driver>),
         route: Option<TakenRoute>,
         round_trip: Duration,
     ) -> Self {
@@ -58,8 +58,8 @@ impl Connection {
             https: target.https(),
             authority,
             requests,
+            task,
             driver,
-            window,
             route,
             usage,
             streams: Cell::new(0),
@@ -73,7 +73,7 @@ impl Connection {
 impl Drop for Connection {
     fn drop(&mut self) {
         // Otherwise the driver would first send GOAWAY, to a server that may have stopped reading.
-        self.driver.abort();
+        self.task.abort();
     }
 }
 
@@ -110,7 +110,7 @@ impl Pool {
     fn find(self: &Rc<Self>, target: &Target, user: &UserConnector) -> Option<Lease> {
         let UserConnector { rules, meter, .. } = user;
         let mut connections = self.connections.borrow_mut();
-        connections.retain(|kept| !kept.driver.is_finished() && !kept.usage.get().is_worn(rules));
+        connections.retain(|kept| !kept.task.is_finished() && !kept.usage.get().is_worn(rules));
         let is_to_target = |kept: &Connection| kept.https == target.https() && kept.authority == *target.authority();
         let mut at = connections.iter().position(|kept| is_to_target(kept))?;
         if let (Some(task), Some(_)) = (user.user.task(), &connections[at].route) {
@@ -166,8 +166,8 @@ impl Lease {
         self.connection.requests.clone()
     }
 
-    pub(super) fn window(&self) -> &Window {
-        &self.connection.window
+    pub(super) fn driver(&self) -> &rc::Weak<Driver> {
+        &self.connection.driver
     }
 
     /// Whether its stream was one more than the server allows, which it may have stated only afterwards.

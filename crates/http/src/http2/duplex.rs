@@ -144,7 +144,7 @@ impl DuplexStream {
     fn poll_part(&mut self, cx: &mut Context<'_>) -> Poll<Result<ResponsePart, h2::Error>> {
         let Some(body) = &mut self.body else {
             let (head, body) = ready!(Pin::new(&mut self.response).poll(cx))?.into_parts();
-            self.body = Some(Body::new(body, self.lease.window()));
+            self.body = Some(Body::new(body, self.lease.driver()));
             return Poll::Ready(Ok(ResponsePart::Head(head.status.as_u16(), head.headers)));
         };
         match ready!(body.poll_piece(cx))? {

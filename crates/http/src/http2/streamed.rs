@@ -1,12 +1,12 @@
 //! An exchange over HTTP/2 that ends with the head of the response, and leaves its body to be read.
 
 use std::pin::pin;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 
 use bytes::Bytes;
 use h2::client::ResponseFuture;
 
-use super::flow::{Body, Window};
+use super::flow::{Body, Driver};
 use super::{Http2Transport, Route, failure, headers_of, read_body, send};
 use crate::error::HttpError;
 use crate::events::{self, is_streamed};
@@ -38,9 +38,9 @@ impl Http2Transport {
         };
         let meter = &self.connector.meter;
         let (response, upload) = send(lease.requests(), exchange, meter).await?;
-        let window = lease.window().clone();
+        let driver = Weak::clone(lease.driver());
         let (mut upload, mut download) =
-            (pin!(upload), pin!(receive_head(response, &window, exchange.keep_body, meter)));
+            (pin!(upload), pin!(receive_head(response, &driver, exchange.keep_body, meter)));
         let ((response, stream), is_uploaded) = tokio::select! {
             biased;
             () = &mut upload => (download.await?, true),
@@ -71,13 +71,13 @@ impl Http2Transport {
 /// The head of a response with events, or all of another.
 async fn receive_head(
     response: ResponseFuture,
-    window: &Window,
+    driver: &Weak<Driver>,
     keep_body: bool,
     meter: &Meter,
 ) -> Result<(Response, Option<Body>), HttpError> {
     let (head, stream) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
     meter.on_read(1);
-    let (status, headers, stream) = (head.status.as_u16(), headers_of(&head), Body::new(stream, window));
+    let (status, headers, stream) = (head.status.as_u16(), headers_of(&head), Body::new(stream, driver));
     if is_streamed(status) {
         return Ok((Response::new(status, headers, Content::default(), 0), Some(stream)));
     }
