@@ -189,8 +189,10 @@ impl<T: Transport> Session<T> {
             let next = if request.redirects_max == 0 { None } else { next_hop(&response, method, target)? };
             let Some(mut next) = next else {
                 // Only the last response's body matters: a redirect's body is never read.
-                let is_unreadable = response.is_undecodable && request.keep_body;
-                return if is_unreadable { Err(HttpError::UndecodableBody) } else { Ok(response) };
+                return match response.body_loss {
+                    Some(loss) if request.keep_body => Err(loss.into()),
+                    _ => Ok(response),
+                };
             };
             if followed == request.redirects_max {
                 return Err(HttpError::TooManyRedirects(request.redirects_max));

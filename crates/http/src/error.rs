@@ -167,6 +167,8 @@ pub enum GeneratorFault {
     NetworkBuffers,
     /// `ENOMEM`
     Memory,
+    /// The bodies that are being read have used up their share of the memory.
+    BodyMemory,
 }
 
 impl GeneratorFault {
@@ -180,6 +182,7 @@ impl GeneratorFault {
             Self::SourceAddress => "source address is not one of this machine",
             Self::NetworkBuffers => "no network buffers left",
             Self::Memory => "no memory left for sockets",
+            Self::BodyMemory => "no memory left for response bodies",
         }
     }
 

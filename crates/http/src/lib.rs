@@ -40,6 +40,7 @@
 pub mod allowed_hosts;
 pub mod authenticator;
 pub mod awc_client;
+mod body_budget;
 pub mod client;
 pub mod connect;
 pub mod connection;

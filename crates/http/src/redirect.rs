@@ -104,8 +104,8 @@ mod tests {
             map.insert(LOCATION, HeaderValue::from_static(location));
         }
         let headers = ResponseHeaders::new(map);
-        let (body, body_cut, is_undecodable, content_bytes) = (Bytes::new(), false, false, 0);
-        let response = Response { status, headers, body, body_cut, is_undecodable, content_bytes, excerpt: None };
+        let (body, body_cut, body_loss, content_bytes) = (Bytes::new(), false, None, 0);
+        let response = Response { status, headers, body, body_cut, body_loss, content_bytes, excerpt: None };
         next_hop(&response, method, &Target::parse("http://a.test/x/y?q").expect("valid"))
     }
 

@@ -1,6 +1,7 @@
 //! A response that was read to its end.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use actix_http::header::{HeaderMap, LOCATION, SET_COOKIE};
 use akrida_model::http::coding::codings_of;
@@ -9,6 +10,7 @@ use bytes::Bytes;
 use percent_encoding::{AsciiSet, percent_encode};
 
 use crate::decompress::decompress;
+use crate::error::{GeneratorFault, HttpError};
 use crate::lean::content::{Content, EXCERPT_BYTES_MAX};
 use crate::lean::header_block::HeaderBlock;
 
@@ -22,12 +24,28 @@ pub struct Response {
     pub body: Bytes,
     /// Whether the body was longer than what is kept.
     pub body_cut: bool,
-    /// Whether the body does not match its `Content-Encoding`. Such a body is discarded.
-    pub(super) is_undecodable: bool,
+    pub(super) body_loss: Option<BodyLoss>,
     /// Length of the whole body as it was sent, before any decoding.
     pub content_bytes: u64,
     /// The start of the body of an error status, as it was sent, if `body` was not wanted.
-    pub(super) excerpt: Option<Box<Content>>,
+    pub(super) excerpt: Option<Arc<Content>>,
+}
+
+/// Why a body was discarded.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum BodyLoss {
+    /// It does not match its `Content-Encoding`.
+    Undecodable,
+    NoMemory,
+}
+
+impl From<BodyLoss> for HttpError {
+    fn from(loss: BodyLoss) -> Self {
+        match loss {
+            BodyLoss::Undecodable => Self::UndecodableBody,
+            BodyLoss::NoMemory => Self::Generator(GeneratorFault::BodyMemory),
+        }
+    }
 }
 
 impl Response {
@@ -35,13 +53,13 @@ impl Response {
     #[inline]
     pub(super) fn new(status: u16, headers: ResponseHeaders, content: Content, content_bytes: u64) -> Self {
         let (content, excerpt) =
-            if content.is_excerpt() { (Content::default(), Some(Box::new(content))) } else { (content, None) };
+            if content.is_excerpt() { (Content::default(), Some(Arc::new(content))) } else { (content, None) };
         Self {
             status,
             headers,
             body: content.bytes.into(),
             body_cut: content.cut,
-            is_undecodable: false,
+            body_loss: content.is_discarded.then_some(BodyLoss::NoMemory),
             content_bytes,
             excerpt,
         }
@@ -73,7 +91,7 @@ impl Response {
         }
         let Some(codings) = codings_of(&self.headers).ok().filter(|codings| !codings.is_empty()) else { return };
         let decoded = decompress(&codings, &self.body, self.body_cut);
-        self.is_undecodable = decoded.is_none();
+        self.body_loss = decoded.is_none().then_some(BodyLoss::Undecodable);
         let decoded = decoded.unwrap_or_default();
         (self.body, self.body_cut) = (decoded.bytes.into(), decoded.is_truncated);
     }

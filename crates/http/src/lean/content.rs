@@ -1,9 +1,10 @@
 //! Keeps the body of a response as it came, and no more than the limit.
 
+use crate::body_budget::{BODY_BUDGET, BodyBudget, Reservation};
 use crate::limits;
 
 /// A body that is being read.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub(crate) struct Content {
     /// How much of it is kept.
     bytes_max: usize,
@@ -11,9 +12,13 @@ pub(crate) struct Content {
     pub(crate) bytes: Vec<u8>,
     /// Whether it is wanted, and longer than that.
     pub(crate) cut: bool,
+    /// Whether it is wanted, and the process had no memory for it.
+    pub(crate) is_discarded: bool,
+    reservation: Option<Box<Reservation>>,
 }
 
-/// Room made for a body of known length before any of it came. A server may promise more than it sends.
+/// Room made for a body of known length before any of it came: a server may promise more than it sends. More than
+/// this comes from the budget.
 const ROOM_BYTES_MAX: u64 = 64 * 1024;
 
 /// What is kept of the body of an error status if nothing reads it: a sample shows it.
@@ -26,7 +31,7 @@ impl Content {
             return Self { bytes_max: if status >= 400 { EXCERPT_BYTES_MAX } else { 0 }, ..Self::default() };
         }
         let room = expected.unwrap_or(0).min(ROOM_BYTES_MAX);
-        Self { bytes_max: limits::BODY_KEPT_BYTES_MAX, bytes: Vec::with_capacity(room as usize), cut: false }
+        Self { bytes_max: limits::BODY_KEPT_BYTES_MAX, bytes: Vec::with_capacity(room as usize), ..Self::default() }
     }
 
     /// Whether the caller did not request the body, and its start is kept only for a sample.
@@ -38,10 +43,25 @@ impl Content {
     /// Takes the next piece.
     pub(crate) fn push(&mut self, piece: &[u8]) {
         if self.bytes_max > 0 {
-            let room = self.bytes_max - self.bytes.len();
-            self.cut |= piece.len() > room;
-            self.bytes.extend_from_slice(&piece[..piece.len().min(room)]);
+            self.keep(piece, &BODY_BUDGET);
         }
+    }
+
+    fn keep(&mut self, piece: &[u8], budget: &'static BodyBudget) {
+        let kept = &piece[..piece.len().min(self.bytes_max - self.bytes.len())];
+        self.cut |= kept.len() < piece.len();
+        let length = self.bytes.len() + kept.len();
+        if length > self.bytes.capacity().max(ROOM_BYTES_MAX as usize) {
+            let capacity = length.next_power_of_two().min(self.bytes_max);
+            self.reservation = None;
+            self.reservation = budget.reserve(capacity).map(Box::new);
+            if self.reservation.is_none() {
+                *self = Self { cut: true, is_discarded: true, ..Self::default() };
+                return;
+            }
+            self.bytes.reserve_exact(capacity - self.bytes.len());
+        }
+        self.bytes.extend_from_slice(kept);
     }
 }
 
@@ -59,5 +79,20 @@ mod tests {
         assert!(!content.cut, "all of it");
         content.push(b"x");
         assert_eq!((content.bytes.len(), content.cut), (limits::BODY_KEPT_BYTES_MAX, true));
+    }
+
+    #[test]
+    fn a_long_body_is_discarded_while_others_hold_the_budget() {
+        static BUDGET: BodyBudget = BodyBudget::new(|| 2 << 20);
+        let read = |kib: usize| {
+            let mut content = Content::new(200, true, None);
+            (0..kib).for_each(|_| content.keep(&[0; 1024], &BUDGET));
+            content
+        };
+        let bodies = [1024, 1024, 1024, 64].map(read);
+        let outcomes = bodies.each_ref().map(|body| (body.bytes.len() >> 10, body.is_discarded));
+        assert_eq!(outcomes, [(1024, false), (1024, false), (0, true), (64, false)]);
+        drop(bodies);
+        assert_eq!(read(2048).bytes.len(), 2 << 20);
     }
 }
