@@ -120,15 +120,22 @@ fn find_lifetime(
     let by_expiry = || {
         let claims = token.split('.').nth(1).and_then(|part| URL_SAFE_NO_PAD.decode(part).ok());
         let claims: Value = claims.and_then(|claims| serde_json::from_slice(&claims).ok()).unwrap_or_default();
-        let expiry_s = [&json["expires_at"], &json["expires_on"], &claims["exp"]].into_iter().find_map(read)?;
-        let left_s = expiry_s - now.duration_since(UNIX_EPOCH).ok()?.as_secs_f64();
-        // Otherwise it is in another unit, or a clock is wrong.
-        (1.0..LIFETIME_MAX_S).contains(&left_s).then(|| to_duration(left_s))
+        let read_date = |value: &Value| Some(value.as_str()?.parse::<jiff::Timestamp>().ok()?.as_second() as f64);
+        let mut expiries = [&json["expires_at"], &json["expires_on"], &claims["exp"]].into_iter();
+        let expiry = expiries.find_map(|value| read(value).or_else(|| read_date(value)))?;
+        let now_s = now.duration_since(UNIX_EPOCH).ok()?.as_secs_f64();
+        // It is in seconds or milliseconds, or else a clock is wrong.
+        [expiry - now_s, expiry / 1e3 - now_s]
+            .into_iter()
+            .find(|left_s| (1.0..LIFETIME_MAX_S).contains(left_s))
+            .map(to_duration)
     };
     let stated = given.filter(|seconds| *seconds > 0.0).map(to_duration).or(default).or_else(by_expiry);
     // Providers send 0 or -1 for a token that does not expire.
     let endless = given.map(|_| to_duration(LIFETIME_MAX_S));
-    stated.or(endless).ok_or("the response has no `expires_in`, and no expiry in Unix seconds that is ahead; set `expires_in` under `oauth2`")
+    stated
+        .or(endless)
+        .ok_or("the response has no `expires_in`, and no `expires_at` ahead in Unix time or RFC 3339; set `expires_in` under `oauth2`")
 }
 
 /// Why a token request has failed.
@@ -223,6 +230,8 @@ mod tests {
             (r#""access_token":"t","expires_in":0"#, endless),
             (r#""access_token":"t","expires_in":-1"#, endless),
             (r#""access_token":"t","expires_on":"1600""#, 600),
+            (r#""access_token":"t","expires_at":"1970-01-01T00:20:00Z""#, 200),
+            (r#""access_token":"t","expires_at":2000000000"#, 1_999_000),
             (&jwt, 300),
             (&format!(r#"{jwt},"expires_in":0"#), 300),
         ] {
