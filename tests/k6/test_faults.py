@@ -189,6 +189,27 @@ def test_failures_that_thresholds_cover_pass_if_strict(cluster, filters):
     assert cluster.run("local", file, "--strict").returncode == 0
 
 
+@pytest.mark.parametrize(("limit", "is_doubtful"), [("<200.04", True), ("!=200.05", True), ("<201", False)])
+def test_a_percentile_that_only_rounding_lets_pass_fails_if_strict(cluster, limit, is_doubtful):
+    text = "const t = new Trend('wait'); export default () => { get('/'); [1, 200.05, 900].forEach((ms) => t.add(ms)) }"
+    file = cluster.script(text, thresholds={"wait": [f"med{limit}"]})
+    assert cluster.run("k6", file).returncode == (99 if is_doubtful else 0)
+    done = cluster.run("local", file, "--strict")
+    assert (done.returncode != 0, "within 0.1 % of its limit" in done.stderr) == (is_doubtful, is_doubtful)
+
+
+@pytest.mark.parametrize(("change", "is_warned"), [("data.build = 'a'", True), ("", False)])
+def test_a_change_of_the_summary_that_the_export_lacks_is_warned_of(cluster, change, is_warned):
+    file = cluster.write("s.js", f"export default () => {{}}; export function handleSummary(data) {{ {change} }}")
+    done = cluster.run("local", file, "--summary-export", "out.json")
+    assert ("not in the file of --summary-export" in done.stderr) == is_warned
+
+
+def test_the_counts_of_an_instance_are_warned_of_on_a_cluster(shared):
+    file = shared.script("export default () => get(`/${exec.instance.vusActive}`)", vus=3, iterations=3)
+    assert "exec.instance counts the VUs and iterations of one worker" in shared.run("cluster", file).stderr
+
+
 def test_handle_summary_is_that_of_the_script_that_ran(cluster):
     file = cluster.script("export default () => { get('/load'); sleep(2) }", thresholds={"http_reqs": ["count>5"]})
     with ThreadPoolExecutor() as pool:
@@ -211,7 +232,8 @@ def test_a_saved_script_refuses_other_vus(shared):
 def test_limits_hide_no_threshold(cluster):
     text = "const c = new Counter('late');"
     text += "export default () => { for (let at = 0; at < 300; at++) check(1, { [at]: true }); c.add(1) }"
-    assert cluster.run("local", cluster.script(text, thresholds={"late": ["count<1"]})).returncode == 99
+    done = cluster.run("local", cluster.script(text, thresholds={"late": ["count<1"]}))
+    assert done.returncode == 99 and "checks beyond the first 250" in str(done.summary["verdict"]["checks"])
     text = "const all = [...Array(120).keys()].map((at) => new Counter('c' + at));"
     text += "export default () => all.forEach((c) => c.add(1))"
     done = cluster.run("local", cluster.script(text, thresholds={"c119": ["count<1"]}))

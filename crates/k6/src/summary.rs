@@ -43,13 +43,19 @@ fn handle(script: &Script, data: &Value, options: &RunOptions) -> anyhow::Result
     let in_effect = script.archive.metadata["options"].as_object().into_iter().flatten();
     let in_effect: Value =
         in_effect.filter(|(_, value)| !value.is_null()).map(|(name, value)| (name, value.clone())).collect();
+    let is_exported = script.summary_export.is_some();
     archive.wrap(|url| {
         format!(
             "import * as script from {url};
             export default function () {{}}
             export async function handleSummary() {{
                 Object.entries({in_effect}).forEach(([name, value]) => Reflect.set(script.options ?? {{}}, name, value));
-                return (await (script.handleSummary ?? script.default?.handleSummary)?.({data})) ?? {{}};
+                const data = {data}, given = JSON.stringify(data);
+                const outputs = await (script.handleSummary ?? script.default?.handleSummary)?.(data);
+                if ({is_exported} && JSON.stringify(data) !== given) {{
+                    console.warn('what handleSummary has changed in its data is not in the file of --summary-export');
+                }}
+                return outputs ?? {{}};
             }}"
         )
     });

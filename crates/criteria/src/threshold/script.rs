@@ -15,6 +15,9 @@ pub(super) const ABORT_CHECK_EVERY_S: u64 = 2;
 /// The reason in the result of a threshold whose metric is empty.
 pub const NO_SAMPLES: &str = "no samples";
 
+/// The reason in the result of a threshold that the script's program may decide otherwise.
+pub const WITHIN_ROUNDING: &str = "within 0.1 % of its limit, which the rounded samples cannot tell apart";
+
 /// A statistic of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Aggregate {
@@ -76,16 +79,30 @@ pub(super) fn measure_so_far(threshold: &Threshold, stats: &RunStats, complete_s
     measure(threshold, stats, load_us.saturating_add(stats.total.script.hooks_us))
 }
 
+/// Whether the exact quantile may be on either side of the limit.
+fn is_within_rounding(threshold: &Threshold, stats: &RunStats) -> Option<bool> {
+    let Metric::Script(Aggregate::Quantile(ppm)) = threshold.metric else { return None };
+    let [low, high] = stats.total.metrics.0.get(threshold.target.as_ref()?)?.bound_quantile(ppm)?;
+    let keeps = |bound: Fixed, operator| Some(Fraction::new(bound.0, 1)?.keeps(operator, threshold.limit));
+    Some(match threshold.operator {
+        Operator::Equal | Operator::NotEqual => {
+            low != high && keeps(low, Operator::LessOrEqual)? && keeps(high, Operator::GreaterOrEqual)?
+        }
+        operator => keeps(low, operator)? != keeps(high, operator)?,
+    })
+}
+
 /// Without samples a ratio passes, and any other statistic is 0.
 pub(super) fn judge(threshold: &Threshold, figures: &Observations<'_>) -> ThresholdResult {
     let measured = measure(threshold, figures.stats, figures.until_us);
     let figure = measured.or(Fraction::new(0, 1).filter(|_| threshold.metric != Metric::Script(Aggregate::Share)));
     let is_kept = figure.is_none_or(|figure| figure.keeps(threshold.operator, threshold.limit));
+    let rounding = (is_within_rounding(threshold, figures.stats) == Some(true)).then_some(WITHIN_ROUNDING);
     ThresholdResult {
         text: threshold.text.clone(),
         verdict: if is_kept { Verdict::Passed } else { Verdict::Failed },
         observed: measured.map(|figure| figure.rounded(threshold.limit)),
         violation: None,
-        reason: measured.is_none().then(|| NO_SAMPLES.into()),
+        reason: measured.map_or(Some(NO_SAMPLES), |_| rounding).map(Into::into),
     }
 }

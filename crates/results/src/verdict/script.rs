@@ -1,9 +1,10 @@
 //! Where the verdict of a script differs: it has its program's exit codes, and failed requests are no flaw.
 
 use akrida_criteria::check_code::Code;
-use akrida_criteria::threshold::script::NO_SAMPLES;
+use akrida_criteria::threshold::script::{NO_SAMPLES, WITHIN_ROUNDING};
+use akrida_model::limits::{OTHER, SCRIPT_SERIES_MAX};
 use akrida_model::stats::metrics::Fixed;
-use akrida_model::stats::script::SEGMENT_FAILED;
+use akrida_model::stats::script::{CHECK_PREFIX, SEGMENT_FAILED};
 use akrida_model::stop_reason::StopReason;
 
 use super::flaws;
@@ -52,19 +53,27 @@ pub(crate) fn find_gaps(view: &RunView) -> Vec<Check> {
     if view.script.is_none() {
         return Vec::new();
     }
-    let empty = view
-        .thresholds
-        .iter()
-        .filter(|result| result.verdict.is_kept() && result.reason.as_deref() == Some(NO_SAMPLES));
-    let empty = empty.map(|result| {
-        let parts = ["", &format!("`{}`", result.text), " passed without samples"];
-        Check::listed(Code::ThresholdWithoutSamples, Status::Gap, &result.text, parts)
+    let unproven = view.thresholds.iter().filter(|result| result.verdict.is_kept()).filter_map(|result| {
+        let (code, after) = match result.reason.as_deref()? {
+            NO_SAMPLES => (Code::ThresholdWithoutSamples, " passed without samples"),
+            WITHIN_ROUNDING => {
+                (Code::ThresholdUndecided, " passed within 0.1 % of its limit, and may fail on exact samples")
+            }
+            _ => return None,
+        };
+        Some(Check::listed(code, Status::Gap, &result.text, ["", &format!("`{}`", result.text), after]))
     });
     let exceptions = flaws::exceptions(view).map(|mut check| {
         (check.code, check.status) = (Code::IterationExceptions, Status::Gap);
         check
     });
-    empty.chain(find_failed_checks(view)).chain(exceptions).collect()
+    unproven.chain(find_failed_checks(view)).chain(exceptions).chain(find_merged_checks(view)).collect()
+}
+
+fn find_merged_checks(view: &RunView) -> Option<Check> {
+    let text = format!("checks beyond the first {SCRIPT_SERIES_MAX} are counted together, as {OTHER}");
+    let is_merged = view.metrics.0.contains_key(&*format!("{CHECK_PREFIX}{OTHER}"));
+    is_merged.then(|| Check::new(Code::DetailReduced, Status::Note, text))
 }
 
 fn find_failed_checks(view: &RunView) -> Option<Check> {

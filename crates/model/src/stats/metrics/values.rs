@@ -148,38 +148,56 @@ impl MetricValues {
     #[must_use]
     pub fn percentile(&self, thousandths: u32) -> Option<Fixed> {
         let rank = (u128::from(self.count) * u128::from(thousandths)).div_ceil(100_000);
-        self.at_rank(u64::try_from(rank).unwrap_or(u64::MAX).max(1))
+        self.at_rank(u64::try_from(rank).unwrap_or(u64::MAX).max(1), find_roundest)
     }
 
     /// A quantile that is linear between the two nearest values. `ppm` is at most a million.
     #[must_use]
     pub fn interpolate(&self, ppm: u32) -> Option<Fixed> {
+        self.interpolate_by(ppm, find_roundest)
+    }
+
+    /// The least and the greatest that this quantile of the unrounded values can be.
+    #[must_use]
+    pub fn bound_quantile(&self, ppm: u32) -> Option<[Fixed; 2]> {
+        Some([self.interpolate_by(ppm, i128::min)?, self.interpolate_by(ppm, i128::max)?])
+    }
+
+    fn interpolate_by(&self, ppm: u32, choose: BucketChoice) -> Option<Fixed> {
         let position = i128::from(self.count.checked_sub(1)?) * i128::from(ppm);
         let index = u64::try_from(position / 1_000_000).ok()?;
-        let low = if index == 0 { self.min } else { self.at_rank(index + 1)? };
-        let high = self.at_rank(index.saturating_add(2).min(self.count))?;
+        let low = if index == 0 { self.min } else { self.at_rank(index + 1, choose)? };
+        let high = self.at_rank(index.saturating_add(2).min(self.count), choose)?;
         Some(Fixed(
             low.0 + Fixed::quotient(high.0.saturating_sub(low.0).saturating_mul(position % 1_000_000), 1_000_000).0,
         ))
     }
 
-    fn at_rank(&self, rank: u64) -> Option<Fixed> {
+    fn at_rank(&self, rank: u64, choose: BucketChoice) -> Option<Fixed> {
         let below_zero = self.negative.count();
-        let value = if rank <= below_zero {
-            -value_at(&self.negative, below_zero - rank + 1)?
+        let [inner, outer] = if rank <= below_zero {
+            find_bucket(&self.negative, below_zero - rank + 1)?.map(|end| -end)
         } else {
-            value_at(&self.positive, rank - below_zero)?
+            find_bucket(&self.positive, rank - below_zero)?
         };
+        let value = choose(inner, outer);
         Some(if rank >= self.count { self.max } else { Fixed(value).max(self.min).min(self.max) })
     }
 }
 
-fn value_at(histogram: &Histogram, rank: u64) -> Option<i128> {
+/// Takes a value from the ends of a bucket, the one nearer to 0 first.
+type BucketChoice = fn(i128, i128) -> i128;
+
+fn find_bucket(histogram: &Histogram, rank: u64) -> Option<[i128; 2]> {
     let mut seen = 0_u64;
     let (lowest, highest, _) = histogram.buckets().find(|(_, _, count)| {
         seen = seen.saturating_add(*count);
         seen >= rank
     })?;
-    let rounded_down = (0..=u64::MAX.ilog10()).rev().map(|zeros| highest - highest % 10_u64.pow(zeros));
-    rounded_down.map(i128::from).find(|round| *round >= i128::from(lowest))
+    Some([lowest, highest].map(i128::from))
+}
+
+fn find_roundest(inner: i128, outer: i128) -> i128 {
+    let mut rounded = (0..=u64::MAX.ilog10()).rev().map(|zeros| outer - outer % 10_i128.pow(zeros));
+    rounded.find(|round| round.abs() >= inner.abs()).unwrap_or(outer)
 }
