@@ -17,6 +17,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use url::Url;
 
 use crate::options::NetworkOptions;
+use crate::unused_pins;
 
 /// Refuses a scenario with requests that cannot be sent, builds the TLS settings and looks up the hosts.
 pub async fn http_options(scenario: &Scenario, options: &NetworkOptions) -> anyhow::Result<HttpOptions> {
@@ -29,6 +30,11 @@ pub async fn http_options(scenario: &Scenario, options: &NetworkOptions) -> anyh
     check_sources(scenario)?;
     check_hosts(scenario, &options.allowed_hosts)?;
     check_unix_sockets(scenario, options)?;
+    if !options.pinned_addresses.is_empty() {
+        let targets = Program::known_targets(scenario);
+        let servers = targets.iter().map(|target| (target.authority().host().to_owned(), target.port()));
+        unused_pins::warn(scenario, servers.collect(), &options.pinned_addresses);
+    }
     let addresses = dns::look_up_all(&names(scenario, options)).await.context("look-up before the run")?;
     let allowed = &options.allowed_hosts;
     let allowed = (!allowed.is_empty()).then(|| allowed.clone().into());

@@ -19,6 +19,7 @@ pub mod requirements;
 pub mod runtime;
 mod test;
 mod test_kind;
+pub mod unused_pins;
 
 pub use self::test::{Checked, FileKind, Loaded, Purpose, Test, UserSource, Users, WorkerRun, describe_idle_class};
 pub use self::test_kind::{Features, SecretOptions, TestKind};

@@ -67,6 +67,7 @@ pub(crate) fn restrict(
     options: &RunOptions,
 ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
     check_destinations(scenario, options)?;
+    akrida_kind::unused_pins::warn(scenario, Vec::new(), &options.network.pinned_addresses);
     Ok(if options.network.allowed_hosts.is_empty() { runner } else { Arc::new(RestrictedRunner(runner)) })
 }
 

@@ -43,10 +43,21 @@ fn find_repeated_tags(words: &[String]) -> Vec<&'static str> {
     [["--tags", "-T"], ["--exclude-tags", "-E"]].into_iter().filter(is_repeated).map(|[long, _]| long).collect()
 }
 
-pub(super) fn warn_of_repeated_tags() {
+/// The value of `--json-file` in these words, if Locust would add a second `.json` to it.
+fn find_json_name(words: &[String]) -> Option<&str> {
+    let mut parts = words.iter().flat_map(|word| word.splitn(2, '='));
+    parts.find(|part| *part == "--json-file")?;
+    parts.next().filter(|name| name.ends_with(".json"))
+}
+
+/// Warns of what Locust would read otherwise in the command line.
+pub(super) fn warn_of_arguments(options: &RunOptions) {
     let typed = Vec::from_iter(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
     for option in find_repeated_tags(&typed) {
         tracing::warn!("{option} is repeated, and all its tags apply; Locust takes only the last");
+    }
+    if let Some(name) = find_json_name(&typed).filter(|_| options.locust.is_drop_in) {
+        tracing::warn!("--json-file writes {name}; Locust would write {name}.json");
     }
 }
 

@@ -97,7 +97,7 @@ impl Test for Locustfile {
             }
         }
         option_changes::apply_stats_settings(&controller.outline, &mut options);
-        option_changes::warn_of_repeated_tags();
+        option_changes::warn_of_arguments(&options);
         // Locust's master logs the progress that scripts watch.
         controller.outline.has_master_side |= options.locust.is_drop_in && loading::inits_at_once(purpose);
         let outline = self.outline.get_or_init(|| controller.outline.clone());

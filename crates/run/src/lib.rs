@@ -22,6 +22,7 @@ pub mod outcome;
 pub mod outputs;
 pub mod own_file;
 mod progress;
+mod proxy_variables;
 pub mod recipe;
 pub mod run_group;
 pub mod run_spec;

@@ -77,7 +77,7 @@ async fn run_scenario(
     spec.reset_when_spawned &= local.is_none();
     let external_runner = test.create_runner(options, scenario, local)?;
     run_spec::warnings(scenario, options, &features).iter().for_each(|warning| tracing::warn!("{warning}"));
-    warn_of_limits(spec.plan.users_max());
+    warn_of_limits(spec.plan.users_max(), scenario);
     let engine = EngineOptions {
         http: match external_runner {
             Some(_) => HttpOptions::default(),
@@ -121,11 +121,13 @@ pub fn has_live_view(options: &RunOptions) -> bool {
     !options.console.only_summary && LiveView::is_possible() && !options.outputs.json_stdout
 }
 
-fn warn_of_limits(users: u64) {
+fn warn_of_limits(users: u64, scenario: &Scenario) {
+    let sources = scenario.classes.iter().map(|class| class.connection.sources.len().max(1)).min().unwrap_or(1);
+    let ports = preflight::local_ports().map(|ports| ports * sources as u64);
     match preflight::raise_descriptor_limit() {
-        Ok(descriptors) => preflight::warnings(users, descriptors, preflight::local_ports())
-            .iter()
-            .for_each(|warning| tracing::warn!("{warning}")),
+        Ok(descriptors) => {
+            preflight::warnings(users, descriptors, ports).iter().for_each(|warning| tracing::warn!("{warning}"))
+        }
         Err(error) => tracing::warn!(%error, "cannot read the limit of open files"),
     }
 }

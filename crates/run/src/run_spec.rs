@@ -178,6 +178,11 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, features: &Features) 
     if let Some(most) = most.filter(|most| *most < params.users && scenario.has_shared_load()) {
         warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were requested", params.users));
     }
+    let fixed = scenario.shared_shares().iter().map(|class| class.fixed_count).fold(0, u64::saturating_add);
+    if fixed > params.users && scenario.takes_users() && params.arrival_rate_per_s.is_none() {
+        warnings
+            .push(format!("fixed counts ask for {fixed} users, more than the {} that were requested", params.users));
+    }
     if params.arrival_rate_per_s.is_some() {
         let has_spawn_rate = options.load_flags.contains(&"--spawn-rate");
         warnings.extend(has_spawn_rate.then(|| "--spawn-rate has no effect: arrivals start the users".to_owned()));
@@ -187,6 +192,9 @@ pub fn warnings(scenario: &Scenario, options: &RunOptions, features: &Features) 
     }
     warnings.extend(create(scenario, features, params).iter().flat_map(|spec| Prediction::new(spec).to_warnings()));
     warnings.extend(open_model::warn_of_feeders(scenario, params));
+    if features.runtime.is_none() {
+        warnings.extend(crate::proxy_variables::warn(scenario, |name| std::env::var(name).ok()));
+    }
     if let Some(runtime) = params.seed.and(features.runtime) {
         warnings.push(format!("--seed does not seed {runtime}'s random numbers"));
     }

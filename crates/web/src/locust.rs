@@ -142,6 +142,10 @@ impl AppState {
         };
         if form.host.is_none() && known.is_none() {
             form.host = self.host_before().await?;
+        } else if let (None, Some(known), Some(view)) = (&form.host, &known, &*self.cluster().views().borrow())
+            && let Some(last) = view.run.host.as_deref().filter(|last| last != known)
+        {
+            tracing::warn!("/swarm names no host, so the run goes to {known}; Locust would keep the last one, {last}");
         }
         let shown = form.host.as_deref().map(without_login);
         let host = shown.as_deref().or(known.as_deref());
