@@ -293,7 +293,9 @@ impl ClusterState {
             Command::EditRun { run, at_us, users, rate } => {
                 self.active_run(*run)?.edit_by_operator(*at_us, *users, *rate)
             }
-            Command::ResetStatistics { run, at_us, keep_series } => self.active_run(*run)?.reset(*at_us, *keep_series),
+            Command::ResetStatistics { run, at_us, keep_series } => {
+                self.active_run(*run)?.reset_on_command(*at_us, *keep_series)
+            }
             Command::StopRun { run, .. } if self.queued(*run).is_some() => self.dequeue(*run, DequeueReason::Cancelled),
             Command::StopRun { run, at_us, reason } => Ok(self.active_run(*run)?.stop(*at_us, *reason, time_ms)),
             Command::NoteElection { run, at_us } => self.active_run(*run)?.note_election(*at_us),

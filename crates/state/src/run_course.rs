@@ -61,6 +61,17 @@ impl Run {
         effects
     }
 
+    /// An operator's reset clears the exceptions too, as in Locust.
+    pub(super) fn reset_on_command(&mut self, at_us: u64, keep_series: bool) -> Result<Vec<Effect>, Refusal> {
+        let is_automatic = self.fresh_start_us(at_us).is_some_and(|fresh_us| at_us >= fresh_us);
+        let effects = self.reset(at_us, keep_series)?;
+        if !is_automatic {
+            self.stats.total.exceptions.clear();
+        }
+        Ok(effects)
+    }
+
+    /// Exceptions stay unless a warm-up ends: users that they have ended are still missing.
     pub(super) fn reset(&mut self, at_us: u64, keep_series: bool) -> Result<Vec<Effect>, Refusal> {
         if self.phase() == RunPhase::Preparing {
             return Err(Refusal::RunIsPreparing);
@@ -83,7 +94,11 @@ impl Run {
         if keep_series {
             self.stats.reset_totals(next, at_us)
         } else {
-            self.stats.reset(next, at_us)
+            let exceptions = std::mem::take(&mut self.stats.total.exceptions);
+            self.stats.reset(next, at_us);
+            if self.keeps_accounts() {
+                self.stats.total.exceptions = exceptions;
+            }
         }
         Ok(vec![Effect::UpdateRun(self.id)])
     }
@@ -115,6 +130,8 @@ impl Run {
         if self.keeps_accounts() {
             let late = intervals.seconds.range(..(self.stats.segment, 0));
             late.for_each(|(_, interval)| self.extension.earlier_names.add(&interval.measurements));
+            let before_reset = intervals.seconds.range(..(self.stats.series_since_segment, 0));
+            before_reset.for_each(|(_, interval)| self.stats.total.merge_exceptions(&interval.measurements));
         }
         if self.spec.gate.is_some() && self.stats.segment == 0 {
             // Workers that launch late have missed the first arrivals, and have reset nothing.

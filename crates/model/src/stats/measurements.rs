@@ -271,9 +271,7 @@ impl Measurements {
         for (key, count) in &other.errors {
             self.merge_error(key, *count);
         }
-        for (key, count) in &other.exceptions {
-            self.merge_exception(key, count);
-        }
+        self.merge_exceptions(other);
         for (kind, count) in &other.generator_errors {
             let known = self.generator_errors.entry(Arc::clone(kind)).or_default();
             *known = known.saturating_add(*count);
@@ -329,12 +327,15 @@ impl Measurements {
         self.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);
     }
 
-    fn merge_exception(&mut self, key: &ExceptionKey, count: &ExceptionCount) {
-        let full = !self.exceptions.contains_key(key) && self.exceptions.len() >= limits::EXCEPTIONS_MAX;
-        let key = if full { ExceptionKey::other() } else { key.clone() };
-        let known = self.exceptions.entry(key).or_default();
-        known.count = known.count.saturating_add(count.count);
-        known.nodes.extend(count.nodes.iter().cloned());
+    /// Adds the exceptions of the other, and nothing else.
+    pub fn merge_exceptions(&mut self, other: &Self) {
+        for (key, count) in &other.exceptions {
+            let full = !self.exceptions.contains_key(key) && self.exceptions.len() >= limits::EXCEPTIONS_MAX;
+            let key = if full { ExceptionKey::other() } else { key.clone() };
+            let known = self.exceptions.entry(key).or_default();
+            known.count = known.count.saturating_add(count.count);
+            known.nodes.extend(count.nodes.iter().cloned());
+        }
     }
 }
 
