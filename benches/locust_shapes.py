@@ -34,6 +34,7 @@ class Shape(NamedTuple):
 
 SHAPES = {
     "files": Shape("`files=`", BOTH),
+    "open-file": Shape("an open file of 3 KB as the body"),
     "cookies": Shape("`cookies=`"),
     "auth": Shape("an auth object"),
     "hook": Shape("a response hook"),

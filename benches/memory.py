@@ -27,6 +27,8 @@ STREAMS = 10_000
 STREAM_SCENARIOS = {"server-sent events": "streams.yml", "gRPC": "grpc-streams.yml"}
 KB_PER_STREAM_MAX = 20.0
 RAMP_MIB_MAX = 250.0
+TLS_USERS = 15_000
+TLS_KIB_PER_USER_MAX = 25.0
 CONNECT_TIME_MAX_S = 60.0
 # After the last connection: the users' first answers have come, and the statistics have been sealed a few times.
 SETTLE_S = 3.0
@@ -35,14 +37,15 @@ RAMP_S = 15.0
 
 
 def run(options: argparse.Namespace) -> int:
-    """Measures all three and shows them beside their goals."""
+    """Measures all and shows them beside their goals."""
     setup.install(["nginx"])
     akrida = script.akrida_of(options)
     with tempfile.TemporaryDirectory(prefix="akrida-bench-") as folder, Nginx(Path(folder), None) as nginx:
         few, many = (idle_rss_bytes(akrida, nginx, users) for users in (FEW_USERS, IDLE_USERS))
         peak = ramp_peak_bytes(akrida, nginx)
         streams = [stream_goal(akrida, Path(folder), kind) for kind in STREAM_SCENARIOS]
-    return show_goals("Resident memory", [*goals(few, many, peak), *streams])
+        tls = tls_goal(akrida, nginx)
+    return show_goals("Resident memory", [*goals(few, many, peak), *streams, tls])
 
 
 def goals(few_bytes: int, many_bytes: int, peak_bytes: int) -> list[Goal]:
@@ -58,9 +61,17 @@ def goals(few_bytes: int, many_bytes: int, peak_bytes: int) -> list[Goal]:
             f"{peak_mib:.0f} MiB", f"≤ {RAMP_MIB_MAX:g} MiB", peak_mib <= RAMP_MIB_MAX)]
 
 
-def idle_rss_bytes(akrida: Path, nginx: Nginx, users: int) -> int:
+def tls_goal(akrida: Path, nginx: Nginx) -> Goal:
+    """The figure from the resident memory with few idle TLS connections and with many, their users included."""
+    few_bytes, many_bytes = (idle_rss_bytes(akrida, nginx, users, "tls") for users in (FEW_USERS, TLS_USERS))
+    per_user_kib = (many_bytes - few_bytes) / (TLS_USERS - FEW_USERS) / 1024
+    return Goal(f"each of {TLS_USERS} idle users over TLS ({many_bytes / 1024**2:.1f} MiB with all)",
+                f"{per_user_kib:.2f} KiB", f"≤ {TLS_KIB_PER_USER_MAX:g} KiB", per_user_kib <= TLS_KIB_PER_USER_MAX)
+
+
+def idle_rss_bytes(akrida: Path, nginx: Nginx, users: int, page: str = "small") -> int:
     """Resident memory once so many users are connected and idle."""
-    with started(akrida, "idle.yml", nginx, users) as process:
+    with started(akrida, "idle.yml", nginx, users, page) as process:
         await_connections(nginx, users, process)
         time.sleep(SETTLE_S)
         return process.rss_bytes()
@@ -99,9 +110,9 @@ def ramp_peak_bytes(akrida: Path, nginx: Nginx) -> int:
         return process.peak_rss_bytes()
 
 
-def started(akrida: Path, scenario: str, nginx: Nginx, users: int) -> Process:
+def started(akrida: Path, scenario: str, nginx: Nginx, users: int, page: str = "small") -> Process:
     """Akrida on its way to so many users."""
-    load = Load(nginx.url("small"), users, seconds=120, connections_per_s=USERS_PER_S)
+    load = Load(nginx.url(page), users, seconds=120, connections_per_s=USERS_PER_S)
     return Process(generators.akrida(akrida, generators.BENCHES / scenario, load).command, nginx.folder / "akrida.log")
 
 

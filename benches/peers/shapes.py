@@ -20,6 +20,11 @@ def sign(request: Any) -> Any:
     return request
 
 
+def post_file(client: Any) -> None:
+    with open(__file__, "rb") as file:
+        client.post("/", data=file)
+
+
 def instrument(owner: Any, name: str) -> None:
     stock = getattr(owner, name)
     setattr(owner, name, lambda *arguments, **options: stock(*arguments, **options))
@@ -35,6 +40,7 @@ SETUPS: dict[str, Callable[[Any], object]] = {
 }
 TASKS: dict[str, Callable[[Any], object]] = {
     "files": lambda client: client.post("/", files={"photo": ("a.jpg", LARGE[:2000])}),
+    "open-file": post_file,
     "cookies": lambda client: client.get("/", cookies={"session": "abc"}),
     "chain": lambda client: client.get("/chain"),
     "upload": lambda client: client.post("/", data=LARGE),
