@@ -82,6 +82,52 @@ def test_options_override_the_defaults_of_the_file(project, program):
     assert (len(project.notes("user")), bool(project.notes("delete"))) == (5, True)
 
 
+def test_what_locust_would_do_otherwise_is_named(project):
+    code = """
+import time
+from locust import HttpUser
+
+def fetch_token(request):
+    time.sleep(0.1)
+    return request
+
+class Visitor(HttpUser):
+    host, fixed_count, wait_time = "http://127.0.0.1:9", 3, constant(0.1)
+
+    @task
+    def visit(self):
+        self.client.get("/", auth=fetch_token)
+        self.environment.stats.log_request("GET", "early", -5, 0)
+"""
+    _, log = run(project, "locust", code, "-u 2 -r 2 -t 2 --json-file out.json")
+    warnings = "".join(line for line in log.splitlines() if "WARN" in line)
+    for text in ("fixed counts ask for 3", "would write out.json.json", "fetch_token took", "negative response time"):
+        assert warnings.count(text) == 1
+
+
+@BOTH
+@pytest.mark.parametrize("more", ["", "--processes 2"])
+def test_an_exception_during_the_ramp_outlasts_the_reset(project, program, more):
+    code = """
+class Uploader(Visitor):
+    fixed_count = 1
+
+    def on_start(self):
+        if not os.path.exists("has_failed"):
+            open("has_failed", "w").close()
+            raise ValueError("no picture")
+        super().on_start()
+"""
+    exit_code, _ = run(project, program, "import os" + code, f"-u 3 -r 1 -t 6 --reset-stats --csv out {more}")
+    assert (exit_code, "no picture" in (project.directory / "out_exceptions.csv").read_text()) == (1, True)
+
+
+def test_a_worker_that_cannot_start_its_users_fails_the_run(project):
+    code = "events.test_start.add_listener(lambda environment, **_: setattr(environment, 'user_classes', []))"
+    exit_code, log = run(project, "akrida", code, "-u 2 -r 2 -t 2 --processes 2")
+    assert (exit_code, "exceptions of users" in log) == (1, True)
+
+
 def test_changes_of_options_that_have_no_effect_are_named(project):
     code = "events.init.add_listener(lambda environment, **_: setattr(environment.parsed_options, 'json', True))"
     _, log = run(project, "akrida", DEFAULTS.format(more="web_port=9") + code, "")
@@ -206,10 +252,12 @@ class Visitor(Visitor):
     def on_start(self):
         for number in range(100):
             self.environment.stats.log_request("GET", "page", 10 if number < 95 else 5000, 0)
+            self.environment.stats.log_request("GET", "even", 10 if number < 50 else 5000, 0)
 """
     _, log = run(project, program, code, "-t 3 --csv out")
     assert list(read_rows(project)["page"].items())[-3:] == [("55%", "10"), ("95%", "5000"), ("97.5%", "5000")]
     assert re.search(r"55% +95% +97.5% # reqs", log)
+    assert float(read_rows(project)["even"]["Median Response Time"]) == 5000
 
 
 @NAMED_LOCUST

@@ -35,7 +35,7 @@ impl LogLines {
     pub fn log(&mut self, process: &str, lines: &str) {
         for line in lines.lines().map(|line| &line[..line.floor_char_boundary(LINE_BYTES_MAX as usize)]) {
             let level = self.level_of(line);
-            if line.is_empty() {
+            if line.is_empty() || REPLACED.iter().any(|text| line.contains(text)) {
                 continue;
             }
             let Some(level) = level else {
@@ -56,8 +56,7 @@ impl LogLines {
 
     /// `None` if it has none.
     fn level_of(&mut self, line: &str) -> Option<Level> {
-        let is_shown = self.shows_progress && !REPLACED.iter().any(|text| line.contains(text));
-        let named = named_level(line, if is_shown { Level::INFO } else { Level::DEBUG });
+        let named = named_level(line, if self.shows_progress { Level::INFO } else { Level::DEBUG });
         let begins = line.starts_with("Traceback (") || BETWEEN_TRACEBACKS.iter().any(|text| line.starts_with(text));
         if named.is_some() {
             (self.last, self.is_in_traceback) = (named, false);

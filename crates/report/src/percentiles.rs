@@ -27,12 +27,12 @@ impl Columns {
 
     /// In microseconds; 0 without samples, as in Locust.
     pub(crate) fn values_us(&self, histogram: &Histogram) -> impl Iterator<Item = u64> {
-        let count = histogram.count() as f64;
-        self.quantiles.iter().map(move |&quantile| {
-            let is_shifted = self.has_locusts_rank && quantile < 1.0;
-            let quantile = if is_shifted { ((count * quantile).floor() + 0.5) / count } else { quantile };
-            at_us(histogram, quantile).unwrap_or(0)
-        })
+        self.quantiles.iter().map(move |&quantile| self.value_us(histogram, quantile).unwrap_or(0))
+    }
+
+    pub(crate) fn value_us(&self, histogram: &Histogram, quantile: f64) -> Option<u64> {
+        let (count, is_shifted) = (histogram.count() as f64, self.has_locusts_rank && quantile < 1.0);
+        at_us(histogram, if is_shifted { ((count * quantile).floor() + 0.5) / count } else { quantile })
     }
 }
 

@@ -56,7 +56,7 @@ def by_name(base):
 
 def pinned(base):
     client = create_user(base, probe.TARGET.replace("127.0.0.1", "pinned.invalid")).client
-    return statuses(client) + statuses(client, times=1, data=io.BytesIO(b"a"))
+    return statuses(client) + statuses(client, times=1, data=io.BytesIO())
 
 
 def patched_library(base):

@@ -210,7 +210,8 @@ class Controller(ABC):
             self.runner.start(options.num_users, options.spawn_rate)
 
     def on_shape_end(self, _: object) -> None:
-        main_logger.info("Shape test completed, %s", "shutting down" if self.is_headless else "stopping test")
+        if self.stopper is None:
+            main_logger.info("Shape test completed, %s", "shutting down" if self.is_headless else "stopping test")
         self.begin_stop("quit")
 
     def kill_starter(self) -> None:

@@ -49,14 +49,19 @@ def on_listener_error(callback: Callable[[str | None, BaseException], None]) -> 
 def on_spawn_error(runner: Any, callback: Callable[[BaseException], None]) -> None:
     """A user that cannot be created would leave the run without load, and without a word."""
 
-    def spawn_users(original: Callable[..., Any], *arguments: Any, **keywords: Any) -> Any:
+    def spawn(original: Callable[..., Any], *arguments: Any, **keywords: Any) -> Any:
         try:
             return original(*arguments, **keywords)
         except Exception as error:
-            callback(error)
+            if not vars(error).get("akrida_is_reported"):
+                vars(error)["akrida_is_reported"] = True
+                callback(error)
             raise
 
-    wrap(runner, "spawn_users", spawn_users)
+    # On a worker the second calls the first, and can fail before that.
+    for method in ("spawn_users", "start_worker"):
+        if hasattr(runner, method):
+            wrap(runner, method, spawn)
 
 
 def on_slow_listener(callback: Callable[[str], None]) -> None:

@@ -281,6 +281,8 @@ class Recorder:
         entries, failed, phases, side = [], [], [], []
         for live, pending in self.samples.items():
             entry = entry_of(scratch, live, pending)
+            if (live.min_response_time or 0) < 0:
+                warn_of_negative_time()
             if (live.name, live.method) in self.side_entries:
                 side.append([entry.name, entry.method])
             else:
@@ -309,6 +311,11 @@ class Recorder:
             # A long gap means that code blocked the event loop, and with it all users.
             "seconds_since_report": self.reported_at - before,
         }
+
+
+@functools.cache
+def warn_of_negative_time() -> None:
+    logging.warning("the locustfile has logged a negative response time, which counts as 0 in reports")
 
 
 def text_of(error: Any) -> str | None:

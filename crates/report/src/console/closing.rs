@@ -27,7 +27,7 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     let mut text = String::new();
     if !view.groups.is_empty() {
         text += "Transactions (not part of the aggregate)\n";
-        text += &tables::requests(&view.groups, None, Rates::WholeRun, layout);
+        text += &tables::requests(&view.groups, None, Rates::WholeRun, &crate::percentiles::Columns::default(), layout);
         text += "\n";
     }
     text += &crate::metrics::console(view, layout);

@@ -28,7 +28,7 @@ enum Rates {
 /// The table that is printed every few seconds while a run lasts.
 #[must_use]
 pub fn periodic(view: &RunView, layout: Layout) -> String {
-    tables::requests(&view.endpoints, Some(&view.total), Rates::Current, layout)
+    tables::requests(&view.endpoints, Some(&view.total), Rates::Current, &Columns::default(), layout)
         + &closing::capacity(view)
         + "\n"
         + &crate::metrics::console(view, layout)
@@ -43,7 +43,7 @@ pub fn summary(view: &RunView, layout: Layout) -> String {
 /// The same with other percentiles.
 #[must_use]
 pub fn summary_with(view: &RunView, columns: &Columns, layout: Layout) -> String {
-    let mut text = tables::requests(&view.endpoints, Some(&view.total), Rates::WholeRun, layout);
+    let mut text = tables::requests(&view.endpoints, Some(&view.total), Rates::WholeRun, columns, layout);
     text += "\n";
     text += &percentiles(view, columns, layout);
     text += "\n";

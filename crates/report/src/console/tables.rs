@@ -26,10 +26,16 @@ const PERCENTILES_FIT: Fit =
     Fit { dropped: &["66%", "80%", "98%", "99.99%", "75%", "# reqs", "99.9%", "90%", "100%", "Type"], ..REQUESTS_FIT };
 
 /// Requests, failures, times and rates of each line, and of all together if there is a total.
-pub(super) fn requests(lines: &[EndpointView], total: Option<&EndpointView>, rates: Rates, layout: Layout) -> String {
+pub(super) fn requests(
+    lines: &[EndpointView],
+    total: Option<&EndpointView>,
+    rates: Rates,
+    columns: &Columns,
+    layout: Layout,
+) -> String {
     const TITLES: [&str; 8] = ["# reqs", "# fails", "Avg", "Min", "Max", "Med", "req/s", "failures/s"];
     const WIDTHS: [usize; 8] = [7, 12, 7, 7, 7, 7, 7, 11];
-    let cells = |line: &EndpointView| request_cells(line, rates).into();
+    let cells = |line: &EndpointView| request_cells(line, rates, columns).into();
     let table = Table::from_lines(lines.iter(), total, TITLES.map(str::to_owned).into(), WIDTHS.into(), cells);
     let widths = table.widths();
     let [kind, reqs, fails, avg, min, max, med, rps, failed] = std::array::from_fn(|at| widths[at]);
@@ -102,7 +108,7 @@ pub(super) fn occurrences(
     format!("{title}\n{:<18} {column}\n{separator}{rows}{separator}", "# occurrences")
 }
 
-fn request_cells(line: &EndpointView, rates: Rates) -> [String; 8] {
+fn request_cells(line: &EndpointView, rates: Rates, columns: &Columns) -> [String; 8] {
     let time = |us: Option<u64>| milliseconds::for_table(us.unwrap_or(0));
     let (rps, failures_per_s) = match rates {
         Rates::Current => (line.current_rps, line.current_failures_per_s),
@@ -114,7 +120,7 @@ fn request_cells(line: &EndpointView, rates: Rates) -> [String; 8] {
         time(mean_us(&line.latency)),
         time(line.latency.min_us()),
         time(line.latency.max_us()),
-        time(line.latency.quantile_us(0.5)),
+        time(columns.value_us(&line.latency, 0.5)),
         format!("{:.2}", finite(rps)),
         format!("{:.2}", finite(failures_per_s)),
     ]

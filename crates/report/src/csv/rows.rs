@@ -16,7 +16,7 @@ use crate::{milliseconds, utc};
 pub fn stats(view: &RunView, columns: &Columns) -> String {
     let rows = view.endpoints.iter().chain([&view.total]).map(|line| {
         let mut row = vec![cell(&line.method), cell(&line.name)];
-        row.extend(totals(line));
+        row.extend(totals(line, columns));
         row.extend([shortest(line.total_rps), shortest(line.total_failures_per_s)]);
         row.extend(percentiles(line.requests, &line.latency, columns));
         row
@@ -95,7 +95,7 @@ pub fn history_rows(view: &RunView, full: bool, columns: &Columns) -> String {
             format!("{:.6}", finite(line.current_failures_per_s)),
         ];
         row.extend(percentiles(line.requests, if full { &line.current_latency } else { &line.latency }, columns));
-        row.extend(totals(line));
+        row.extend(totals(line, columns));
         row
     });
     text(rows)
@@ -167,13 +167,13 @@ const TOTALS: [&str; 7] = [
     "Average Content Size",
 ];
 
-fn totals(line: &EndpointView) -> [String; 7] {
+fn totals(line: &EndpointView, columns: &Columns) -> [String; 7] {
     let exact = |us: Option<u64>| us.map_or_else(|| "0".to_owned(), |us| shortest(milliseconds::exact(us)));
     let content = if line.requests == 0 { "0".to_owned() } else { shortest(line.mean_content_bytes()) };
     [
         line.requests.to_string(),
         line.failures.to_string(),
-        line.latency.quantile_us(0.5).map_or_else(|| "0".to_owned(), |us| milliseconds::as_json(us).to_string()),
+        columns.value_us(&line.latency, 0.5).map_or_else(|| "0".to_owned(), |us| milliseconds::as_json(us).to_string()),
         shortest(line.latency.mean_us().unwrap_or(0.0) / 1e3),
         exact(line.latency.min_us()),
         exact(line.latency.max_us()),

@@ -150,6 +150,7 @@ for name, action in {
     "hook_with_gzip": lambda t: hooked(t, t.see, STREAMS["gzip"]),
     "hook_with_stream": lambda t: list(hooked(t, lambda _: None, STREAMS["chunks"], stream=True).iter_lines()),
     "auth_object": lambda t: t.post(BROKEN, json={"a": 1}, auth=sign, cookies={"a": "own", "b": "2"}),
+    "open_file": lambda t: t.post(data=io.BytesIO(b"read once")),
     "auth_object_refused": lambda t: t.client.get(refused_url(t), auth=sign),
     "refused_stream": lambda t: list(t.client.get(refused_url(t), stream=True).iter_lines()),
     "retry_after": lambda t: mounted(t, reply(b"", "Retry-After: 0", status="429 Slow"), reply(), max_retries=2),

@@ -269,6 +269,8 @@ def body_of(data: Any, json: Any) -> tuple[str | None, Any, bytes]:
         return "bytes", data, data
     if type(data) is str:
         return "text" if data.isascii() else "non-ASCII text", data, data.encode()
+    if type(data) in requests_hops.FILE_TYPES:
+        raise NotFast(BY_HOPS)
     text = encode_params(data) if type(data) in (dict, list) else None
     if not text:
         raise NotFast("an unusual body")

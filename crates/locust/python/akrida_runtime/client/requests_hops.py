@@ -6,7 +6,10 @@ It replaces two steps, each by itself: preparing a request, and sending a prepar
 from __future__ import annotations
 
 import functools
+import io
+import logging
 import types
+from time import perf_counter
 from typing import Any, Callable
 
 import requests
@@ -23,7 +26,7 @@ from .fast import Exchange
 from .features import DIFFERS
 from .features import of_requests as features
 from .forms import Form, NotFast, merge_headers, split_url, split_urls
-from .link import EXCHANGE, SETS_COOKIES, STREAM
+from .link import EXCHANGE, PAYLOAD_BYTES_MAX, SETS_COOKIES, STREAM
 from .patches import Watch
 from .raw_response import RawResponse
 from .requests_forms import (
@@ -51,6 +54,9 @@ WATCHED = (
     "urllib3.connection.HTTPConnection.*",
 )
 PREPARATION_WATCHED = ("requests.PreparedRequest.*", "requests.models.requote_uri")
+FILE_TYPES = (io.BufferedReader, io.BytesIO)
+# An auth object that takes longer waits for something, such as a token.
+SLOW_AUTH_S = 0.05
 
 # What unpatched code has: `sending`, `preparation`.
 patches = types.SimpleNamespace()
@@ -86,7 +92,10 @@ def install() -> None:
         else:
             prepared.prepare_content_length(None)
         if request.auth is not None or session.auth is not None:
-            prepared.prepare_auth(sessions.merge_setting(request.auth, session.auth), request.url)
+            auth, began = sessions.merge_setting(request.auth, session.auth), perf_counter()
+            prepared.prepare_auth(auth, request.url)
+            if perf_counter() - began > SLOW_AUTH_S and callable(auth):
+                warn_of_slow_auth(getattr(auth, "__name__", type(auth).__name__))
         prepared.prepare_hooks(sessions.merge_hooks(request.hooks, session.hooks))
         return prepared
 
@@ -101,6 +110,8 @@ def install() -> None:
             or call.owner is not adapter.poolmanager
         ):
             return stock_send(adapter, request, *arguments, **options)
+        if type(request.body) in FILE_TYPES and (content := read_file(request)):
+            return send_as_bytes(request, content, lambda: send_hop(adapter, request, *arguments, **options))
         sent = send(adapter, request, *arguments, **options)
         if isinstance(sent, Call):
             return hand_over(sent, call, lambda: stock_send(adapter, request, *arguments, **options))
@@ -123,6 +134,38 @@ def install() -> None:
     type.__setattr__(HTTPAdapter, "send", send_hop)
     vars(sessions).update(extract_cookies_to_jar=extract_cookies)
     patches.sending, patches.preparation = Watch(*WATCHED, also=logging_reason), Watch(*PREPARATION_WATCHED)
+
+
+def read_file(request: Any) -> bytes | None:
+    """The rest of the file that is its body, if that has the declared length and fits into one operation."""
+    file, declared = request.body, str(request.headers.get("content-length"))
+    if not declared.isdecimal() or int(declared) > PAYLOAD_BYTES_MAX or file.closed or not file.seekable():
+        return None
+    content: bytes = file.read(int(declared) + 1)
+    if len(content) == int(declared):
+        return content
+    file.seek(-len(content), io.SEEK_CUR)
+    return None
+
+
+def send_as_bytes(request: Any, content: bytes, send_request: Callable[[], Any]) -> Any:
+    """The file ends up as stock code leaves it: read, unless there was no connection."""
+    file, request.body = request.body, content
+    try:
+        return send_request()
+    except requests.ConnectionError:
+        file.seek(-len(content), io.SEEK_CUR)
+        raise
+    finally:
+        request.body = file
+
+
+@functools.cache
+def warn_of_slow_auth(name: str) -> None:
+    logging.warning(
+        f"the auth object {name} took over {SLOW_AUTH_S * 1000:.0f} ms, which response times leave out; "
+        "with --locust-client stock they include it, as in Locust"
+    )
 
 
 def prepare_head(session: Any, request: Any) -> Any:
