@@ -1,5 +1,5 @@
-# Each request opens a connection.
-connection: { max_requests: 1 }
+# Each request opens a connection. As with the peers, the server closes it, so no port of the client waits in TIME_WAIT.
+headers: { Connection: close }
 users:
   Visitor:
     wait_time: 0s

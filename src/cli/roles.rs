@@ -67,6 +67,9 @@ const OF_WORKERS: [&str; 6] =
 /// Options of a run that one might expect on the workers, which send the requests.
 const OF_TRACES: [&str; 2] = ["trace-context", "trace-url"];
 
+/// Options of the process that makes the connections.
+const OF_CONNECTIONS: [&str; 7] = ["insecure", "cacert", "client-cert", "allow-host", "dns", "resolve", "unix-socket"];
+
 /// Options that all processes have which serve something.
 const OF_SERVERS: [&str; 2] = ["metrics-port", "health-check-port"];
 
@@ -151,7 +154,10 @@ pub(super) fn notices(role: Role, mode: StartMode, effective: &Effective, runs_l
             ([&OF_MASTERS[..], &OF_WORKERS[..]].concat(), WITHOUT_ROLE),
         ],
         Role::Alone => vec![([&OF_MASTERS[..], &OF_WORKERS[..]].concat(), WITHOUT_ROLE)],
-        Role::Master => vec![([&OF_WORKERS[..], &["processes", "request-log"]].concat(), "on a master")],
+        Role::Master => vec![
+            ([&OF_WORKERS[..], &["processes", "request-log"]].concat(), "on a master"),
+            (OF_CONNECTIONS.to_vec(), "on the load of a master: give it to each worker"),
+        ],
         Role::Worker if runs_locustfile => vec![([&of_both[..], &OF_TRACES[..]].concat(), "on a worker")],
         Role::Worker => vec![([&of_both[..], &OF_TRACES[..], &["locustfile"]].concat(), "on a worker")],
     };

@@ -155,6 +155,14 @@ impl UserConnector {
         Ok(stream)
     }
 
+    /// Finds out whether a server that has lost a race is silent, or only far away. No request waits for this.
+    async fn probe(self, server: Rc<Server>) {
+        let began = Instant::now();
+        if let Ok(Ok(_)) = tokio::time::timeout(limits::ATTEMPT_DELAY_MAX, self.dial(server.address, None)).await {
+            server.note_lone_connect(began.elapsed());
+        }
+    }
+
     /// One of the target's address family. A user of an open model takes another one for each task.
     fn choose_source(&self, address: SocketAddr) -> Option<IpAddr> {
         let of_family = || self.rules.sources.iter().copied().filter(|source| source.is_ipv4() == address.is_ipv4());
@@ -194,7 +202,10 @@ impl Dialer for UserConnector {
         Box::pin(self.dial(address, source))
     }
 
-    fn note_failure(&self, server: &Server, error: &HttpError) {
+    fn note_failure(&self, server: &Rc<Server>, error: &HttpError) {
+        if error.is_timeout() && !server.is_left() {
+            actix_rt::spawn(self.clone().probe(Rc::clone(server)));
+        }
         self.network.note_failed_connect(server, error);
     }
 

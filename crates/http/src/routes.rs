@@ -26,6 +26,8 @@ pub(crate) struct Server {
     pub(crate) id: Option<ServerId>,
     /// Until a connect succeeds.
     failure: Cell<Option<Failure>>,
+    /// How long a connect took that had no rival.
+    lone_connect: Cell<Duration>,
     /// The failed connects that are not recorded yet, and the error of the last one.
     pub(crate) failed_connects: RefCell<Option<(u64, HttpError)>>,
 }
@@ -44,6 +46,7 @@ impl Server {
             label: address.to_string().into(),
             id,
             failure: Cell::new(None),
+            lone_connect: Cell::default(),
             failed_connects: RefCell::default(),
         }
     }
@@ -52,6 +55,12 @@ impl Server {
         self.failure.set(Some(Failure { retry_at: now + ADDRESS_RETRY_AFTER, is_silent: error.is_timeout() }));
         self.failed_connects
             .replace_with(|earlier| Some((earlier.as_ref().map_or(0, |(count, _)| *count) + 1, error.clone())));
+    }
+
+    /// It answers, although more slowly than another address.
+    pub(crate) fn note_lone_connect(&self, took: Duration) {
+        self.failure.set(None);
+        self.lone_connect.set(took);
     }
 
     /// Whether its last connect has failed.
@@ -165,9 +174,10 @@ impl Routes {
         self.last_connect.set(took);
     }
 
-    /// How long an attempt is alone before the next one begins (RFC 8305, section 5).
-    pub(crate) fn attempt_delay(&self) -> Duration {
-        (2 * self.last_connect.get()).clamp(ATTEMPT_DELAY_MIN, ATTEMPT_DELAY_MAX)
+    /// How long an attempt on a route is alone before the next one begins (RFC 8305, section 5).
+    pub(crate) fn attempt_delay(&self, route: usize) -> Duration {
+        (2 * self.last_connect.get().max(self.all[route].server.lone_connect.get()))
+            .clamp(ATTEMPT_DELAY_MIN, ATTEMPT_DELAY_MAX)
     }
 }
 
@@ -204,7 +214,9 @@ pub(crate) fn choose_connection<'a>(
     task: u32,
     now: Instant,
 ) -> Option<usize> {
-    let (at, taken) = kept.min_by_key(|(_, taken)| (taken.task.get() != task, taken.route().uses.get()))?;
+    // Equals are taken in no fixed order, which the order of tasks or rows could share.
+    let lot = |taken: &TakenRoute| mixed(u64::from(task) << 32 | u64::from(taken.index));
+    let (at, taken) = kept.min_by_key(|(_, taken)| (taken.task.get() != task, taken.route().uses.get(), lot(taken)))?;
     if taken.task.get() != task {
         if taken.is_overused(now) {
             return None;
@@ -243,6 +255,32 @@ mod tests {
         assert_eq!(count_choices(&routes, 1_200, now + ADDRESS_RETRY_AFTER)[1], 1);
         routes.note_success(1, Duration::ZERO);
         assert_eq!(count_choices(&routes, 1_200, now), [300; 4]);
+    }
+
+    #[test]
+    fn a_far_address_gets_its_users_and_more_time_once_it_has_answered() {
+        let (routes, now) = (Routes::by_user(servers(2)), Instant::now());
+        routes.all[1].server.note_failure(&HttpError::ConnectionTimedOut, now);
+        routes.all[1].server.note_lone_connect(Duration::from_millis(400));
+        assert_eq!(count_choices(&routes, 10, now), [5, 5]);
+        assert_eq!([0, 1].map(|route| routes.attempt_delay(route).as_millis()), [250, 800]);
+    }
+
+    #[test]
+    fn the_address_does_not_follow_a_cycle_of_tasks() {
+        for count in 2..5 {
+            let (routes, now) = (Rc::new(Routes::balanced(servers(count), &[])), Instant::now());
+            let take = |index| TakenRoute { routes: Rc::clone(&routes), index, task: Cell::new(0) };
+            let (kept, mut of_first_task) = (Vec::from_iter((0..count.into()).map(take)), vec![0_u32; count.into()]);
+            for task in 1..=1_200 * u32::from(count) {
+                let at = choose_connection(kept.iter().enumerate(), task, now).expect("a connection");
+                of_first_task[at] += u32::from(task % u32::from(count) == 0);
+            }
+            assert!(
+                of_first_task.iter().all(|taken| taken.abs_diff(1_200 / u32::from(count)) < 50),
+                "{of_first_task:?}"
+            );
+        }
     }
 
     #[test]

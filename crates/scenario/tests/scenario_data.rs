@@ -259,6 +259,14 @@ fn an_ambiguous_file_is_refused_with_the_key_that_makes_it_load() {
 }
 
 #[test]
+fn an_escaped_bracket_in_a_pattern_gets_a_warning() {
+    let text =
+        |pattern| format!("users: {{ A: {{ tasks: {{ t: [ {{ get: /, check: {{ regex: '{pattern}' }} }} ] }} }} }}");
+    let counts = [r"\<b", r"b\>", r"\\<b>"].map(|pattern| scenario(&text(pattern)).remarks.len());
+    assert_eq!(counts, [1, 1, 0]);
+}
+
+#[test]
 fn rows_of_units_and_totals_get_a_warning() {
     let warnings =
         |file| scenario(&format!("data: {{ a: {file} }}\nusers: {{ A: {{ tasks: {{ t: / }} }} }}")).remarks.join("\n");

@@ -2,6 +2,7 @@
 
 use std::future::poll_fn;
 use std::net::{IpAddr, SocketAddr};
+use std::rc::Rc;
 use std::task::Poll;
 use std::time::Instant;
 
@@ -20,7 +21,7 @@ pub(crate) trait Dialer {
 
     fn attempt(&self, address: SocketAddr, source: Option<IpAddr>) -> LocalBoxFuture<'_, Result<TcpStream, HttpError>>;
 
-    fn note_failure(&self, server: &Server, error: &HttpError);
+    fn note_failure(&self, server: &Rc<Server>, error: &HttpError);
 
     /// The race was dropped while it waited, as by a timeout. The error names the silent addresses.
     fn note_interruption(&self, _error: HttpError) {}
@@ -50,15 +51,11 @@ impl<'a> Race<'a> {
     pub(crate) async fn run(mut self) -> Result<(TcpStream, usize), HttpError> {
         loop {
             self.begin_next();
-            if self.pending.is_empty() {
-                return Err(self.describe_failures());
-            }
+            let Some(newest) = self.pending.last() else { return Err(self.describe_failures()) };
+            let delay = self.routes.attempt_delay(newest.route);
             let has_untried = self.routes.all.iter().any(|route| !self.tried.contains(&route.server.address));
-            let ended = if has_untried {
-                timeout(self.routes.attempt_delay(), self.next_end()).await.ok()
-            } else {
-                Some(self.next_end().await)
-            };
+            let ended =
+                if has_untried { timeout(delay, self.next_end()).await.ok() } else { Some(self.next_end().await) };
             let Some((at, result)) = ended else { continue };
             let attempt = self.pending.remove(at);
             match result {
@@ -105,7 +102,7 @@ impl<'a> Race<'a> {
 
     fn give_up_pending(&mut self) {
         for attempt in std::mem::take(&mut self.pending) {
-            if attempt.began.elapsed() >= self.routes.attempt_delay() {
+            if attempt.began.elapsed() >= self.routes.attempt_delay(attempt.route) {
                 self.note_failure(attempt.route, HttpError::ConnectionTimedOut);
             }
         }

@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use actix_rt::net::TcpStream;
@@ -73,7 +74,7 @@ impl Dialer for RawDialer<'_> {
         })
     }
 
-    fn note_failure(&self, server: &Server, error: &HttpError) {
+    fn note_failure(&self, server: &Rc<Server>, error: &HttpError) {
         // Many machines and local servers have no IPv6.
         let is_usual = server.address.is_ipv6() && !error.is_timeout();
         if server.id.is_some() && server.failed_connects.borrow().is_none() && !is_usual {

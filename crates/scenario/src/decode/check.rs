@@ -196,6 +196,11 @@ impl<'n> Decoder<'n> {
         text: &str,
         build: impl Fn(usize) -> Result<R, regex::Error>,
     ) -> Option<R> {
+        if text.split(r"\\").any(|part| part.contains(r"\<") || part.contains(r"\>")) {
+            let meaning =
+                r"`\<` and `\>` are word boundaries here; write `<` and `>` for brackets, or `\b{start}` and `\b{end}`";
+            self.warn(cursor, meaning.to_owned());
+        }
         let earlier = self.patterns;
         let mut reason = "it is too large; a class such as [0-9A-Za-z_] is much smaller than \\w".to_owned();
         for weight in PATTERN_WEIGHTS {
