@@ -1,6 +1,5 @@
 //! Checks the options against each other and fills in the defaults.
 
-use std::ffi::OsString;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
@@ -271,22 +270,12 @@ fn outputs(output: &OutputFlags) -> Outputs {
         csv_full_history: output.csv_full_history,
         html: output.html.clone().map(PathBuf::from),
         json_stdout: output.json,
-        json_file: output.json_file.clone().map(with_json_extension),
+        json_file: output.json_file.clone().map(Outputs::add_json_extension),
         summary_json: output.summary_json.clone(),
         junit: output.junit.clone(),
         markdown: output.markdown.clone(),
         otlp: Otlp::Off,
     }
-}
-
-/// `NAME.json` for `NAME`, also if it has a dot in it; `NAME.json` stays as it is.
-fn with_json_extension(name: PathBuf) -> PathBuf {
-    if name.extension().is_some_and(|extension| extension == "json") {
-        return name;
-    }
-    let mut name = OsString::from(name);
-    name.push(".json");
-    PathBuf::from(name)
 }
 
 fn tls(connection: &ConnectionFlags) -> Tls {

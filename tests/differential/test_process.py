@@ -122,6 +122,18 @@ class Uploader(Visitor):
     assert (exit_code, "no picture" in (project.directory / "out_exceptions.csv").read_text()) == (1, True)
 
 
+@pytest.mark.parametrize(("event", "is_warned"), [("init", False), ("test_start", True), ("spawning_complete", True)])
+def test_a_late_stop_timeout_is_warned_of_with_workers(project, event, is_warned):
+    code = f"""
+@events.init.add_listener
+def wait_for_event(environment, **_):
+    change = lambda **_: setattr(environment, "stop_timeout", 20)
+    change() if "{event}" == "init" else events.{event}.add_listener(change)
+"""
+    _, log = run(project, "akrida", code, "-u 2 -r 2 -t 3 --processes 2")
+    assert ("stop_timeout during the run has no effect" in log) == is_warned
+
+
 def test_a_worker_that_cannot_start_its_users_fails_the_run(project):
     code = "events.test_start.add_listener(lambda environment, **_: setattr(environment, 'user_classes', []))"
     exit_code, log = run(project, "akrida", code, "-u 2 -r 2 -t 2 --processes 2")

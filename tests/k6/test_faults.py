@@ -205,6 +205,12 @@ def test_a_change_of_the_summary_that_the_export_lacks_is_warned_of(cluster, cha
     assert ("not in the file of --summary-export" in done.stderr) == is_warned
 
 
+def test_vus_that_were_never_needed_are_not_in_the_summary(shared):
+    load = {"executor": "constant-arrival-rate", "rate": 3, "duration": "3s", "preAllocatedVUs": 9, "maxVUs": 200}
+    file = shared.script("export default () => get('/')", scenarios={"s": load})
+    assert [shared.run(way, file).data["metrics"]["vus_max"]["values"]["max"] for way in ("k6", "cluster")] == [9, 9]
+
+
 def test_the_counts_of_an_instance_are_warned_of_on_a_cluster(shared):
     file = shared.script("export default () => get(`/${exec.instance.vusActive}`)", vus=3, iterations=3)
     assert "exec.instance counts the VUs and iterations of one worker" in shared.run("cluster", file).stderr

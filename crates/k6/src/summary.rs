@@ -83,7 +83,9 @@ fn describe_run(view: &RunView, outline: &Outline, options: &Value) -> Value {
         .map(|(name, values)| (&**name, values.clone()))
         .partition(|(name, _)| name.starts_with(CHECK_PREFIX));
     let users = view.history.iter().map(|point| point.users).filter(|users| *users > 0);
-    metrics.extend([("vus", to_gauge(users)), ("vus_max", to_gauge([outline.vus_max]))]);
+    let first_vus = count_preallocated(outline.vus_max, &options["scenarios"]);
+    let allocated = [first_vus, users.clone().fold(first_vus, u64::max)];
+    metrics.extend([("vus", to_gauge(users)), ("vus_max", to_gauge(allocated))]);
     for one in &outline.thresholds {
         metrics.extend(
             [&one.metric, strip_tags(&one.metric)].map(|name| (name, MetricValues::new(infer_kind(one, outline)))),
@@ -125,6 +127,14 @@ fn describe_run(view: &RunView, outline: &Outline, options: &Value) -> Value {
             "testRunDurationMs": view.elapsed_s * 1e3,
         },
     })
+}
+
+/// The VUs that exist at the start: an arrival rate creates those beyond `preAllocatedVUs` only when it needs them.
+fn count_preallocated(vus_max: u64, scenarios: &Value) -> u64 {
+    let scenarios = scenarios.as_object().into_iter().flat_map(Map::values);
+    let bounds = scenarios.filter_map(|one| one["preAllocatedVUs"].as_u64().zip(one["maxVUs"].as_u64()));
+    let spare = bounds.clone().map(|(first, most)| most.saturating_sub(first)).sum();
+    bounds.map(|(first, _)| first).fold(vus_max.saturating_sub(spare), u64::max)
 }
 
 fn to_gauge(counts: impl IntoIterator<Item = u64>) -> MetricValues {

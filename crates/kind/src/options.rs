@@ -221,6 +221,19 @@ pub struct Outputs {
     pub otlp: Otlp,
 }
 
+impl Outputs {
+    /// `NAME.json` for `NAME`, also if it has a dot in it; `NAME.json` stays as it is.
+    #[must_use]
+    pub fn add_json_extension(name: PathBuf) -> PathBuf {
+        if name.extension().is_some_and(|extension| extension == "json") {
+            return name;
+        }
+        let mut name = name.into_os_string();
+        name.push(".json");
+        PathBuf::from(name)
+    }
+}
+
 /// What is printed while the run lasts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Console {

@@ -235,8 +235,8 @@ fn options_of_another_role_are_named() {
     assert_eq!(of_an_image.run(&["--headless"]).notices, [""; 0]);
     let notices = Surroundings::empty().master(&["--master", "--worker-tags=a", "--processes=3"]).options.notices;
     assert_eq!(notices, ["--worker-tags has no effect on a master", "--processes has no effect on a master"]);
-    let notices = Surroundings::empty().master(&["--master", "--resolve=a:80:::1", "--allow-host=a"]).options.notices;
-    let expected = ["allow-host", "resolve"]
+    let notices = Surroundings::empty().master(&["--master", "--resolve=a:80:::1", "--insecure"]).options.notices;
+    let expected = ["insecure", "resolve"]
         .map(|key| format!("--{key} has no effect on the load of a master: give it to each worker"));
     assert_eq!(notices, expected);
     let role = Surroundings::empty().worker(&["--worker", "--expect-workers=3", "--processes=3"]);

@@ -64,6 +64,28 @@ def on_spawn_error(runner: Any, callback: Callable[[BaseException], None]) -> No
             wrap(runner, method, spawn)
 
 
+def on_late_stop_timeout(environment: Any, callback: Callable[[str], None]) -> None:
+    """Calls back with a warning if the file changes it during a run with workers, which keep the run's."""
+    at_start: list[Any] = []
+
+    def compare() -> None:
+        if at_start and environment.stop_timeout != at_start[0]:
+            at_start.clear()
+            callback("with workers, a change of environment.stop_timeout during the run has no effect; set it in init")
+
+    def fire_start(fire: Callable[..., None], **keywords: Any) -> None:
+        at_start[:] = [environment.stop_timeout]
+        fire(**keywords)
+        compare()
+
+    def fire_stopping(fire: Callable[..., None], **keywords: Any) -> None:
+        fire(**keywords)
+        compare()
+
+    wrap(environment.events.test_start, "fire", fire_start)
+    wrap(environment.events.test_stopping, "fire", fire_stopping)
+
+
 def on_slow_listener(callback: Callable[[str], None]) -> None:
     """Calls back with a text that names a listener which holds up the start or the end of a run."""
 

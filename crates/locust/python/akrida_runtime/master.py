@@ -104,6 +104,7 @@ class MasterController(Controller):
         self.late_changes: InitChanges | None = None
         # Files for Akrida 0.1.0 read it in init without asking for the role. -1 is Locust's value for "none yet".
         self.runner.worker_index = -1
+        listeners.on_late_stop_timeout(environment, self.warn)
         wrap(self.runner, "log_exception", self.log_exception)
         gevent.spawn(self.forward_forever)
 
