@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from broken_target import answer
 from clusters import AKRIDA, ROOT, WAIT_S
 from servers import RecorderHandler, Server
 from shops import SLOW, after, arrivals, single
@@ -121,6 +122,7 @@ class GitHub(Forge):
 
 class GitLab(Forge):
     RECIPE = GITLAB
+    is_first_run = True
 
     def get(self, path):
         if self.archives and path == "/projects/3/jobs/artifacts/main/download?job=load":
@@ -130,6 +132,7 @@ class GitLab(Forge):
         job = recipe["load"]
         variables = job["variables"] | {"LOAD_TOKEN": TOKEN, "CI_API_V4_URL": self.url, "CI_PROJECT_ID": 3}
         variables |= {"CI_DEFAULT_BRANCH": "main", "CI_PIPELINE_ID": self.number}
+        variables |= {"FIRST_RUN": "yes"} if self.is_first_run and not self.archives else {}
         variables |= {} if is_main else {"CI_MERGE_REQUEST_IID": 1}
         has_passed = self.shell("\n".join(job["script"]), variables)
         assert self.shell("\n".join(job["after_script"]), variables)
@@ -163,6 +166,26 @@ def test_the_last_seven_baselines_are_kept(forge, target):
     for _ in range(8):
         assert forge.push("main")[0]
     assert forge.baselines() == list(range(forge.number - 6, forge.number + 1))
+
+
+def answer_at_length(reply):
+    reply.body = b"x" * 5000
+    answer(reply)
+
+
+def test_a_run_with_other_responses_does_not_become_a_baseline(forge, target):
+    target.routes["pay"] = after(0.05)
+    assert forge.push("main")[0]
+    first = forge.number
+    target.routes["pay"] = after(0.05, answer_at_length)
+    assert forge.push("main")[0] and "bytes instead of" in (forge.checkout / "result.md").read_text()
+    assert forge.baselines() == [first]
+
+
+def test_missing_artifacts_fail_the_job_unless_it_is_the_first(target, tmp_path):
+    with contextlib.closing(GitLab(tmp_path, single(host=target.url))) as forge:
+        forge.is_first_run = False
+        assert forge.push("main") == (False, "") and not target.received
 
 
 def test_a_failed_download_is_not_taken_for_the_first_day(forge, target):

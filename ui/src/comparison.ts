@@ -25,8 +25,9 @@ export function figureTitle(figure: string): string {
 
 const UNITS: Record<string, string> = { fail_ratio: "ratio", rps: "per_s" };
 
-export function formatValue(figure: string, value: number | null): string {
-  const unit = figure.endsWith("_us") ? "us" : UNITS[figure];
+export function formatValue({ figure, kind }: ComparedFigure, value: number | null): string {
+  const isTime = figure.endsWith("_us") || (figure === "mean" && kind !== "metric");
+  const unit = isTime ? "us" : UNITS[figure];
   if (value === null) {
     return NONE;
   }
@@ -34,13 +35,13 @@ export function formatValue(figure: string, value: number | null): string {
 }
 
 /** A change or a bound of its interval, with sign and unit. */
-export function formatChange({ figure, is_relative }: ComparedFigure, change: number | null): string {
+export function formatChange(row: ComparedFigure, change: number | null): string {
   if (change === null) {
     return NONE;
   }
   const sign = change > 0 ? "+" : change < 0 ? "−" : "±";
   const size = Math.abs(change);
-  return sign + (is_relative ? percent(size) : formatValue(figure, size).replace("%", "pp"));
+  return sign + (row.is_relative ? percent(size) : formatValue(row, size).replace("%", "pp"));
 }
 
 export function formatInterval(row: ComparedFigure): string {

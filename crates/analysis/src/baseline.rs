@@ -10,12 +10,23 @@ use crate::variation::PRIOR_FREEDOM;
 
 const RUN_EFFECT_ENDPOINTS_MIN: usize = 5;
 
+/// With fewer typical runs, one that is far worse may be what the machines do.
+const TYPICAL_RUNS_MIN: usize = 4;
+
 /// The baseline of these runs, whatever their order. A run that is given twice counts once.
 #[must_use]
 pub fn pool(mut runs: Vec<Estimates>) -> Estimates {
     runs.sort_by_cached_key(|one| one.runs.first().map(|facts| facts.id.clone()));
     runs.dedup();
     let z = critical_z(runs.iter().map(Estimates::figure_count).max().unwrap_or(0));
+    let facts = runs
+        .iter()
+        .filter_map(|run| Some(RunFacts { is_outlier: is_outlier(run, &runs, z), ..run.runs.first()?.clone() }));
+    let facts: Vec<_> = facts.collect();
+    if leaves_out_outliers(&facts) {
+        let mut of_runs = facts.iter();
+        runs.retain(|run| run.runs.is_empty() || of_runs.next().is_some_and(|one| !one.is_outlier));
+    }
     let mut subjects: BTreeMap<_, Vec<&Subject>> = BTreeMap::new();
     runs.iter()
         .flat_map(|run| &run.subjects)
@@ -27,16 +38,18 @@ pub fn pool(mut runs: Vec<Estimates>) -> Estimates {
         (name.clone(), (figure.clone(), Some(mean(values)).filter(|mean| mean.is_finite())))
     });
     Estimates {
-        runs: runs
-            .iter()
-            .filter_map(|run| Some(RunFacts { is_outlier: is_outlier(run, &runs, z), ..run.runs.first()?.clone() }))
-            .collect(),
+        runs: facts,
         subjects: subjects
             .values()
             .map(|all| Subject { is_occasional: all.len() < runs.len(), ..pool_subject(all, z, run_effect) })
             .collect(),
         other_metrics: others.collect(),
     }
+}
+
+/// Whether the figures of these baselines are only those of the typical ones.
+pub(crate) fn leaves_out_outliers(runs: &[RunFacts]) -> bool {
+    runs.iter().filter(|run| !run.is_outlier).count() >= TYPICAL_RUNS_MIN
 }
 
 /// The relative margin for what slows whole runs. All endpoints together have the samples to show it, where each has too few.
@@ -53,7 +66,7 @@ fn measure_run_effect(subjects: &[&Vec<&Subject>], runs: usize, z: f64) -> f64 {
     pool_figure(&levels, z, 0.0).above()
 }
 
-/// Whether the aggregate of a run is far worse than that of all others. It stays, since it may be what the machines do.
+/// Whether the aggregate of a run is far worse than that of all others.
 fn is_outlier(run: &Estimates, all: &[Estimates], z: f64) -> bool {
     [Figure::P50Us, Figure::P95Us, Figure::FailRatio].iter().any(|figure| {
         let of = |run: &Estimates| run.subjects.first()?.figures.get(figure).copied();
@@ -74,10 +87,11 @@ fn pool_subject(all: &[&Subject], z: f64, run_effect: f64) -> Subject {
     Subject {
         count: mean(all.iter().map(|one| one.count as f64)) as u64,
         phases_us: phases.map(|phases| std::array::from_fn(|at| mean(phases.iter().map(|one| one[at])))),
+        mean_bytes: Some(mean(all.iter().filter_map(|one| one.mean_bytes))).filter(|bytes| bytes.is_finite()),
         figures: figures
             .into_iter()
             .map(|(figure, estimates)| {
-                (figure, pool_figure(&estimates, z, if Figure::TIMES.contains(&figure) { run_effect } else { 0.0 }))
+                (figure, pool_figure(&estimates, z, if figure.is_time(all[0].kind) { run_effect } else { 0.0 }))
             })
             .collect(),
         ..all[0].clone()

@@ -4,9 +4,19 @@ use std::collections::BTreeSet;
 
 use akrida_model::scenario_name::is_same_scenario;
 use akrida_model::stats::metrics::StreamMetric;
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 
+use crate::baseline::leaves_out_outliers;
 use crate::comparison::Rules;
 use crate::estimates::{Estimates, RunFacts, SubjectKind};
+
+/// Sizes vary from response to response, so fewer of them must differ by more.
+const SIZE_SAMPLES_MIN: u64 = 20;
+const SIZE_FACTORS: [f64; 2] = [10.0, 2.0];
+const SIZE_FLOOR_BYTES: f64 = 100.0;
+
+/// One more or one fewer redirect for this share of the requests is another kind of answer.
+const REDIRECTED_SHARE: f64 = 0.25;
 
 pub(crate) fn find_caveats(base: &[RunFacts], new: &RunFacts) -> Vec<String> {
     let loads = base.iter().find_map(|run| {
@@ -46,6 +56,34 @@ pub(crate) fn find_changed_streams(base: &Estimates, new: &Estimates, rules: &Ru
     changed.collect()
 }
 
+/// A maintenance notice or a login form in place of a page only appears to be faster.
+pub(crate) fn find_changed_responses(base: &Estimates, new: &Estimates, rules: &Rules) -> Vec<String> {
+    let known = base.by_name();
+    let requests = new.subjects.iter().filter(|one| one.kind == SubjectKind::Request && !rules.ignores(one));
+    let resized = Vec::from_iter(requests.filter_map(|subject| {
+        let earlier = known.get(&subject.key())?;
+        let (before, now) = earlier.mean_bytes.zip(subject.mean_bytes)?;
+        let factor = SIZE_FACTORS[usize::from(earlier.count.min(subject.count) >= SIZE_SAMPLES_MIN)];
+        let is_large = before.max(now) >= (factor * before.min(now)).max(before.min(now) + SIZE_FLOOR_BYTES);
+        is_large.then_some((&subject.name, before, now))
+    }));
+    let largest = resized.iter().max_by(|one, other| (one.1 - one.2).abs().total_cmp(&(other.1 - other.2).abs()));
+    let sizes = largest.map(|(name, before, now)| {
+        let others = (resized.len() > 1).then(|| format!(", and {} more names have another size", resized.len() - 1));
+        format!("the responses of {name} have {now:.0} bytes instead of {before:.0}{}", others.unwrap_or_default())
+    });
+    let [before, now] = [base, new].map(|side| {
+        let requests = side.subjects.iter().find(|one| one.kind == SubjectKind::Aggregate)?.count;
+        let exchanges = side.other_metrics.get(HTTP_EXCHANGES.name())?.1?;
+        (requests >= SIZE_SAMPLES_MIN).then(|| exchanges / requests as f64)
+    });
+    let redirects = before.zip(now).filter(|(before, now)| (now - before).abs() >= REDIRECTED_SHARE);
+    let redirects = redirects.map(|(before, now)| {
+        format!("a request takes {now:.1} HTTP exchanges instead of {before:.1}, as with other redirects or retries")
+    });
+    sizes.into_iter().chain(redirects).collect()
+}
+
 pub(crate) fn find_notes(base: &Estimates, new: &Estimates, rules: &Rules) -> Vec<String> {
     let runs = || base.runs.iter().chain(&new.runs);
     let mut notes = Vec::new();
@@ -57,12 +95,13 @@ pub(crate) fn find_notes(base: &Estimates, new: &Estimates, rules: &Rules) -> Ve
             older.join(", ")
         ));
     }
-    notes.extend(runs().filter(|run| run.is_outlier).map(|run| {
-        format!(
-            "baseline {} is far worse than the others, and can hide a regression; remove it unless it is typical",
-            run.id
-        )
-    }));
+    let effect = if leaves_out_outliers(&base.runs) {
+        "is left out"
+    } else {
+        "can hide a regression; remove it unless it is typical"
+    };
+    let outliers = runs().filter(|run| run.is_outlier);
+    notes.extend(outliers.map(|run| format!("baseline {} is far worse than the others, and {effect}", run.id)));
     notes.extend(
         runs()
             .filter(|run| run.overdue > 0)

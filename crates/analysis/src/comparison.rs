@@ -6,7 +6,7 @@ use akrida_model::stats::metrics::StreamMetric;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::caveats::{find_caveats, find_changed_streams, find_notes};
+use crate::caveats::{find_caveats, find_changed_responses, find_changed_streams, find_notes};
 use crate::estimates::{Estimate, Estimates, Figure, Subject, SubjectKind};
 use crate::figure_change::{FigureChange, Outcome};
 use crate::findings::{self, Finding};
@@ -40,6 +40,9 @@ pub struct Comparison {
     pub tolerance: f64,
     /// Whether the result is regressed.
     pub regressed: bool,
+    /// Whether the new run must not become a baseline: it has regressed, looks worse, or has a caveat.
+    #[serde(default)]
+    pub is_suspect: bool,
     /// The result as a whole.
     pub result: Outcome,
     /// The reason for the result, in one line.
@@ -114,6 +117,7 @@ impl Comparison {
             new: facts.id.clone(),
             tolerance: rules.tolerance(),
             regressed: false,
+            is_suspect: false,
             result: Outcome::NoBaseline,
             message: "there is nothing to compare with yet".to_owned(),
             runs: labelled
@@ -139,6 +143,7 @@ impl Comparison {
             comparison.metrics = list_metrics(base, new);
             comparison.add_figures(base, new, rules, facts.elapsed_s);
             comparison.caveats.extend(find_changed_streams(base, new, rules));
+            comparison.caveats.extend(find_changed_responses(base, new, rules));
             let new_stall = facts.stalls.first().filter(|_| base.runs.iter().all(|run| run.stalls.is_empty()));
             comparison.conclude(facts.elapsed_s, new_stall.map(String::as_str));
             comparison.findings = findings::explain(&comparison, base, new);
@@ -197,7 +202,7 @@ impl Comparison {
             .filter(|one| one.is_decisive)
             .reduce(|first, next| if urgency(next) > urgency(first) { next } else { first });
         let worse = |worst: &FigureChange| {
-            format!("{} worse by more than {tolerance}: {}", figures(count(Outcome::Regressed)), worst.describe())
+            format!("{} worse by more than {tolerance}; {}", figures(count(Outcome::Regressed)), worst.describe())
         };
         let regression =
             self.find_worst().map(worse).or_else(|| Some(format!("unlike in the baselines, {}", new_stall?)));
@@ -228,6 +233,8 @@ impl Comparison {
             }
         };
         self.regressed = self.result == Outcome::Regressed;
+        let looks_worse = self.figures.iter().any(|one| one.looks_worse);
+        self.is_suspect = self.regressed || looks_worse || !self.caveats.is_empty();
     }
 
     /// The regression that is most likely a cause of the others.

@@ -46,7 +46,7 @@ pub struct RunFacts {
     /// What had stopped answering.
     #[serde(default)]
     pub stalls: Vec<String>,
-    /// Whether it is clearly worse than the other baselines.
+    /// Whether it is clearly worse than the other baselines. Beside four others, it is left out of their figures.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_outlier: bool,
 }
@@ -78,6 +78,9 @@ pub struct Subject {
     pub is_occasional: bool,
     /// Microseconds per request in connecting, the TLS handshake, waiting for the first byte, and receiving.
     pub phases_us: Option<[f64; 4]>,
+    /// The mean size of its responses.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mean_bytes: Option<f64>,
     /// Keyed by the name of the statistic.
     #[schemars(with = "BTreeMap<String, Estimate>")]
     pub figures: BTreeMap<Figure, Estimate>,
@@ -152,6 +155,7 @@ impl Subject {
             is_higher_better: false,
             is_occasional: false,
             phases_us: None,
+            mean_bytes: None,
             figures: BTreeMap::new(),
         }
     }
@@ -200,6 +204,11 @@ impl Estimate {
 impl Figure {
     pub(crate) const TIMES: [Self; 3] = [Self::P50Us, Self::P95Us, Self::P99Us];
     pub(crate) const NUMBERS: [Self; 3] = [Self::P50, Self::P95, Self::P99];
+
+    /// Whether it is in microseconds. The mean is, for all but metrics: clients of 0.3.0 can read no further name.
+    pub(crate) fn is_time(self, kind: SubjectKind) -> bool {
+        Self::TIMES.contains(&self) || (self == Self::Mean && kind != SubjectKind::Metric)
+    }
 
     /// Its name for people.
     #[must_use]

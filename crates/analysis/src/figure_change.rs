@@ -65,6 +65,9 @@ pub struct FigureChange {
     /// Whether it is worse beyond the tolerance, by chance or not.
     #[serde(skip)]
     pub(crate) is_suspect: bool,
+    /// Whether it leaves the comparison open because it probably is worse.
+    #[serde(skip)]
+    pub(crate) looks_worse: bool,
 }
 
 impl Outcome {
@@ -107,6 +110,7 @@ impl FigureChange {
             is_relative,
             time_factor: 1.0,
             is_suspect: false,
+            looks_worse: false,
         }
     }
 
@@ -118,7 +122,7 @@ impl FigureChange {
             if is_higher_better { Estimate::from_margins(-one.value, one.above(), one.below()) } else { one }
         });
         let (floor, resolution) = match self.figure {
-            Figure::P50Us | Figure::P95Us | Figure::P99Us => (LATENCY_FLOOR_US, LATENCY_FLOOR_US),
+            figure if figure.is_time(self.kind) => (LATENCY_FLOOR_US, LATENCY_FLOOR_US),
             Figure::FailRatio => (RATIO_FLOOR, RATIO_RESOLUTION),
             _ => (0.0, 0.0),
         };
@@ -142,7 +146,7 @@ impl FigureChange {
         let is_suspect = is_beyond && rise > 0.0;
         let is_probable = is_suspect && (rise > (rise - least) * SINGLE_TEST || rise > base.value.abs());
         let is_key = match (self.kind, self.figure) {
-            (SubjectKind::Aggregate, figure) => figure != Figure::P99Us || is_probable,
+            (SubjectKind::Aggregate, figure) => !matches!(figure, Figure::P99Us | Figure::Mean) || is_probable,
             (_, Figure::P50Us | Figure::P50 | Figure::Mean) => is_probable,
             (_, Figure::P95Us | Figure::P95) => is_suspect && rise - new.below() > base.value.abs(),
             (_, Figure::FailRatio) => rise >= RATIO_SUSPECT,
@@ -151,6 +155,9 @@ impl FigureChange {
         (self.result, self.regression) = (Some(result), result == Outcome::Regressed);
         self.is_suspect = is_suspect;
         self.is_decisive = is_key && result == Outcome::Inconclusive;
+        // The tails of a short run are often higher by chance. Without such runs, baselines would be faster than is typical.
+        let is_telling = is_probable || (is_suspect && self.figure == Figure::P50Us);
+        self.looks_worse = self.is_decisive && is_telling && least.is_finite();
 
         let allowed = tolerated.max(resolution);
         let (margin, room) = if is_suspect {
@@ -182,27 +189,32 @@ impl FigureChange {
         match self.figure {
             _ if self.is_relative => format!("{:+.1} %", change * 100.0),
             Figure::FailRatio => format!("{:+.2} pp", change * 100.0),
-            figure => format!("{}{}", if change < 0.0 { "" } else { "+" }, figure.format(change)),
+            _ => format!("{}{}", if change < 0.0 { "" } else { "+" }, self.format_value(change)),
         }
+    }
+
+    /// A value of it with its unit.
+    #[must_use]
+    pub fn format_value(&self, value: f64) -> String {
+        if self.figure.is_time(self.kind) { Figure::P50Us.format(value) } else { self.figure.format(value) }
     }
 
     /// Such as `p50 of GET /cart`.
     #[must_use]
     pub fn title(&self) -> String {
-        format!(
-            "{} of {}",
-            self.figure.as_str(),
-            if self.kind == SubjectKind::Aggregate { "all requests" } else { &self.endpoint }
-        )
+        format!("{} of {}", self.figure.as_str(), self.name_subject())
     }
 
-    /// The title with both values.
+    /// Such as `GET /cart: median 29.0 ms to 1235 ms`.
     #[must_use]
     pub fn describe(&self) -> String {
-        let [base, new] = [self.base, self.new].map(|value| self.figure.format(value.unwrap_or(0.0)));
-        let change =
-            self.change.filter(|_| self.is_relative).map(|change| format!(" ({})", self.format_change(change)));
-        format!("{} went from {base} to {new}{}", self.title(), change.unwrap_or_default())
+        let [base, new] = [self.base, self.new].map(|value| self.format_value(value.unwrap_or(0.0)));
+        let figure = if matches!(self.figure, Figure::P50Us | Figure::P50) { "median" } else { self.figure.as_str() };
+        format!("{}: {figure} {base} to {new}", self.name_subject())
+    }
+
+    fn name_subject(&self) -> &str {
+        if self.kind == SubjectKind::Aggregate { "all requests" } else { &self.endpoint }
     }
 }
 

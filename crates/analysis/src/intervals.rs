@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use akrida_model::stats::breakdown::BandCounts;
+use akrida_model::stats::histogram::Histogram;
 use libm::{exp, hypot};
 
-use crate::distributions::{bisect, critical_z, deviance, square};
+use crate::distributions::{bisect, critical_t, critical_z, deviance, square};
 use crate::estimates::Estimate;
 use crate::load::Stage;
 use crate::variation::{Batch, Variation};
@@ -30,6 +31,9 @@ const SHIFT_DOWN_MAX: f64 = 0.3;
 
 /// A burst of failures is taken to be at most e³ times as large, or as small, in another run.
 const BURST_LOG_MAX: f64 = 3.0;
+
+/// Fewer latencies tell too little of their tail for an interval of their mean.
+const MEAN_SAMPLES_MIN: f64 = 30.0;
 
 /// Computes the intervals of one run.
 #[derive(Clone, Copy, Debug)]
@@ -168,6 +172,21 @@ impl Estimator {
     /// The rate of what did not occur.
     pub(crate) fn zero_rate(self, seconds: f64) -> Estimate {
         Estimate::new(0.0, 0.0, (seconds > 0.0).then(|| square(self.z) / 2.0 / seconds))
+    }
+
+    /// The interval is symmetric on the scale of ratios, since a run that has met no slow request underrates its error.
+    pub(crate) fn mean_latency(self, latency: &Histogram, variation: Option<Variation>) -> Estimate {
+        let (count, mean) = (latency.count() as f64, latency.mean_us().unwrap_or(0.0));
+        if count < MEAN_SAMPLES_MIN || mean <= 0.0 {
+            return Estimate::new(mean, 0.0, None);
+        }
+        let squares =
+            latency.buckets().map(|(low, high, times)| times as f64 * square(low.midpoint(high) as f64 - mean));
+        let variance = squares.sum::<f64>() / (count - 1.0);
+        let sampling = critical_t(self.z, count - 1.0) * (variance / count).sqrt();
+        let over_time = (self.excess(variation, variance) / mean).max(self.typical_shift);
+        let [below, above] = [1.0, SHIFT_FACTOR].map(|factor| hypot(sampling / mean, factor * over_time));
+        Estimate::new(mean, mean * exp(-below), Some(mean * exp(above)).filter(|upper| upper.is_finite()))
     }
 
     /// Unbounded without a variation: polled values are never independent.

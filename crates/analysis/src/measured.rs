@@ -47,6 +47,8 @@ pub struct MeasuredLine<'a> {
     pub overdue: u64,
     /// Their rate.
     pub per_s: f64,
+    /// The mean size of the responses.
+    pub mean_bytes: f64,
     pub latency: &'a Histogram,
     /// Connecting, TLS, the time to the first byte, and the service time.
     pub phases: [&'a Histogram; 4],
@@ -68,7 +70,7 @@ impl MeasuredRun<'_> {
         let edges: Vec<_> = edges.collect();
         let (judged, listed): (Vec<_>, Vec<_>) =
             self.metrics.0.iter().partition(|(_, values)| values.kind().is_trend());
-        let mut estimator = Estimator::new(5 * lines.len() + 3 * judged.len(), edges.iter().skip(1));
+        let mut estimator = Estimator::new(6 * lines.len() + 3 * judged.len(), edges.iter().skip(1));
         let of_metrics = estimator;
         let shifts = lines.iter().zip(&edges).skip(1).map(|(line, edges)| {
             estimator.measure_shift(line.latency.count() as f64, &|rank| line.latency_at(rank), edges)
@@ -173,6 +175,9 @@ impl MeasuredLine<'_> {
                 &value_at,
                 edges,
             )));
+            let sums = counts.iter().map(|one| Batch { sum: one.latency_sum_us as f64, weight: one.timed as f64 });
+            let sums = Variation::measure(&join_transitions(stages.to_vec()), &sums.collect::<Vec<_>>());
+            subject.figures.insert(Figure::Mean, estimator.mean_latency(self.latency, sums));
         }
         let failures: Vec<_> =
             counts.iter().map(|one| Batch { sum: one.failures as f64, weight: one.requests as f64 }).collect();
@@ -194,7 +199,7 @@ impl MeasuredLine<'_> {
             .map(|(one, span)| Batch { sum: one.requests as f64, weight: span.width_us() as f64 / 1e6 });
         let requests = Variation::measure(&steady, &requests.collect::<Vec<_>>());
         subject.figures.insert(Figure::Rps, estimator.rate(self.requests as f64, self.per_s, requests));
-        Subject { phases_us: self.phases_us(), ..subject }
+        Subject { phases_us: self.phases_us(), mean_bytes: Some(self.mean_bytes), ..subject }
     }
 }
 

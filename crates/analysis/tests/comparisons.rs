@@ -112,6 +112,55 @@ fn a_bad_baseline_is_named() {
 }
 
 #[test]
+fn one_disturbed_baseline_among_seven_hides_no_regression() {
+    let levels = [50.0, 51.0, 49.0, 150.0, 50.0, 49.0, 51.0];
+    let base = pool((0..).zip(levels).map(|(seed, ms)| run(seed, 1_000.0, |_| ms)).collect());
+    let [same, slower] = [50.0, 62.0].map(|ms| compare(&base, &run(9, 1_000.0, |_| ms)));
+    assert_eq!([same.regressed, slower.regressed], [false, true]);
+    assert!(same.notes.len() == 1 && same.notes[0].ends_with("is left out"), "{:?}", same.notes);
+}
+
+#[test]
+fn a_mean_that_rises_between_the_percentiles_has_regressed() {
+    let missing = |seed, share: f64| {
+        let request = |random: &mut Rng, _, _| (if random.f64() < share { 1_000.0 } else { 200.0 }, false);
+        synthetic::run(&mut Rng::with_seed(seed), 1, 1_000.0, request)
+    };
+    let comparison = compare(&missing(1, 0.1), &missing(2, 0.3));
+    assert!(comparison.regressed && comparison.message.contains("GET /0: mean 2"), "{}", comparison.message);
+    assert!((2..30).all(|seed| !compare(&missing(1, 0.1), &missing(seed, 0.1)).regressed));
+}
+
+#[test]
+fn other_responses_are_never_an_improvement() {
+    let serving = |seed, ms, bytes, exchanges_per_request: f64| {
+        let mut run = run(seed, 8_000.0, |_| ms);
+        run.subjects[1].mean_bytes = Some(bytes);
+        let exchanges = exchanges_per_request * run.subjects[0].count as f64;
+        run.other_metrics.insert("akrida.http_exchanges".to_owned(), ("value".to_owned(), Some(exchanges)));
+        pool(vec![run])
+    };
+    let [faster, notice, login] = [(25_000.0, 1.0), (20.0, 1.0), (20_000.0, 2.0)]
+        .map(|(bytes, exchanges)| compare(&serving(1, 50.0, 20_000.0, 1.0), &serving(2, 5.0, bytes, exchanges)));
+    assert_eq!([&faster, &notice, &login].map(|one| one.result), [Improved, Inconclusive, Inconclusive]);
+    assert_eq!([&faster, &notice].map(|one| one.is_suspect), [false, true]);
+    assert_eq!(notice.message, "the responses of GET /0 have 20 bytes instead of 20000");
+    assert!(login.message.starts_with("a request takes 2.0 HTTP exchanges instead of 1.0"), "{}", login.message);
+}
+
+#[test]
+fn an_inconclusive_run_is_suspect_if_it_looks_worse() {
+    let stalled = run(2, 8_000.0, |second| if (20..24).contains(&second) { 500.0 } else { 50.0 });
+    let stalled = compare(&run(1, 8_000.0, |_| 50.0), &stalled);
+    assert_eq!((stalled.result, stalled.is_suspect), (Inconclusive, true));
+    let equal =
+        Vec::from_iter((0..50).map(|seed| compare(&run(seed, 300.0, |_| 50.0), &run(seed + 100, 300.0, |_| 50.0))));
+    let [open, suspect] = [|one: &&Comparison| one.result == Inconclusive, |one: &&Comparison| one.is_suspect]
+        .map(|is| equal.iter().filter(is).count());
+    assert!(open > 25 && suspect <= 5, "{open} are inconclusive, and {suspect} suspect");
+}
+
+#[test]
 fn a_target_that_newly_stops_answering_has_regressed() {
     let [base, mut new] = [1, 2].map(|seed| run(seed, 8_000.0, |_| 50.0));
     new.runs[0].stalls.push("no answer from GET /0".to_owned());

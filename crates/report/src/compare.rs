@@ -2,6 +2,7 @@
 
 use akrida_analysis::comparison::Comparison;
 use akrida_analysis::figure_change::{FigureChange, Outcome};
+use akrida_analysis::findings::FindingKind;
 
 use crate::console::printable;
 use crate::fit::{Fit, Layout};
@@ -27,7 +28,9 @@ pub fn to_text(comparison: &Comparison, layout: Layout) -> String {
         vec![metric.name.clone(), metric.figure.clone(), base, new]
     });
     let metrics: Vec<_> = metrics.collect();
-    let findings = comparison.findings.iter().map(|finding| finding.text.clone());
+    // The headline has the regression.
+    let explanations = comparison.findings.iter().filter(|finding| finding.kind != FindingKind::Regression);
+    let findings = explanations.map(|finding| finding.text.clone());
     let parts = [
         lines(caveats.chain(comparison.runs.clone()).collect()),
         render_table(comparison, layout),
@@ -63,8 +66,8 @@ pub(crate) fn render_table(comparison: &Comparison, layout: Layout) -> String {
 }
 
 pub(crate) fn cells(figure: &FigureChange) -> [String; TITLES.len()] {
-    let [base, new] = [figure.base, figure.new]
-        .map(|value| value.map_or_else(|| "-".to_owned(), |value| figure.figure.format(value)));
+    let [base, new] =
+        [figure.base, figure.new].map(|value| value.map_or_else(|| "-".to_owned(), |value| figure.format_value(value)));
     let change = match (figure.change, figure.base) {
         (Some(change), _) => figure.format_change(change),
         (None, None) => "new".to_owned(),

@@ -7,7 +7,7 @@ import { Path } from "./path";
 import { type Column, Table } from "./table";
 import { ResultBadge } from "./verdict";
 
-/** A thousand names have five thousand statistics; the filter finds the rest. */
+/** A thousand names have six thousand statistics; the filter finds the rest. */
 const ROWS_MAX = 500;
 
 const KINDS: Record<string, string> = { group: "transaction" };
@@ -24,8 +24,8 @@ const kindOf = ({ kind }: ComparedFigure) => KINDS[kind] ?? kind;
 const COLUMNS: Column<ComparedFigure>[] = [
   { key: "kind", title: "Type", show: kindOf, isText: true },
   { key: "figure", title: "Figure", show: (row) => figureTitle(row.figure), isText: true, isPrimary: true },
-  { key: "base", title: "Baseline", show: (row) => formatValue(row.figure, row.base) },
-  { key: "new", title: "New", show: (row) => formatValue(row.figure, row.new) },
+  { key: "base", title: "Baseline", show: (row) => formatValue(row, row.base) },
+  { key: "new", title: "New", show: (row) => formatValue(row, row.new) },
   { key: "change", title: "Change", show: (row) => formatChange(row, row.change), isPrimary: true },
   { key: "interval", title: "Confidence interval", show: formatInterval },
   { key: "result", title: "Result", show: resultOf, isText: true, isPrimary: true },

@@ -119,13 +119,12 @@ pub(crate) fn explain(comparison: &Comparison, base: &Estimates, new: &Estimates
     let Some(worst) = comparison.find_worst() else { return Vec::new() };
     let largest = Finding {
         kind: FindingKind::Regression,
-        text: format!("The {}.", worst.describe()),
+        text: format!("The largest regression is in {}.", worst.describe()),
         evidence: Evidence::Comparison,
         subject: (worst.kind != SubjectKind::Aggregate).then(|| worst.endpoint.clone()),
     };
     let named = [base.by_name(), new.by_name()];
-    let mut slower =
-        comparison.notable().into_iter().filter(|one| one.regression && Figure::TIMES.contains(&one.figure));
+    let mut slower = comparison.notable().into_iter().filter(|one| one.regression && one.figure.is_time(one.kind));
     let phase = slower.find_map(|figure| {
         let [before, now] = named.each_ref().map(|side| side.get(&(figure.kind, &*figure.endpoint))?.phases_us);
         let added_us: Vec<_> = before?.into_iter().zip(now?).map(|(before, now)| now - before).collect();

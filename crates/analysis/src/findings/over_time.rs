@@ -18,6 +18,9 @@ const SATURATION_POINTS_MIN: usize = 8;
 /// Ten seconds, without the first and the last.
 const DRIFT_POINTS_MIN: usize = 8;
 
+/// On each side of a jump.
+const JUMP_PARTS_MIN: usize = 4;
+
 /// Kendall's rank correlation of latency with time. A level that merely wanders rarely reaches it.
 const DRIFT_TAU_MIN: f64 = 0.8;
 
@@ -109,31 +112,49 @@ pub(super) fn find_drift(plan: &Plan, breakdown: &Breakdown) -> Option<Finding> 
     // Points that share their percentiles are one observation.
     let shared = (breakdown.percentile_width_s() / breakdown.endpoint_width_s()) as usize;
     let size = constant.len().div_ceil(PARTS_MAX).max(shared);
-    let drifting: Vec<_> = series
-        .iter()
-        .filter_map(|(key, points)| Some((key, measure_drift(&points[constant.clone()], size, series.len())?)))
-        .collect();
-    let (key, [first_us, last_us]) =
-        drifting.iter().max_by(|(_, one), (_, other)| (one[1] - one[0]).total_cmp(&(other[1] - other[0])))?;
-    let others = Some(drifting.len() - 1)
-        .filter(|others| *others > 0)
-        .map(|others| format!("; {} endpoints drift in all", others + 1));
+    let rises = series.iter().filter_map(|(key, points)| {
+        let parts = divide(&points[constant.clone()], size);
+        Some((key, measure_drift(&parts, series.len()).or_else(|| measure_jump(&parts))?))
+    });
+    let rises: Vec<_> = rises.collect();
+    let added_us = |rise: &Rise| rise.medians_us[1] - rise.medians_us[0];
+    let (key, rise) = rises.iter().max_by(|(_, one), (_, other)| added_us(one).total_cmp(&added_us(other)))?;
+    let others =
+        if rises.len() > 1 { format!("; {} endpoints became slower in all", rises.len()) } else { String::new() };
     let [from, to] = [spans[constant.start].from_us, spans[constant.end - 1].to_us].map(|us| clock(us / 1_000_000));
-    let text = format!(
-        "Latency drifts under constant load: from {from} to {to}, the median of {key} rose from {} to {}{}.",
-        format_us(*first_us),
-        format_us(*last_us),
-        others.unwrap_or_default()
+    let when = rise.jump_at_us.map_or_else(
+        || format!("drifts under constant load: from {from} to {to}"),
+        |at_us| format!("jumps under constant load: at {}", clock(at_us / 1_000_000)),
     );
+    let [first, last] = rise.medians_us.map(format_us);
+    let text = format!("Latency {when}, the median of {key} rose from {first} to {last}{others}.");
     Some(Finding { kind: FindingKind::Drift, text, evidence: Evidence::Latency, subject: Some(key.to_string()) })
 }
 
-/// The first and the last median, if the Mann-Kendall test finds a rise in one of so many series.
-fn measure_drift(points: &[breakdown::Point], part_size: usize, series: usize) -> Option<[f64; 2]> {
-    let parts = points
-        .chunks(part_size)
-        .map(|part| mean(part.iter().filter_map(|point| Some(point.percentiles_us?[0] as f64))));
-    let parts: Vec<_> = parts.filter(|us| us.is_finite()).collect();
+/// Some seconds of an endpoint that have latencies.
+struct Part {
+    from_us: u64,
+    median_us: f64,
+}
+
+struct Rise {
+    /// Before and after.
+    medians_us: [f64; 2],
+    /// `None` if it is steady.
+    jump_at_us: Option<u64>,
+}
+
+fn divide(points: &[breakdown::Point], part_size: usize) -> Vec<Part> {
+    let parts = points.chunks(part_size).map(|part| Part {
+        from_us: part[0].span.from_us,
+        median_us: mean(part.iter().filter_map(|point| Some(point.percentiles_us?[0] as f64))),
+    });
+    parts.filter(|part| part.median_us.is_finite()).collect()
+}
+
+/// If the Mann-Kendall test finds a rise in one of so many series.
+fn measure_drift(parts: &[Part], series: usize) -> Option<Rise> {
+    let parts = Vec::from_iter(parts.iter().map(|part| part.median_us));
     let count = Some(parts.len()).filter(|count| *count >= DRIFT_POINTS_MIN)? as f64;
     let pairs = parts
         .iter()
@@ -144,5 +165,36 @@ fn measure_drift(points: &[breakdown::Point], part_size: usize, series: usize) -
     let is_significant = score >= critical_z(10 * series) * (count * (count - 1.0) * (2.0 * count + 5.0) / 18.0).sqrt();
     let [first_us, last_us] = [&parts[..2], &parts[parts.len() - 2..]].map(|end| mean(end.iter().copied()));
     (is_steady && is_significant && last_us >= (1.25 * first_us).max(first_us + DIFFERENCE_MIN_US))
-        .then_some([first_us, last_us])
+        .then_some(Rise { medians_us: [first_us, last_us], jump_at_us: None })
+}
+
+/// The first part from which all are twice as slow as those before, up to the end. One part may be in between.
+fn measure_jump(parts: &[Part]) -> Option<Rise> {
+    let latencies = |parts: &[Part]| Vec::from_iter(parts.iter().map(|part| part.median_us));
+    (JUMP_PARTS_MIN..=parts.len().checked_sub(JUMP_PARTS_MIN)?).find_map(|at| {
+        let (before, after) = (latencies(&parts[..at]), latencies(&parts[at..]));
+        let medians_us = [&before, &after].map(|side| median(side.iter().copied()));
+        let limit_us = (2.0 * medians_us[0]).max(medians_us[0] + DIFFERENCE_MIN_US);
+        // The first part may be a warm-up.
+        let is_jump = before[1..at - 1].iter().all(|us| *us < limit_us) && after.iter().all(|us| *us >= limit_us);
+        is_jump.then_some(Rise { medians_us, jump_at_us: Some(parts[at].from_us) })
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_jump_lasts_to_the_end_and_is_named_by_its_time() {
+        let find = |latencies_ms: &[u32]| {
+            let parts = (0..).zip(latencies_ms).map(|(from_us, ms)| Part { from_us, median_us: f64::from(*ms) * 1e3 });
+            measure_jump(&Vec::from_iter(parts)).map(|rise| (rise.jump_at_us, rise.medians_us))
+        };
+        assert_eq!(find(&[90, 50, 52, 50, 49, 70, 900, 910, 900, 890]), Some((Some(6), [52e3, 900e3])));
+        assert_eq!(find(&[50, 50, 50, 50, 900, 900, 900, 900, 50, 50]), None, "it has passed");
+        assert_eq!(find(&[50, 50, 50, 50, 50, 50, 50, 50, 900, 900]), None, "too short to tell");
+        assert_eq!(find(&[50, 900, 900, 50, 50, 50, 900, 900, 900, 900]), None, "it comes and goes");
+        assert_eq!(find(&[1, 1, 1, 1, 1, 2, 2, 2, 2, 2]), None, "too small");
+    }
 }

@@ -75,6 +75,7 @@ fn estimate(id: u64, total: &Measurements, breakdown: &Breakdown) -> Estimates {
         requests: row.requests(),
         failures: row.failures(),
         per_s: row.requests() as f64 / elapsed_s,
+        mean_bytes: 0.0,
         latency,
         phases: [&row.connect, &row.tls, latency, latency],
     });

@@ -138,6 +138,7 @@ impl EndpointView {
             failures: self.failures,
             overdue: 0,
             per_s: self.total_rps,
+            mean_bytes: self.mean_content_bytes(),
             latency: &self.latency,
             phases,
         }

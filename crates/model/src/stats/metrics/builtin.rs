@@ -161,7 +161,9 @@ impl Builtin {
         table.0.get(self.name).map(MetricValues::times)
     }
 
-    pub(crate) fn name(&self) -> &'static str {
+    /// Its name in reports.
+    #[must_use]
+    pub fn name(&self) -> &'static str {
         self.name
     }
 
