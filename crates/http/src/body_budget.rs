@@ -3,12 +3,15 @@
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use akrida_os::container::usable_memory_bytes;
+use akrida_os::memory::read_total_bytes;
+
 /// Where the machine does not tell.
 const ASSUMED_MEMORY_BYTES: u64 = 8 << 30;
 
-/// A quarter of the memory: the allocator holds as much again for buffers that have grown.
+/// A quarter of the memory of the container or the machine. The allocator holds some more for buffers that have grown.
 pub(crate) static BODY_BUDGET: BodyBudget =
-    BodyBudget::new(|| (akrida_os::container::usable_memory_bytes().unwrap_or(ASSUMED_MEMORY_BYTES) / 4) as usize);
+    BodyBudget::new(|| (usable_memory_bytes().or_else(read_total_bytes).unwrap_or(ASSUMED_MEMORY_BYTES) / 4) as usize);
 
 #[derive(Debug)]
 pub(crate) struct BodyBudget {

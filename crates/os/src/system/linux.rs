@@ -73,6 +73,14 @@ pub fn read_own_resident_bytes() -> u64 {
     parse_resident_bytes(&read_status("self"))
 }
 
+/// The memory of the machine.
+#[must_use]
+pub fn read_total_bytes() -> Option<u64> {
+    let text = fs::read_to_string("/proc/meminfo").ok()?;
+    let kib = text.lines().find_map(|line| line.strip_prefix("MemTotal:")?.split_whitespace().next())?;
+    kib.parse::<u64>().ok().map(|kib| kib * 1024)
+}
+
 /// The resident memory of another process, or 0 if it is gone.
 #[must_use]
 pub fn read_resident_bytes(id: Pid) -> u64 {

@@ -67,6 +67,14 @@ pub fn read_own_resident_bytes() -> u64 {
     read_resident_bytes(Pid::this())
 }
 
+/// The memory of the machine.
+#[must_use]
+pub fn read_total_bytes() -> Option<u64> {
+    let mut system = System::new();
+    system.refresh_memory();
+    Some(system.total_memory()).filter(|bytes| *bytes > 0)
+}
+
 /// The resident memory of another process, or 0 if it is gone.
 #[must_use]
 pub fn read_resident_bytes(id: Pid) -> u64 {

@@ -28,6 +28,11 @@ macro_rules! test_system {
             use super::$system as system;
 
             #[test]
+            fn the_machine_has_more_memory_than_this_process() {
+                assert!(system::read_total_bytes() > Some(system::read_own_resident_bytes()));
+            }
+
+            #[test]
             fn a_child_is_listed_and_measured_until_it_is_gone() {
                 let mut child = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
                 let (id, mut children) = (Pid::from_raw(child.id().cast_signed()), system::Children::default());
