@@ -94,7 +94,10 @@ pub fn build_without_system_roots(options: &TlsOptions) -> Result<Arc<ClientConf
 }
 
 fn build_with(options: &TlsOptions, roots: RootCertStore) -> Result<Arc<ClientConfig>, TlsError> {
-    let provider = Arc::new(crate::crypto_provider());
+    let mut provider = crate::crypto_provider();
+    // Only the first group gets a key share. Browsers and curl send this one, and P-384 costs a server several times as much.
+    provider.kx_groups.sort_by_key(|group| group.name() != rustls::NamedGroup::X25519);
+    let provider = Arc::new(provider);
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_safe_default_protocol_versions()
         .map_err(TlsError::Unavailable)?;
@@ -240,6 +243,7 @@ mod tests {
     fn the_defaults_build() {
         let config = build(&TlsOptions::default()).expect("builds");
         assert_eq!(config.alpn_protocols, [b"http/1.1"]);
+        assert_eq!(config.crypto_provider().kx_groups[0].name(), rustls::NamedGroup::X25519);
         build(&TlsOptions { insecure: true, ..TlsOptions::default() }).expect("builds");
     }
 
