@@ -70,7 +70,7 @@ pub fn read_own_resident_bytes() -> u64 {
 /// The memory of the machine.
 #[must_use]
 pub fn read_total_bytes() -> Option<u64> {
-    let mut system = System::new();
+    let mut system = System::new().ok()?;
     system.refresh_memory();
     Some(system.total_memory()).filter(|bytes| *bytes > 0)
 }
