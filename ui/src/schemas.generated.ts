@@ -598,6 +598,7 @@ export type Comparison = {
   "new": string;
   "tolerance": number;
   "regressed": boolean;
+  "is_suspect": boolean;
   "result": "regressed" | "improved" | "unchanged" | "inconclusive" | "no_baseline";
   "message": string;
   "runs": Array<string>;
@@ -1079,6 +1080,7 @@ export type RunSummary = {
       "is_higher_better"?: boolean;
       "is_occasional"?: boolean;
       "phases_us": Array<number> | null;
+      "mean_bytes"?: number | null;
       "figures": Record<string, {
         "value": number;
         "lower": number | null;

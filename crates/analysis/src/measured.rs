@@ -70,7 +70,8 @@ impl MeasuredRun<'_> {
         let edges: Vec<_> = edges.collect();
         let (judged, listed): (Vec<_>, Vec<_>) =
             self.metrics.0.iter().partition(|(_, values)| values.kind().is_trend());
-        let mut estimator = Estimator::new(6 * lines.len() + 3 * judged.len(), edges.iter().skip(1));
+        // The mean is not counted: it mostly moves with a percentile, and stored runs keep their intervals.
+        let mut estimator = Estimator::new(5 * lines.len() + 3 * judged.len(), edges.iter().skip(1));
         let of_metrics = estimator;
         let shifts = lines.iter().zip(&edges).skip(1).map(|(line, edges)| {
             estimator.measure_shift(line.latency.count() as f64, &|rank| line.latency_at(rank), edges)

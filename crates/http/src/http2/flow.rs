@@ -35,7 +35,7 @@ const SMALL_FRAMES_BUDGET_BYTES: usize = GROWN_WINDOW_BYTES as usize / 5 * 256;
 pub(crate) struct Driver {
     /// `None` once it has ended.
     connection: RefCell<Option<Connection<InTurns<Stream>, Bytes>>>,
-    /// That of its task, which the socket wakes whoever has polled it.
+    /// That of its task. The socket wakes this one, also after a reader's turn.
     waker: RefCell<Waker>,
     /// Whether the last turn has ended before the input.
     has_input: Rc<Cell<bool>>,
