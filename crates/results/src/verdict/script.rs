@@ -56,7 +56,7 @@ pub(crate) fn find_gaps(view: &RunView) -> Vec<Check> {
     let unproven = view.thresholds.iter().filter(|result| result.verdict.is_kept()).filter_map(|result| {
         let (code, after) = match result.reason.as_deref()? {
             NO_SAMPLES => (Code::ThresholdWithoutSamples, " passed without samples"),
-            WITHIN_ROUNDING => {
+            WITHIN_ROUNDING if view.evidence.as_ref().is_some_and(|evidence| evidence.keeps_accounts) => {
                 (Code::ThresholdUndecided, " passed within 0.1 % of its limit, and may fail on exact samples")
             }
             _ => return None,
