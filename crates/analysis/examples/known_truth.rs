@@ -1,4 +1,5 @@
 //! False alarms and power of comparisons: `cargo run --release -p akrida-analysis --example known_truth [PAIRS [SEED]]`.
+//! With `paired` as its last argument, it measures paired runs.
 
 #![allow(clippy::print_stdout, reason = "it prints its table")]
 
@@ -8,8 +9,9 @@ mod synthetic;
 use akrida_analysis::baseline::pool;
 use akrida_analysis::comparison::{Comparison, Rules};
 use akrida_analysis::estimates::Estimates;
+use akrida_analysis::figure_change::Outcome;
 use fastrand::Rng;
-use synthetic::{normal, wander};
+use synthetic::{compare_sides, normal, wander};
 
 #[derive(Clone, Copy, Debug)]
 enum Latencies {
@@ -47,9 +49,46 @@ fn run(random: &mut Rng, latencies: Latencies, endpoints: usize, slowdown: f64) 
     })
 }
 
+/// Paired runs of 30 s, with 20 endpoints. The machine's speed wanders by 20 % and drifts by 10 %; the sides share a part
+/// of that variance.
+fn measure_pairs(pairs: u64, random: &mut Rng) {
+    println!("shared  sigma | false alarms, inconclusive, found: 20 % on one | the same at 3 %: 8 % on all");
+    for (shared, sigma) in [(1.0, 0.3), (1.0, 0.5), (1.0, 1.0), (0.9, 0.5), (0.5, 0.5), (0.0_f64, 0.5)] {
+        let mut counts = [[0_u32; 3]; 2];
+        for _ in 0..pairs {
+            let [common, of_old, of_new] = [shared, 1.0 - shared, 1.0 - shared].map(|share| {
+                let (levels, drift) = (wander(random, 0.2), if random.bool() { 0.1 } else { -0.1 });
+                let drifted =
+                    levels.into_iter().zip(0..).map(|(level, at)| level * (1.0 + drift * f64::from(at) / 30.0));
+                Vec::from_iter(drifted.map(|level: f64| level.powf(share.sqrt())))
+            });
+            let mut side = |own: &[f64], [first, others]: [f64; 2]| {
+                synthetic::record(random, [30, 1], 20, 1_000.0, |random, endpoint, second| {
+                    let usual_ms = (20.0 + 5.0 * endpoint as f64) * if endpoint == 0 { first } else { others };
+                    (usual_ms * common[second] * own[second] * (sigma * normal(random)).exp(), random.f64() < 0.01)
+                })
+            };
+            let (old, same) = (side(&of_old, [1.0; 2]), side(&of_new, [1.0; 2]));
+            for (counts, (tolerance, factors)) in counts.iter_mut().zip([(0.1, [1.2, 1.0]), (0.03, [1.08; 2])]) {
+                let slower = side(&of_new, factors);
+                let [same, slower] =
+                    [&same, &slower].map(|new| compare_sides([&old, new], &Rules::new(Some(tolerance))));
+                let events = [same.regressed, same.result == Outcome::Inconclusive, slower.regressed];
+                counts.iter_mut().zip(events).for_each(|(count, event)| *count += u32::from(event));
+            }
+        }
+        let [usual, low] =
+            counts.map(|all| all.map(|count| format!("{:5.1} %", f64::from(count) * 100.0 / pairs as f64)).join(" "));
+        println!("{shared:>6} {sigma:>6} | {usual} | {low}");
+    }
+}
+
 fn main() {
-    let argument = |at, default: u64| std::env::args().nth(at).map_or(default, |text| text.parse().expect("a number"));
+    let argument = |at, default: u64| std::env::args().nth(at).and_then(|text| text.parse().ok()).unwrap_or(default);
     let (pairs, mut random) = (argument(1, 1_000), Rng::with_seed(argument(2, 1)));
+    if std::env::args().next_back().is_some_and(|last| last == "paired") {
+        return measure_pairs(pairs, &mut random);
+    }
     let kinds = [
         Latencies::LogNormal(0.5),
         Latencies::LogNormal(1.0),

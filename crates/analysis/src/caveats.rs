@@ -18,25 +18,34 @@ const SIZE_FLOOR_BYTES: f64 = 100.0;
 /// One more or one fewer redirect for this share of the requests is another kind of answer.
 const REDIRECTED_SHARE: f64 = 0.25;
 
-pub(crate) fn find_caveats(base: &[RunFacts], new: &RunFacts) -> Vec<String> {
-    let loads = base.iter().find_map(|run| {
+pub(crate) fn find_caveats(base: &Estimates, new: &RunFacts) -> Vec<String> {
+    let is_without_outliers = has_sizes(base) && leaves_out_outliers(&base.runs);
+    let base = base.runs.iter().filter(|run| !(is_without_outliers && run.is_outlier));
+    let loads = base.clone().find_map(|run| {
         let [before, now] = run.load.describe_difference(&new.load)?;
         Some(format!("the planned loads differ: {before} in baseline {}, and {now} in the new run", run.id))
     });
-    let named = [("the new run".to_owned(), new)]
-        .into_iter()
-        .chain(base.iter().map(|run| (format!("baseline {}", run.id), run)));
-    let of_runs = named.filter_map(|(name, run)| {
-        let caveats = [
-            (!run.is_finished, "has not ended"),
-            (run.validity == "INVALID", "is INVALID"),
-            (!run.stalls.is_empty(), "ended with a target that had stopped answering"),
-            (run.requests == 0, "has no requests"),
-            (run.requests == run.failures, "has only failed requests"),
-        ];
-        caveats.into_iter().find_map(|(applies, caveat)| applies.then(|| format!("{name} {caveat}")))
-    });
+    let named =
+        [("the new run".to_owned(), new)].into_iter().chain(base.map(|run| (format!("baseline {}", run.id), run)));
+    let of_runs = named.filter_map(|(name, run)| Some(format!("{name} {}", find_flaw(run)?)));
     loads.into_iter().chain(of_runs).collect()
+}
+
+/// Estimates without sizes are from before 0.4.0. The runs that store them keep the verdict that they had.
+fn has_sizes(estimates: &Estimates) -> bool {
+    estimates.subjects.iter().any(|subject| subject.mean_bytes.is_some())
+}
+
+/// Why a run's statistics cannot be trusted, as the end of a sentence about it.
+pub(crate) fn find_flaw(run: &RunFacts) -> Option<&'static str> {
+    let flaws = [
+        (!run.is_finished, "has not ended"),
+        (run.validity == "INVALID", "is INVALID"),
+        (!run.stalls.is_empty(), "ended with a target that had stopped answering"),
+        (run.requests == 0, "has no requests"),
+        (run.requests == run.failures, "has only failed requests"),
+    ];
+    flaws.into_iter().find_map(|(applies, flaw)| applies.then_some(flaw))
 }
 
 /// A truncated stream only appears to be faster.
@@ -75,7 +84,7 @@ pub(crate) fn find_changed_responses(base: &Estimates, new: &Estimates, rules: &
     let [before, now] = [base, new].map(|side| {
         let requests = side.subjects.iter().find(|one| one.kind == SubjectKind::Aggregate)?.count;
         let exchanges = side.other_metrics.get(HTTP_EXCHANGES.name())?.1?;
-        (requests >= SIZE_SAMPLES_MIN).then(|| exchanges / requests as f64)
+        (requests >= SIZE_SAMPLES_MIN && has_sizes(side)).then(|| exchanges / requests as f64)
     });
     let redirects = before.zip(now).filter(|(before, now)| (now - before).abs() >= REDIRECTED_SHARE);
     let redirects = redirects.map(|(before, now)| {
@@ -118,14 +127,13 @@ pub(crate) fn find_notes(base: &Estimates, new: &Estimates, rules: &Rules) -> Ve
     if scenarios.iter().zip(scenarios.iter().skip(1)).any(|(one, next)| !is_same_scenario(one, next)) {
         notes.push(format!("the runs are of different scenarios: {}", Vec::from_iter(scenarios).join(", ")));
     }
-    let is_unknown = |name: &&String| !base.subjects.iter().chain(&new.subjects).any(|subject| subject.is_named(name));
-    notes.extend(
-        rules
-            .ignored
-            .iter()
-            .chain(&rules.higher_is_better)
-            .filter(is_unknown)
-            .map(|name| format!("no run has a request, transaction or trend named {name}")),
-    );
+    notes.extend(find_unknown_names(base, new, rules));
     notes
+}
+
+/// The names of the rules that match nothing.
+pub(crate) fn find_unknown_names(base: &Estimates, new: &Estimates, rules: &Rules) -> Vec<String> {
+    let is_unknown = |name: &&String| !base.subjects.iter().chain(&new.subjects).any(|subject| subject.is_named(name));
+    let unknown = rules.ignored.iter().chain(&rules.higher_is_better).filter(is_unknown);
+    unknown.map(|name| format!("no run has a request, transaction or trend named {name}")).collect()
 }

@@ -36,6 +36,9 @@ pub struct Comparison {
     pub base: String,
     /// The id of the new run.
     pub new: String,
+    /// Present in a paired run, whose old side takes the place of the baseline.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_paired: bool,
     /// Tolerated regression of a statistic, as a fraction.
     pub tolerance: f64,
     /// Whether the result is regressed.
@@ -112,22 +115,37 @@ impl Comparison {
     pub fn between(base: &Estimates, new: &Estimates, rules: &Rules) -> Self {
         let facts = new.runs.first().cloned().unwrap_or_default();
         let labelled = base.runs.iter().map(|run| ("Baseline", run)).chain([("New", &facts)]);
-        let mut comparison = Self {
-            base: base.runs.iter().map(|run| &*run.id).collect::<Vec<_>>().join(","),
-            new: facts.id.clone(),
+        let runs = labelled.map(|(label, run)| {
+            format!(
+                "{label}: run {} of {}, {:.0} s, {} requests, {}",
+                run.id, run.scenario, run.elapsed_s, run.requests, run.validity
+            )
+        });
+        let mut comparison = Self { runs: runs.collect(), ..Self::new(base, new, rules) };
+        if !base.runs.is_empty() {
+            comparison.caveats = find_caveats(base, &facts);
+            comparison.notes = find_notes(base, new, rules);
+            comparison.add_figures(base, new, rules);
+            comparison.caveats.extend(find_changed_streams(base, new, rules));
+            comparison.caveats.extend(find_changed_responses(base, new, rules));
+            comparison.conclude(base, new);
+        }
+        comparison
+    }
+
+    /// One that has compared nothing yet.
+    pub(crate) fn new(base: &Estimates, new: &Estimates, rules: &Rules) -> Self {
+        let [base, new] = [base, new].map(|side| Vec::from_iter(side.runs.iter().map(|run| &*run.id)).join(","));
+        Self {
+            base,
+            new,
+            is_paired: false,
             tolerance: rules.tolerance(),
             regressed: false,
             is_suspect: false,
             result: Outcome::NoBaseline,
             message: "there is nothing to compare with yet".to_owned(),
-            runs: labelled
-                .map(|(label, run)| {
-                    format!(
-                        "{label}: run {} of {}, {:.0} s, {} requests, {}",
-                        run.id, run.scenario, run.elapsed_s, run.requests, run.validity
-                    )
-                })
-                .collect(),
+            runs: Vec::new(),
             caveats: Vec::new(),
             notes: Vec::new(),
             added: Vec::new(),
@@ -136,25 +154,20 @@ impl Comparison {
             findings: Vec::new(),
             figures: Vec::new(),
             metrics: Vec::new(),
-        };
-        if !base.runs.is_empty() {
-            comparison.caveats = find_caveats(&base.runs, &facts);
-            comparison.notes = find_notes(base, new, rules);
-            comparison.metrics = list_metrics(base, new);
-            comparison.add_figures(base, new, rules, facts.elapsed_s);
-            comparison.caveats.extend(find_changed_streams(base, new, rules));
-            comparison.caveats.extend(find_changed_responses(base, new, rules));
-            let new_stall = facts.stalls.first().filter(|_| base.runs.iter().all(|run| run.stalls.is_empty()));
-            comparison.conclude(facts.elapsed_s, new_stall.map(String::as_str));
-            comparison.findings = findings::explain(&comparison, base, new);
         }
-        comparison
     }
 
-    fn add_figures(&mut self, base: &Estimates, new: &Estimates, rules: &Rules, elapsed_s: f64) {
+    /// What the new run is compared with, for people.
+    #[must_use]
+    pub fn name_base(&self) -> &'static str {
+        if self.is_paired { "the old side" } else { "the baseline" }
+    }
+
+    pub(crate) fn add_figures(&mut self, base: &Estimates, new: &Estimates, rules: &Rules) {
+        self.metrics = list_metrics(base, new);
         let (named, has_windows) =
             ([base.by_name(), new.by_name()], [base, new].map(|side| side.runs.iter().all(|run| run.has_windows)));
-        let zero_rate = Estimator::new(base.figure_count(), []).zero_rate(elapsed_s);
+        let zero_rate = Estimator::new(base.figure_count(), []).zero_rate(new.elapsed_s());
         for subject in new.subjects.iter().chain(base.subjects.iter().filter(|one| !named[1].contains_key(&one.key())))
         {
             let sides = named.each_ref().map(|side| side.get(&subject.key()).copied());
@@ -174,17 +187,23 @@ impl Comparison {
                 let is_best_end = rules.prefers_higher(subject, figure) && matches!(figure, Figure::P95 | Figure::P99);
                 let now = estimates[1].or((figure == Figure::Rps).then_some(zero_rate));
                 if let Some((before, now)) = estimates[0].zip(now).filter(|_| is_judged && !is_best_end) {
-                    change.judge([before, now], count, rules.tolerance(), rules.prefers_higher(subject, figure));
+                    let is_higher_better = rules.prefers_higher(subject, figure);
+                    change.judge([before, now], count, rules.tolerance(), is_higher_better, self.is_paired);
                 }
                 self.figures.push(change);
             }
             if is_judged && sides[0].is_some() && self.figures[first..].iter().all(|one| one.result.is_none()) {
-                self.caveats.push(format!("the new run has no comparable values of {}", subject.name));
+                let new = if self.is_paired { "side" } else { "run" };
+                self.caveats.push(format!("the new {new} has no comparable values of {}", subject.name));
             }
         }
     }
 
-    fn conclude(&mut self, elapsed_s: f64, new_stall: Option<&str>) {
+    pub(crate) fn conclude(&mut self, base: &Estimates, new: &Estimates) {
+        let stalls = new.runs.iter().flat_map(|run| &run.stalls);
+        let new_stall = stalls.take(1).find(|_| base.runs.iter().all(|run| run.stalls.is_empty()));
+        let (elapsed_s, unlike) =
+            (new.elapsed_s(), if self.is_paired { "on the old side" } else { "in the baselines" });
         let tolerance = format!("{} %", (self.tolerance * 1e6).round() / 1e4);
         let count = |result| self.figures.iter().filter(|one| one.result == Some(result)).count();
         let figures = |count| if count == 1 { "1 figure is".to_owned() } else { format!("{count} figures are") };
@@ -204,8 +223,7 @@ impl Comparison {
         let worse = |worst: &FigureChange| {
             format!("{} worse by more than {tolerance}; {}", figures(count(Outcome::Regressed)), worst.describe())
         };
-        let regression =
-            self.find_worst().map(worse).or_else(|| Some(format!("unlike in the baselines, {}", new_stall?)));
+        let regression = self.find_worst().map(worse).or_else(|| Some(format!("unlike {unlike}, {}", new_stall?)));
         (self.result, self.message) = match (regression, self.caveats.first(), undecided, count(Outcome::Improved)) {
             (Some(regression), Some(caveat), ..) => (Outcome::Regressed, format!("{caveat}; {regression}")),
             (Some(regression), None, ..) => (Outcome::Regressed, regression),
@@ -213,10 +231,11 @@ impl Comparison {
             (_, _, Some(figure), _) => {
                 let factor = figure.time_factor.ceil().max(2.0);
                 self.run_time_needed_s = (factor <= TIME_FACTOR_MAX).then(|| (factor * elapsed_s).round());
+                let runs = if self.is_paired { "the run" } else { "all runs" };
                 let advice = match self.run_time_needed_s {
-                    Some(seconds) => format!("make all runs longer, about {factor} times ({seconds} s)"),
+                    Some(seconds) => format!("make {runs} longer, about {factor} times ({seconds} s)"),
                     None if factor.is_finite() => {
-                        format!("make all runs over {TIME_FACTOR_MAX} times longer, or raise the tolerance")
+                        format!("make {runs} over {TIME_FACTOR_MAX} times longer, or raise the tolerance")
                     }
                     None => "the tolerance is below the variation between runs, so longer ones may not help".to_owned(),
                 };
@@ -235,6 +254,7 @@ impl Comparison {
         self.regressed = self.result == Outcome::Regressed;
         let looks_worse = self.figures.iter().any(|one| one.looks_worse);
         self.is_suspect = self.regressed || looks_worse || !self.caveats.is_empty();
+        self.findings = findings::explain(self, base, new);
     }
 
     /// The regression that is most likely a cause of the others.

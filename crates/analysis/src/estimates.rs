@@ -136,6 +136,11 @@ impl Estimates {
         serde_json::from_str(text).map_err(|error| format!("invalid figures of the baseline: {error}"))
     }
 
+    /// The measured time of its first run.
+    pub(crate) fn elapsed_s(&self) -> f64 {
+        self.runs.first().map_or(0.0, |run| run.elapsed_s)
+    }
+
     pub(crate) fn figure_count(&self) -> usize {
         self.subjects.iter().map(|subject| subject.figures.len()).sum()
     }

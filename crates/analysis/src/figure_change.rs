@@ -23,6 +23,11 @@ const RATIO_SUSPECT: f64 = 0.1;
 /// so it needs no correction for multiple comparisons.
 const SINGLE_TEST: f64 = 0.5;
 
+/// Paired runs are made for low tolerances, which one of many statistics exceeds by chance. So a smaller rise than this
+/// leaves the comparison open only from that fraction of its margin on.
+const SMALL_RISE: f64 = 0.1;
+const MANY_TESTS: f64 = 0.85;
+
 /// The result for one statistic or a whole comparison; only the latter can be no_baseline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -115,7 +120,14 @@ impl FigureChange {
     }
 
     /// `count` is the number of samples on the side that has fewer.
-    pub(crate) fn judge(&mut self, estimates: [Estimate; 2], count: u64, tolerance: f64, is_higher_better: bool) {
+    pub(crate) fn judge(
+        &mut self,
+        estimates: [Estimate; 2],
+        count: u64,
+        tolerance: f64,
+        is_higher_better: bool,
+        is_paired: bool,
+    ) {
         let between_runs = estimates[0].between_runs.unwrap_or(0.0);
         // From here on, higher is worse.
         let [base, new] = estimates.map(|one| {
@@ -144,7 +156,8 @@ impl FigureChange {
             _ => Outcome::Inconclusive,
         };
         let is_suspect = is_beyond && rise > 0.0;
-        let is_probable = is_suspect && (rise > (rise - least) * SINGLE_TEST || rise > base.value.abs());
+        let probable_from = if is_paired && rise < SMALL_RISE * base.value.abs() { MANY_TESTS } else { SINGLE_TEST };
+        let is_probable = is_suspect && (rise > (rise - least) * probable_from || rise > base.value.abs());
         let is_key = match (self.kind, self.figure) {
             (SubjectKind::Aggregate, figure) => !matches!(figure, Figure::P99Us | Figure::Mean) || is_probable,
             (_, Figure::P50Us | Figure::P50 | Figure::Mean) => is_probable,

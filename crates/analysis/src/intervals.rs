@@ -52,7 +52,19 @@ pub(crate) struct Edge {
     variation: Variation,
 }
 
-pub(crate) fn find_edges(stages: &[Stage], windows: &[BandCounts]) -> Vec<Edge> {
+/// `other` has the same windows on the other side of a paired run. It is taken at the same share, not at the same latency.
+pub(crate) fn find_edges(stages: &[Stage], windows: &[BandCounts], other: Option<&[BandCounts]>) -> Vec<Edge> {
+    let (own, other) = (accumulate(windows), other.map(accumulate).filter(|other| other.len() > 1));
+    let edges = own.get(1..own.len() - 1).unwrap_or_default().iter().filter_map(|(share, batches)| {
+        let beside = other.as_ref().map(|other| interpolate(other, *share));
+        let variation = Variation::measure_beside(stages, batches, beside.as_deref().map(|other| (other, 1.0)))?;
+        Some(Edge { share: *share, variation })
+    });
+    edges.collect()
+}
+
+/// The values up to the end of each band, after none: their share of all, and their number in each window.
+fn accumulate(windows: &[BandCounts]) -> Vec<(f64, Vec<Batch>)> {
     let mut batches = vec![Batch::default(); windows.len()];
     let mut bands: BTreeMap<u32, Vec<(usize, f64)>> = BTreeMap::new();
     for (window, counts) in windows.iter().enumerate() {
@@ -61,14 +73,19 @@ pub(crate) fn find_edges(stages: &[Stage], windows: &[BandCounts]) -> Vec<Edge> 
             batches[window].weight += count as f64;
         }
     }
-    bands.pop_last();
     let total: f64 = batches.iter().map(|batch| batch.weight).sum();
-    let edges = bands.into_values().filter_map(|counts| {
+    let ends = [Vec::new()].into_iter().chain(bands.into_values()).map(|counts| {
         counts.into_iter().for_each(|(window, count)| batches[window].sum += count);
-        let share = batches.iter().map(|batch| batch.sum).sum::<f64>() / total;
-        Some(Edge { share, variation: Variation::measure(stages, &batches)? })
+        (batches.iter().map(|batch| batch.sum).sum::<f64>() / total, batches.clone())
     });
-    edges.collect()
+    ends.collect()
+}
+
+fn interpolate(ends: &[(f64, Vec<Batch>)], share: f64) -> Vec<Batch> {
+    let next = ends.partition_point(|(end, _)| *end < share).clamp(1, ends.len() - 1);
+    let [(from, lower), (to, upper)] = [&ends[next - 1], &ends[next]];
+    let part = (share - from) / (to - from);
+    lower.iter().zip(upper).map(|(low, high)| Batch { sum: low.sum + part * (high.sum - low.sum), ..*low }).collect()
 }
 
 impl Estimator {

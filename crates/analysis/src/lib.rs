@@ -16,5 +16,7 @@ pub mod findings;
 mod intervals;
 pub mod load;
 pub mod measured;
+pub mod paired;
 pub mod summary_file;
 mod variation;
+mod windows;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use akrida_model::plan::Plan;
-use akrida_model::stats::breakdown::{BandCounts, Breakdown, Counts, Span, TrendWindow, WindowTable};
+use akrida_model::stats::breakdown::{BandCounts, Breakdown, Counts, Span};
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
@@ -13,9 +13,10 @@ use crate::estimates::{Estimates, Figure, RunFacts, Subject, SubjectKind, split_
 use crate::intervals::{Edge, Estimator, find_edges};
 use crate::load::{Stage, find_stages};
 use crate::variation::{Batch, Variation, join_transitions};
+use crate::windows::{Windows, select};
 
 /// The measurements of a run.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct MeasuredRun<'a> {
     pub facts: RunFacts,
     /// Its plan, if that is known.
@@ -35,7 +36,7 @@ pub struct MeasuredRun<'a> {
 }
 
 /// A line of the statistics.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct MeasuredLine<'a> {
     /// `None` for the aggregate.
     pub key: Option<EndpointKey>,
@@ -58,15 +59,20 @@ impl MeasuredRun<'_> {
     /// Estimates the run's statistics with their confidence intervals.
     #[must_use]
     pub fn estimate(&self) -> Estimates {
-        let (counts, latencies, trends) =
-            (self.breakdown.count_windows(), self.breakdown.latency_windows(), self.breakdown.trend_windows());
+        self.estimate_from(&Windows::read(self.breakdown), None)
+    }
+
+    /// With `other`, the windows of the other side of a paired run, only what the sides do not share counts as variation.
+    pub(crate) fn estimate_from(&self, windows: &Windows, other: Option<&Windows>) -> Estimates {
+        let Windows { counts, latencies, trends } = windows;
         let [latency_stages, trend_stages] =
             [&latencies.spans, &trends.spans].map(|spans| join_transitions(find_stages(self.plan, spans)));
         let count_stages = find_stages(self.plan, &counts.spans);
         let lines: Vec<_> = self.lines.iter().filter(|line| line.requests > 0).collect();
-        let edges = lines
-            .iter()
-            .map(|line| find_edges(&latency_stages, &line.select(&latencies, |sum, bands| sum.extend(bands))));
+        let edges = lines.iter().map(|line| {
+            let beside = other.map(|other| select(&other.latencies, line.key.as_ref()));
+            find_edges(&latency_stages, &select(latencies, line.key.as_ref()), beside.as_deref())
+        });
         let edges: Vec<_> = edges.collect();
         let (judged, listed): (Vec<_>, Vec<_>) =
             self.metrics.0.iter().partition(|(_, values)| values.kind().is_trend());
@@ -80,17 +86,13 @@ impl MeasuredRun<'_> {
         estimator.typical_shift = median(shifts.chain([0.0]));
 
         let of_lines = lines.iter().zip(&edges).map(|(line, edges)| {
-            let own = line.select(&counts, |sum, counts| sum.merge(*counts));
-            line.estimate(estimator, edges, &count_stages, &counts.spans, &own)
+            let beside = other.map(|other| select(&other.counts, line.key.as_ref())).filter(|row| !row.is_empty());
+            let own = select(counts, line.key.as_ref());
+            line.estimate(estimator, edges, &count_stages, &counts.spans, (&own, beside.as_deref()))
         });
         let of_trends = judged.into_iter().filter(|(_, values)| values.count() > 0).map(|(name, values)| {
-            self.estimate_trend(
-                of_metrics,
-                name,
-                values,
-                &trend_stages,
-                trends.rows.get(name).map_or(&[], Vec::as_slice),
-            )
+            let rows = [Some(windows), other].map(|side| Some(side?.trends.rows.get(name)?.iter().cloned().unzip()));
+            self.estimate_trend(of_metrics, name, values, &trend_stages, rows)
         });
         let others = listed
             .into_iter()
@@ -109,11 +111,11 @@ impl MeasuredRun<'_> {
         name: &str,
         values: &MetricValues,
         stages: &[Stage],
-        windows: &[TrendWindow],
+        [own, other]: [Option<(Vec<Batch>, Vec<BandCounts>)>; 2],
     ) -> Subject {
-        let batches: Vec<_> =
-            windows.iter().map(|one| Batch { sum: one.sum.to_f64(), weight: one.count as f64 }).collect();
-        let mean = estimator.mean(values.mean().unwrap_or_default().to_f64(), Variation::measure(stages, &batches));
+        let ((sums, bands), (other_sums, other_bands)) = (own.unwrap_or_default(), other.unzip());
+        let variation = Variation::measure_beside(stages, &sums, other_sums.as_deref().map(|other| (other, 1.0)));
+        let mean = estimator.mean(values.mean().unwrap_or_default().to_f64(), variation);
         // Another run may have negative values, in which case the mean is its only statistic.
         let mut figures = BTreeMap::from_iter((values.kind() == MetricKind::Trend).then_some((Figure::Mean, mean)));
         if !self.observed.contains(&name) && values.min() >= Some(Fixed(0)) {
@@ -122,7 +124,7 @@ impl MeasuredRun<'_> {
             let value_at = |rank: f64| {
                 values.percentile((rank.min(1.0) * 1e5).round() as u32).unwrap_or_default().0 as f64 / scale
             };
-            let edges = find_edges(stages, &windows.iter().map(TrendWindow::bands).collect::<Vec<BandCounts>>());
+            let edges = find_edges(stages, &bands, other_bands.as_deref());
             figures.extend(names.into_iter().zip(estimator.percentiles(values.count() as f64, &value_at, &edges)));
         }
         Subject {
@@ -134,18 +136,6 @@ impl MeasuredRun<'_> {
 }
 
 impl MeasuredLine<'_> {
-    /// Its row of a table, or the sum of all requests.
-    fn select<T: Clone + Default>(&self, table: &WindowTable<EndpointKey, T>, add: fn(&mut T, &T)) -> Vec<T> {
-        if let Some(key) = &self.key {
-            return table.rows.get(key).cloned().unwrap_or_default();
-        }
-        let mut sums = vec![T::default(); table.spans.len()];
-        for (_, row) in table.rows.iter().filter(|(key, _)| key.kind == EndpointKind::Request) {
-            sums.iter_mut().zip(row).for_each(|(sum, value)| add(sum, value));
-        }
-        sums
-    }
-
     fn latency_at(&self, rank: f64) -> f64 {
         self.latency.quantile_us(rank).unwrap_or(0) as f64
     }
@@ -160,8 +150,13 @@ impl MeasuredLine<'_> {
         edges: &[Edge],
         stages: &[Stage],
         spans: &[Span],
-        counts: &[Counts],
+        (counts, other): (&[Counts], Option<&[Counts]>),
     ) -> Subject {
+        let joined = join_transitions(stages.to_vec());
+        let to_batches = |batch: fn(&Counts, &Span) -> Batch| {
+            let convert = |side: &[Counts]| Vec::from_iter(side.iter().zip(spans).map(|(one, span)| batch(one, span)));
+            (convert(counts), other.map(convert))
+        };
         let mut subject = match &self.key {
             None => Subject::new(SubjectKind::Aggregate, "", "Aggregated", self.requests),
             Some(key) if key.kind == EndpointKind::Group => {
@@ -176,13 +171,12 @@ impl MeasuredLine<'_> {
                 &value_at,
                 edges,
             )));
-            let sums = counts.iter().map(|one| Batch { sum: one.latency_sum_us as f64, weight: one.timed as f64 });
-            let sums = Variation::measure(&join_transitions(stages.to_vec()), &sums.collect::<Vec<_>>());
+            let (own, other) = to_batches(|one, _| Batch { sum: one.latency_sum_us as f64, weight: one.timed as f64 });
+            let sums = Variation::measure_relative(&joined, &own, other.as_deref());
             subject.figures.insert(Figure::Mean, estimator.mean_latency(self.latency, sums));
         }
-        let failures: Vec<_> =
-            counts.iter().map(|one| Batch { sum: one.failures as f64, weight: one.requests as f64 }).collect();
-        let failures = Variation::measure(&join_transitions(stages.to_vec()), &failures);
+        let (own, other) = to_batches(|one, _| Batch { sum: one.failures as f64, weight: one.requests as f64 });
+        let failures = Variation::measure_failures(&joined, &own, other.as_deref());
         subject.figures.insert(
             Figure::FailRatio,
             estimator.ratio((self.failures + self.overdue) as f64, (self.requests + self.overdue) as f64, failures),
@@ -194,11 +188,9 @@ impl MeasuredLine<'_> {
             |stage: &Stage| counts.get(stage.windows.clone()).is_some_and(|own| own.iter().any(|one| one.requests > 0));
         let steady: Vec<_> =
             stages.iter().filter(|stage| !stage.is_transition() && has_requests(stage)).cloned().collect();
-        let requests = counts
-            .iter()
-            .zip(spans)
-            .map(|(one, span)| Batch { sum: one.requests as f64, weight: span.width_us() as f64 / 1e6 });
-        let requests = Variation::measure(&steady, &requests.collect::<Vec<_>>());
+        let (own, other) =
+            to_batches(|one, span| Batch { sum: one.requests as f64, weight: span.width_us() as f64 / 1e6 });
+        let requests = Variation::measure_relative(&steady, &own, other.as_deref());
         subject.figures.insert(Figure::Rps, estimator.rate(self.requests as f64, self.per_s, requests));
         Subject { phases_us: self.phases_us(), mean_bytes: Some(self.mean_bytes), ..subject }
     }

@@ -31,6 +31,10 @@ pub(crate) struct Variation {
     weight: f64,
 }
 
+fn find_mean(batches: &[Batch]) -> f64 {
+    batches.iter().map(|batch| batch.sum).sum::<f64>() / batches.iter().map(|batch| batch.weight).sum::<f64>()
+}
+
 impl Stage {
     pub(crate) fn is_transition(&self) -> bool {
         self.windows.len() < if self.is_constant { 2 } else { RAMP_WINDOWS_MIN }
@@ -80,6 +84,44 @@ impl Variation {
             correlation,
             weight: batches.iter().map(|batch| batch.weight).sum(),
         })
+    }
+
+    /// One side's half of how the difference between the sides of a paired run varies. `scale` brings the other side's
+    /// values to the level of these. Without the other side, it is the variation around the stages.
+    pub(crate) fn measure_beside(stages: &[Stage], own: &[Batch], other: Option<(&[Batch], f64)>) -> Option<Self> {
+        let weigh = |batches: &[Batch]| batches.iter().map(|batch| batch.weight).sum::<f64>();
+        let Some((other, scale)) = other.filter(|(other, _)| weigh(other) > 0.0) else {
+            return Self::measure(stages, own);
+        };
+        let ([own_weight, other_weight], [own_mean, other_mean]) =
+            ([own, other].map(weigh), [own, other].map(find_mean));
+        // With these weights, the batches of independent samples have the variance of one sample.
+        let weight = 1.0 / (1.0 / own_weight + 1.0 / other_weight);
+        let subtract = |(one, other): (&Batch, &Batch)| Batch {
+            sum: weight
+                * ((one.sum - own_mean * one.weight) / own_weight
+                    - scale * (other.sum - other_mean * other.weight) / other_weight),
+            weight: square(weight) * (one.weight / square(own_weight) + other.weight / square(other_weight)),
+        };
+        let differences = Vec::from_iter(own.iter().zip(other).map(subtract));
+        let whole = [Stage { windows: 0..differences.len(), is_constant: true }];
+        Self::measure(&whole, &differences).map(|variation| Self { weight: 2.0 * weight, ..variation })
+    }
+
+    /// The same for values that a slow machine multiplies.
+    pub(crate) fn measure_relative(stages: &[Stage], own: &[Batch], other: Option<&[Batch]>) -> Option<Self> {
+        let scale = |other| Some(find_mean(own) / find_mean(other)).filter(|scale| scale.is_normal() && *scale > 0.0);
+        Self::measure_beside(stages, own, other.map(|other| (other, scale(other).unwrap_or(1.0))))
+    }
+
+    /// The same for failures. A burst on one side only is that side's own variation, and none of the other's.
+    pub(crate) fn measure_failures(stages: &[Stage], own: &[Batch], other: Option<&[Batch]>) -> Option<Self> {
+        let of_difference = other.and_then(|other| Self::measure_beside(stages, own, Some((other, 1.0))));
+        let doubled = of_difference.map(|half| Self { variance: 2.0 * half.variance, ..half });
+        Self::measure(stages, own)
+            .into_iter()
+            .chain(doubled)
+            .min_by(|one, other| one.variance.total_cmp(&other.variance))
     }
 
     /// The margin of the overall ratio that is due to variance beyond `explained`.

@@ -168,3 +168,42 @@ fn a_target_that_newly_stops_answering_has_regressed() {
     new.runs[0].validity = "INVALID".to_owned();
     assert!(compare(&base, &new).message.starts_with("the new run is INVALID; unlike"));
 }
+
+/// Thirty seconds of two sides, whose medians depend on the second. The old one is first.
+fn pair(median_ms: impl Fn(usize, usize) -> f64, has_failed: impl Fn(usize, usize) -> bool) -> Comparison {
+    let [old, new] = [0, 1].map(|side| {
+        synthetic::record(&mut Rng::with_seed(side as u64), [30, 1], 2, 2_000.0, |random, _, second| {
+            (median_ms(side, second) * (0.2 * normal(random)).exp(), has_failed(side, second))
+        })
+    });
+    synthetic::compare_sides([&old, &new], &Rules::new(None))
+}
+
+#[test]
+fn noise_that_both_sides_share_hides_nothing() {
+    let levels = wander(&mut Rng::with_seed(3), 0.4);
+    let with_factor = |factor| pair(|side, second| 50.0 * levels[second] * [1.0, factor][side], |_, _| false).result;
+    assert_eq!([1.0, 1.15, 0.85].map(with_factor), [Unchanged, Regressed, Improved]);
+    let [base, slower] = [1.0, 1.15].map(|factor| run(4, 4_000.0, |second| 50.0 * levels[second] * factor));
+    assert_eq!(compare(&base, &slower).result, Inconclusive, "separate runs cannot tell");
+}
+
+#[test]
+fn noise_of_one_side_is_no_regression() {
+    let one_stall =
+        pair(|side, second| if side == 1 && (10..12).contains(&second) { 200.0 } else { 50.0 }, |_, _| false);
+    assert_eq!(one_stall.result, Inconclusive);
+}
+
+#[test]
+fn a_shared_burst_of_failures_cancels_and_one_on_a_single_side_does_not() {
+    let on_sides =
+        |sides: [bool; 2]| pair(|_, _| 50.0, |side, second| sides[side] && (10..13).contains(&second)).result;
+    assert_eq!([[true, true], [false, true], [true, false]].map(on_sides), [Unchanged, Regressed, Inconclusive]);
+}
+
+#[test]
+fn fast_failures_of_the_old_side_are_no_regression_of_the_new_one() {
+    let comparison = pair(|side, _| [2.0, 50.0][side], |side, second| side == 0 && second > 5);
+    assert!(comparison.result == Inconclusive && comparison.message.contains("the old side fails"), "{comparison:?}");
+}

@@ -1,8 +1,10 @@
 //! Runs with known truth, recorded through the statistics that real runs use.
 
+use akrida_analysis::comparison::{Comparison, Rules};
 use akrida_analysis::estimates::{Estimates, RunFacts};
 use akrida_analysis::load::PlannedLoad;
 use akrida_analysis::measured::{MeasuredLine, MeasuredRun};
+use akrida_analysis::paired::Pair;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::breakdown::Breakdown;
@@ -34,20 +36,47 @@ pub(crate) fn run(
     random: &mut Rng,
     endpoints: usize,
     samples: f64,
-    mut request: impl FnMut(&mut Rng, usize, usize) -> (f64, bool),
+    request: impl FnMut(&mut Rng, usize, usize) -> (f64, bool),
 ) -> Estimates {
+    let recorded = record(random, [SECONDS as u64, WINDOW_S], endpoints, samples, request);
+    recorded.measure(random.u64(..), |run| run.estimate())
+}
+
+/// Compares the sides of a paired run, the old one first.
+pub(crate) fn compare_sides([old, new]: [&Recorded; 2], rules: &Rules) -> Comparison {
+    let hosts = ["http://old", "http://new"];
+    old.measure(0, |old| {
+        new.measure(0, |new| Pair { old: old.clone(), new: new.clone(), hosts, caveats: Vec::new() }.compare(rules))
+    })
+}
+
+/// The statistics of a run.
+pub(crate) struct Recorded {
+    elapsed_s: f64,
+    total: Measurements,
+    breakdown: Breakdown,
+}
+
+/// The same as [`run`] for so many seconds, which are reported in intervals of this width.
+pub(crate) fn record(
+    random: &mut Rng,
+    [seconds, width_s]: [u64; 2],
+    endpoints: usize,
+    samples: f64,
+    mut request: impl FnMut(&mut Rng, usize, usize) -> (f64, bool),
+) -> Recorded {
     let (mut intervals, mut total) = (MergedIntervals::default(), Measurements::default());
-    for from_s in (0..WINDOWS).map(|window| window * WINDOW_S) {
+    for from_s in (0..seconds).step_by(width_s as usize) {
         let mut interval = MergedInterval {
             from_us: from_s * 1_000_000,
-            to_us: (from_s + WINDOW_S) * 1_000_000,
+            to_us: (from_s + width_s) * 1_000_000,
             ..MergedInterval::default()
         };
         for endpoint in 0..endpoints {
             let (mut measured, mut at_s) = (EndpointMeasurements::default(), from_s as f64);
             loop {
-                at_s -= (1.0 - random.f64()).ln() * SECONDS as f64 / samples;
-                if at_s >= (from_s + WINDOW_S) as f64 {
+                at_s -= (1.0 - random.f64()).ln() * seconds as f64 / samples;
+                if at_s >= (from_s + width_s) as f64 {
                     break;
                 }
                 let (ms, has_failed) = request(random, endpoint, at_s as usize);
@@ -62,42 +91,43 @@ pub(crate) fn run(
     let mut breakdown = Breakdown::new(0, 0).with_windows();
     breakdown.add(&intervals, &total);
     breakdown.finish();
-    estimate(random.u64(..), &total, &breakdown)
+    Recorded { elapsed_s: seconds as f64, total, breakdown }
 }
 
-fn estimate(id: u64, total: &Measurements, breakdown: &Breakdown) -> Estimates {
-    let (all, elapsed_s) = (total.total(), SECONDS as f64);
-    let rows = [(None, &all)].into_iter().chain(total.endpoints.iter().map(|(key, row)| (Some(key), row)));
-    let rows: Vec<_> = rows.map(|(key, row)| (key, row, row.latency())).collect();
-    let lines = rows.iter().map(|(key, row, latency)| MeasuredLine {
-        key: key.cloned(),
-        overdue: 0,
-        requests: row.requests(),
-        failures: row.failures(),
-        per_s: row.requests() as f64 / elapsed_s,
-        mean_bytes: 0.0,
-        latency,
-        phases: [&row.connect, &row.tls, latency, latency],
-    });
-    let facts = RunFacts {
-        id: format!("{id:016x}"),
-        load: PlannedLoad::from_peak(1, None),
-        elapsed_s,
-        requests: all.requests(),
-        failures: all.failures(),
-        is_finished: true,
-        ..RunFacts::default()
-    };
-    let plan = Plan::new(1, SpawnRate::ONE_PER_SECOND, None);
-    MeasuredRun {
-        facts,
-        plan: Some(&plan),
-        lines: lines.collect(),
-        metrics: &total.metrics,
-        builtins: &total.builtins,
-        observed: Vec::new(),
-        higher_is_better: Vec::new(),
-        breakdown,
+impl Recorded {
+    pub(crate) fn measure<T>(&self, id: u64, read: impl FnOnce(&MeasuredRun<'_>) -> T) -> T {
+        let (Self { total, breakdown, .. }, all, elapsed_s) = (self, self.total.total(), self.elapsed_s);
+        let rows = [(None, &all)].into_iter().chain(total.endpoints.iter().map(|(key, row)| (Some(key), row)));
+        let rows: Vec<_> = rows.map(|(key, row)| (key, row, row.latency())).collect();
+        let lines = rows.iter().map(|(key, row, latency)| MeasuredLine {
+            key: key.cloned(),
+            overdue: 0,
+            requests: row.requests(),
+            failures: row.failures(),
+            per_s: row.requests() as f64 / elapsed_s,
+            mean_bytes: 0.0,
+            latency,
+            phases: [&row.connect, &row.tls, latency, latency],
+        });
+        let facts = RunFacts {
+            id: format!("{id:016x}"),
+            load: PlannedLoad::from_peak(1, None),
+            elapsed_s,
+            requests: all.requests(),
+            failures: all.failures(),
+            is_finished: true,
+            ..RunFacts::default()
+        };
+        let plan = Plan::new(1, SpawnRate::ONE_PER_SECOND, None);
+        read(&MeasuredRun {
+            facts,
+            plan: Some(&plan),
+            lines: lines.collect(),
+            metrics: &total.metrics,
+            builtins: &total.builtins,
+            observed: Vec::new(),
+            higher_is_better: Vec::new(),
+            breakdown,
+        })
     }
-    .estimate()
 }

@@ -1,0 +1,121 @@
+//! Compares the two sides of a paired run. What slows both in the same window cancels, and widens no interval.
+
+use std::collections::BTreeSet;
+
+use akrida_model::side::Side;
+
+use crate::caveats::{find_changed_responses, find_changed_streams, find_flaw, find_unknown_names};
+use crate::comparison::{Comparison, Rules};
+use crate::estimates::{Estimates, Figure, Subject, SubjectKind};
+use crate::figure_change::{FigureChange, Outcome};
+use crate::measured::MeasuredRun;
+use crate::windows::Windows;
+
+/// A name that fails more often than this says nothing about its latency.
+const BROKEN_RATIO: f64 = 0.5;
+
+/// A name with so many values is missing on the other side for a reason.
+const MISSING_COUNT_MIN: u64 = 20;
+
+/// The sides of a paired run.
+#[derive(Debug)]
+pub struct Pair<'a> {
+    pub old: MeasuredRun<'a>,
+    pub new: MeasuredRun<'a>,
+    /// Their hosts, the old one first.
+    pub hosts: [&'a str; 2],
+    /// What the run itself shows to be wrong with the pair.
+    pub caveats: Vec<String>,
+}
+
+impl Pair<'_> {
+    #[must_use]
+    pub fn compare(&self, rules: &Rules) -> Comparison {
+        let [old, new] = self.estimate();
+        let sides = [(Side::Old, &old.runs[0]), (Side::New, &new.runs[0])];
+        let runs = ["Old", "New"].into_iter().zip(self.hosts).zip(sides).map(|((label, host), (_, facts))| {
+            format!("{label}: {host}, {} requests, {} failed, {}", facts.requests, facts.failures, facts.validity)
+        });
+        let mut comparison = Comparison { is_paired: true, runs: runs.collect(), ..Comparison::new(&old, &new, rules) };
+        comparison.add_figures(&old, &new, rules);
+        let broken = find_broken(&old, &new);
+        let of_sides =
+            sides.iter().filter_map(|(side, facts)| Some(format!("{} {}", side.as_str(), find_flaw(facts)?)));
+        let of_names = describe_broken(&broken, &new, rules).into_iter().chain(describe_missing(&old, &new, rules));
+        let unequal = Vec::from_iter(of_sides.chain(of_names).chain(self.caveats.iter().cloned()));
+        let names: BTreeSet<_> = broken.iter().map(|subject| subject.key()).collect();
+        comparison.figures.iter_mut().for_each(|figure| limit_result(figure, &names, !unequal.is_empty()));
+        comparison.caveats.splice(..0, unequal);
+        comparison.caveats.extend(find_changed_streams(&old, &new, rules));
+        comparison.caveats.extend(find_changed_responses(&old, &new, rules));
+        comparison.notes.extend(find_unknown_names(&old, &new, rules));
+        comparison.notes.extend(broken.iter().find(|subject| rules.ignores(subject)).map(|subject| {
+            format!("the rates and the aggregate are not judged, since {} fails on the old side", subject.name)
+        }));
+        comparison.conclude(&old, &new);
+        comparison
+    }
+
+    /// The old side and the new one. Each has half of the variation of their difference.
+    fn estimate(&self) -> [Estimates; 2] {
+        let [mut old, mut new] = [&self.old, &self.new].map(|side| Windows::read(side.breakdown));
+        old.align(&mut new);
+        [self.old.estimate_from(&old, Some(&new)), self.new.estimate_from(&new, Some(&old))].map(|mut estimates| {
+            // Only the run as a whole has observed queries.
+            estimates
+                .subjects
+                .retain(|one| one.kind != SubjectKind::Metric || !self.new.observed.contains(&&*one.name));
+            estimates
+        })
+    }
+}
+
+/// The names that mostly fail on the old side, or more often than on the new one. The aggregate is the last, and counts
+/// alone only if no name does.
+fn find_broken<'e>(old: &'e Estimates, new: &Estimates) -> Vec<&'e Subject> {
+    let named = new.by_name();
+    let is_broken = |subject: &&Subject| {
+        let Some(before) = subject.figures.get(&Figure::FailRatio) else { return false };
+        let now = named.get(&subject.key()).and_then(|now| now.figures.get(&Figure::FailRatio));
+        let change = now.map(|now| FigureChange::new(subject, Figure::FailRatio, [Some(*before), Some(*now)]));
+        before.value > BROKEN_RATIO || change.and_then(|change| change.interval[1]).is_some_and(|most| most < 0.0)
+    };
+    let (all, names): (Vec<_>, Vec<_>) =
+        old.subjects.iter().filter(is_broken).partition(|subject| subject.kind == SubjectKind::Aggregate);
+    if names.is_empty() { all } else { names }
+}
+
+fn describe_broken(broken: &[&Subject], new: &Estimates, rules: &Rules) -> Option<String> {
+    let ratio = |subject: &Subject| subject.figures.get(&Figure::FailRatio).map_or(0.0, |ratio| ratio.value);
+    let judged = Vec::from_iter(broken.iter().filter(|subject| !rules.ignores(subject)));
+    let worst = judged.iter().max_by(|one, other| ratio(one).total_cmp(&ratio(other)))?;
+    let [before, now] = [ratio(worst), new.by_name().get(&worst.key()).map_or(0.0, |now| ratio(now))]
+        .map(|ratio| Figure::FailRatio.format(ratio));
+    let name = if worst.kind == SubjectKind::Aggregate { "all requests" } else { &worst.name };
+    Some(format!("the old side fails {before} of {name}, and the new one {now}{}", describe_others(judged.len())))
+}
+
+/// The old side may have ended its tasks early, after an error.
+fn describe_missing(old: &Estimates, new: &Estimates, rules: &Rules) -> Option<String> {
+    let known = old.by_name();
+    let is_missing = |one: &&Subject| !known.contains_key(&one.key()) && one.count >= MISSING_COUNT_MIN;
+    let names = new.subjects.iter().filter(|one| one.kind != SubjectKind::Aggregate && !rules.ignores(one));
+    let missing = Vec::from_iter(names.filter(is_missing));
+    let Subject { name, count, .. } = missing.first()?;
+    Some(format!("the old side has no values of {name}, and the new one {count}{}", describe_others(missing.len())))
+}
+
+fn describe_others(names: usize) -> String {
+    if names > 1 { format!(" (the worst of {names} names)") } else { String::new() }
+}
+
+/// Failures are fast, and raise the rate of every name of their users. So they must not make the new side look slow.
+fn limit_result(figure: &mut FigureChange, broken: &BTreeSet<(SubjectKind, &str)>, is_unequal: bool) {
+    let is_of_all = figure.kind == SubjectKind::Aggregate || figure.figure == Figure::Rps;
+    let is_distorted = broken.contains(&(figure.kind, &*figure.endpoint)) || (is_of_all && !broken.is_empty());
+    if is_distorted && figure.figure != Figure::FailRatio {
+        (figure.result, figure.regression, figure.is_decisive, figure.looks_worse) = (None, false, false, false);
+    } else if is_unequal && matches!(figure.result, Some(Outcome::Improved | Outcome::Unchanged)) {
+        figure.result = Some(Outcome::Inconclusive);
+    }
+}
