@@ -73,6 +73,7 @@ pub(super) struct Prepared {
 
 pub(super) fn options(scenario: Option<Arc<Scenario>>, arbiters: usize) -> EngineOptions {
     EngineOptions {
+        old_side: None,
         scenario,
         observer: ObserverOptions::default(),
         natives: Arc::default(),
@@ -381,7 +382,13 @@ fn compiling() -> EngineOptions {
             return Err("the scenario is empty".to_owned());
         }
         let scenario = scenario_with_data(&bundle.text, functions::register, &rows(9));
-        Ok(Compiled { scenario, http: HttpOptions::default(), external_runner: None, warnings: Vec::new() })
+        Ok(Compiled {
+            scenario,
+            http: HttpOptions::default(),
+            external_runner: None,
+            warnings: Vec::new(),
+            old_side: None,
+        })
     };
     EngineOptions { compile: Some(Compile(Arc::new(compile))), row_origin: RowOrigin::Leader, ..options(None, 2) }
 }

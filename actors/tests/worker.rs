@@ -142,6 +142,7 @@ fn assignment(users: u64) -> Assignment {
 pub(super) fn options(host: &str) -> EngineOptions {
     let scenario = scenario_with_data(&SCENARIO.replace("HOST", host), functions::register, "");
     EngineOptions {
+        old_side: None,
         scenario: Some(scenario),
         observer: ObserverOptions::default(),
         natives: Arc::default(),

@@ -216,6 +216,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
             ..ProjectOptions::default()
         },
         host: load.host.clone(),
+        against: analysis.against.clone(),
         // With the web UI, the operator may stop the run there.
         params: RunParams {
             may_be_stopped: mode != StartMode::Headless,

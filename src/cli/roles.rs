@@ -65,7 +65,7 @@ const OF_WORKERS: [&str; 6] =
     ["master-host", "master-port", "node-id", "worker-tags", "listen", "install-requirements"];
 
 /// Options of a run that one might expect on the workers, which send the requests.
-const OF_TRACES: [&str; 2] = ["trace-context", "trace-url"];
+const OF_RUNS: [&str; 3] = ["trace-context", "trace-url", "against"];
 
 /// Options of the process that makes the connections.
 const OF_CONNECTIONS: [&str; 7] = ["insecure", "cacert", "client-cert", "allow-host", "dns", "resolve", "unix-socket"];
@@ -158,8 +158,8 @@ pub(super) fn notices(role: Role, mode: StartMode, effective: &Effective, runs_l
             ([&OF_WORKERS[..], &["processes", "request-log"]].concat(), "on a master"),
             (OF_CONNECTIONS.to_vec(), "on the load of a master: give it to each worker"),
         ],
-        Role::Worker if runs_locustfile => vec![([&of_both[..], &OF_TRACES[..]].concat(), "on a worker")],
-        Role::Worker => vec![([&of_both[..], &OF_TRACES[..], &["locustfile"]].concat(), "on a worker")],
+        Role::Worker if runs_locustfile => vec![([&of_both[..], &OF_RUNS[..]].concat(), "on a worker")],
+        Role::Worker => vec![([&of_both[..], &OF_RUNS[..], &["locustfile"]].concat(), "on a worker")],
     };
     // Variables of an image or a host are there for whatever runs on it.
     let is_of_the_host = |key: &str| OF_SERVERS.contains(&key) && matches!(effective.origin(key), Origin::Variable(_));

@@ -70,6 +70,9 @@ pub struct StartChanges {
     /// Base URL of the target [default: as saved]
     #[arg(short = 'H', long, value_name = "URL")]
     pub host: Option<String>,
+    /// Base URL of the old build of a paired run, or "" for none [default: as saved]
+    #[arg(long, value_name = "URL")]
+    pub against: Option<String>,
     /// Label of the run [default: as saved]
     #[arg(long, value_name = "LABEL")]
     pub profile: Option<String>,

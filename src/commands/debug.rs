@@ -39,6 +39,7 @@ pub(super) fn debug(test: &Arc<dyn Test>, options: &RunOptions, printer: DebugPr
     print_all(format!("user class {}\n", scenario.classes[0].name))?;
     actix_rt::System::new().block_on(async {
         let http = http_setup::http_options(&scenario, &options.network).await?;
+        akrida_kind::unused_pins::warn([&*scenario], true, &options.network.pinned_addresses);
         printer.apply(&scenario.secrets);
         let printer = Rc::new(printer);
         let clock = PlanClock::anchored_at(Instant::now());

@@ -38,6 +38,7 @@ async fn send(client: &Rc<ClusterClient>, command: &ScenariosCommand) -> anyhow:
             if changes.baseline.is_some() {
                 require_analysis(client).await?;
             }
+            client.require_paired_runs(changes.against.is_some()).await?;
             let mut keys = Value::from(load_keys(changes, *turn));
             (keys["name"], keys["user"], keys["detach"]) = (json!(name), json!(local_user()), turn.detach.into());
             return attend(client, client.start_scenario(&keys), *turn).await;
@@ -57,6 +58,7 @@ pub(super) fn load_keys(changes: &StartChanges, turn: TurnArgs) -> Map<String, V
         "spawn_rate_per_s": changes.spawn_rate,
         "run_time_ms": changes.run_time.map(|time| time.as_millis() as u64),
         "host": changes.host,
+        "against": changes.against,
         "baseline": changes.baseline,
         "tolerance": changes.tolerance,
         "profile": changes.profile,

@@ -49,6 +49,7 @@ impl EchoWorker {
         };
         let text = ScenarioText { name: "idle.yml".to_owned(), format: Format::Yaml, text: SCENARIO.to_owned() };
         let engine = EngineOptions {
+            old_side: None,
             scenario: Some(text.compile(&|_| Ok(Vec::new())).expect("a scenario")),
             observer: ObserverOptions::default(),
             natives: Arc::default(),

@@ -384,6 +384,7 @@ export type SessionListed = {
 
 export type StartRun = {
   "accept_gaps"?: Array<string>;
+  "against"?: string | null;
   "arrival_rate_per_s"?: number | null;
   "baseline"?: string | null;
   "baseline_estimates"?: string | null;
@@ -428,6 +429,7 @@ export type StartRun = {
 
 export type StartScenario = {
   "accept_gaps"?: Array<string>;
+  "against"?: string | null;
   "arrival_rate_per_s"?: number | null;
   "baseline"?: string | null;
   "baseline_estimates"?: string | null;
@@ -596,6 +598,7 @@ export type Finding = {
 export type Comparison = {
   "base": string;
   "new": string;
+  "is_paired"?: boolean;
   "tolerance": number;
   "regressed": boolean;
   "is_suspect": boolean;
@@ -751,6 +754,26 @@ export type RunSummary = {
   } | null;
   "findings"?: Array<Finding>;
   "comparison"?: Comparison;
+  "old_side"?: {
+    "host": string;
+    "requests": number;
+    "failures": number;
+    "errors": Array<{
+      "method": string;
+      "name": string;
+      "error": string;
+      "occurrences": number;
+      "first_seen_unix_ms": number;
+      "last_seen_unix_ms": number;
+    }>;
+    "median": FigureChange | null;
+    "series": Array<{
+      "unix_ms": number;
+      "width_s": number;
+      "old_p50_us": number | null;
+      "new_p50_us": number | null;
+    }>;
+  };
   "validity": {
     "verdict": Verdict;
     "reasons": Array<{

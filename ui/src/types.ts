@@ -43,6 +43,9 @@ export type RunLabel = Pick<RunListed, "id" | "scenario" | "profile" | "owner" |
 
 export type RunHead = Summary["run"];
 
+/** The build that a paired run loads beside its host. */
+export type OldSide = NonNullable<Summary["old_side"]>;
+
 export type Incidents = Summary["incidents"];
 
 /** A step of a capacity search. */
@@ -180,6 +183,8 @@ export interface Scenario {
   text: string | null;
   files: string[];
   host: string | null;
+  /** The old side, if its runs are paired. Earlier masters do not send it. */
+  against?: string | null;
   classes: string[];
   users: UserClass[];
   options: OwnOption[];

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use akrida_model::assignment::Assignment;
 use akrida_model::ids::WorkerId;
+use akrida_model::settings::PAIRED;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::mask::Masker;
 
@@ -13,6 +14,9 @@ impl Engine {
     /// The capture of a run. It masks secret variables of this process.
     pub(crate) fn capture(&self, worker: &WorkerId, assignment: &Assignment) -> Arc<RunCapture> {
         let place = (assignment.run, &*worker.0, assignment.workers);
-        Arc::new(RunCapture::new(&self.options.capture, &assignment.capture, place, Masker::from_environment([])))
+        let mut capture =
+            RunCapture::new(&self.options.capture, &assignment.capture, place, Masker::from_environment([]));
+        capture.is_paired = assignment.settings.get(PAIRED).is_some();
+        Arc::new(capture)
     }
 }

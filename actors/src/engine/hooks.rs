@@ -3,14 +3,16 @@
 use std::sync::{Arc, OnceLock};
 
 use actix::Arbiter;
-use akrida_model::hooks::{HookEnd, HookOutcome, HookValues};
+use akrida_model::assignment::Assignment;
+use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
 use akrida_model::ids::RunId;
+use akrida_model::settings::PAIRED;
 use akrida_users::lifecycle::hook::HookRunner;
 use akrida_users::shared::permit::SendPermit;
 use akrida_users::shared::setup_values::SetupValues;
 use akrida_wire::hooks::HookOrder;
 use futures_util::FutureExt as _;
-use futures_util::future::LocalBoxFuture;
+use futures_util::future::{LocalBoxFuture, join};
 use tokio::sync::oneshot;
 
 use super::{Engine, Prepared};
@@ -25,20 +27,23 @@ pub(super) struct RunHooks {
     pub(super) values: Vec<Arc<SetupValues>>,
     /// The first values, as they came, for an external runner.
     pub(super) first_values: Arc<OnceLock<HookValues>>,
+    /// The values of the old side, in a paired run.
+    pub(super) old_side: Option<Arc<RunHooks>>,
 }
 
 impl Engine {
     /// Starts keeping what the hooks of a run need, if it has any.
-    pub(super) fn begin_hooks(&self, run: RunId, has_hooks: bool) -> Option<Arc<RunHooks>> {
-        let values = self.arbiters.iter().map(|_| Arc::default());
-        let hooks = has_hooks.then(|| {
+    pub(super) fn begin_hooks(&self, assignment: &Assignment) -> Option<Arc<RunHooks>> {
+        let create = |old_side| {
             Arc::new(RunHooks {
-                run,
+                run: assignment.run,
                 prepared: OnceLock::new(),
-                values: values.collect(),
+                values: self.arbiters.iter().map(|_| Arc::default()).collect(),
                 first_values: Arc::default(),
+                old_side,
             })
-        });
+        };
+        let hooks = assignment.has_hooks.then(|| create(assignment.settings.get(PAIRED).map(|_| create(None))));
         self.hooks.replace(hooks.clone());
         hooks
     }
@@ -50,9 +55,12 @@ impl Engine {
 
     /// The users of the run read these values from now on.
     pub fn set_values(&self, values: &HookValues) {
-        if let Some(hooks) = &*self.hooks.borrow() {
-            hooks.first_values.get_or_init(|| values.clone());
-            hooks.values.iter().for_each(|copy| copy.replace(values));
+        let Some(hooks) = &*self.hooks.borrow() else { return };
+        match &hooks.old_side {
+            None => hooks.set_values(values),
+            Some(old) => {
+                [hooks, old].into_iter().zip(values.split_sides()).for_each(|(side, own)| side.set_values(&own))
+            }
         }
     }
 
@@ -70,22 +78,48 @@ impl Engine {
                 Some(prepared) => Ok(prepared),
                 None => options.prepared(order.bundle.as_ref()).await,
             };
-            let Prepared { scenario, http, .. } = match prepared {
-                Ok(Prepared { external_runner: Some(runner), .. }) => {
-                    return runner.run_hook(order.hook, order.values, cancelled.map(drop).boxed_local()).await;
-                }
-                Ok(prepared) => prepared,
-                Err(reason) => return HookEnd::Failed(reason).into(),
+            let (cancelled, hook) = (cancelled.map(drop).shared(), order.hook);
+            let run = |Prepared { scenario, http, .. }, values: &HookValues| {
+                let (natives, permit) = (Arc::clone(&options.natives), Arc::clone(&permit));
+                let runner = HookRunner { scenario, natives, http, permit, values: Arc::default() };
+                runner.values.replace(values);
+                run_on_own_thread(runner, hook, cancelled.clone())
             };
-            let runner = HookRunner { scenario, natives: options.natives, http, permit, values: Arc::default() };
-            runner.values.replace(&order.values);
-            let (arbiter, (sender, outcome)) = (Arbiter::new(), oneshot::channel());
-            arbiter.spawn_fn(move || {
-                actix::spawn(async move { sender.send(runner.run(order.hook, None, cancelled.map(drop)).await) });
-            });
-            let outcome = outcome.await;
-            arbiter.stop();
-            outcome.unwrap_or_else(|_| HookEnd::Failed("its thread panicked".into()).into())
+            match prepared {
+                Err(reason) => HookEnd::Failed(reason).into(),
+                Ok(Prepared { external_runner: Some(runner), .. }) => {
+                    runner.run_hook(hook, order.values, cancelled.boxed_local()).await
+                }
+                Ok(mut new) => match new.old_side.take() {
+                    None => run(new, &order.values).await,
+                    Some(old) => {
+                        let [of_new, of_old] = order.values.split_sides();
+                        let (new, old) = join(run(new, &of_new), run(old.prepared, &of_old)).await;
+                        HookOutcome::join_sides(new, old)
+                    }
+                },
+            }
         })
     }
+}
+
+impl RunHooks {
+    fn set_values(&self, values: &HookValues) {
+        self.first_values.get_or_init(|| values.clone());
+        self.values.iter().for_each(|copy| copy.replace(values));
+    }
+}
+
+async fn run_on_own_thread(
+    runner: HookRunner,
+    hook: Hook,
+    cancelled: impl Future<Output = ()> + Send + 'static,
+) -> HookOutcome {
+    let (arbiter, (sender, outcome)) = (Arbiter::new(), oneshot::channel());
+    arbiter.spawn_fn(move || {
+        actix::spawn(async move { sender.send(runner.run(hook, None, cancelled).await) });
+    });
+    let outcome = outcome.await;
+    arbiter.stop();
+    outcome.unwrap_or_else(|_| HookEnd::Failed("its thread panicked".into()).into())
 }

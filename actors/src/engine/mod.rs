@@ -8,7 +8,7 @@
 //!   supports other programs that run users
 //! - `capture`: sets up the samples and the request log of a run
 //! - `hooks`: runs a setup, a refresh or a teardown
-//! - `loads`: a user pool for each load of a plan that has several
+//! - `loads`: a user pool for each load of a plan that has several; `pair`: one for each side of a paired run
 //! - `host`: runs users on one arbiter; `host_orders` handles its commands, `host_arrivals` serves the arrivals of an
 //!   `OpenLoad` in an open model, `timer` wakes it for them on time, `waiting` tracks who waits for users to stop
 
@@ -21,6 +21,7 @@ mod host_orders;
 mod lazy_timer;
 mod loads;
 mod options;
+mod pair;
 mod running;
 mod services;
 mod stats_collector;
@@ -36,7 +37,8 @@ use actix::{Actor, Arbiter, ArbiterHandle, Recipient};
 use akrida_cluster::worker::open_load::{ArbiterPosition, OpenLoad};
 use akrida_feeders::{RunFeeders, WorkerLink};
 use akrida_model::assignment::Assignment;
-use akrida_model::settings::OBSERVE;
+use akrida_model::settings::{OBSERVE, PAIRED};
+use akrida_model::side::Side;
 use akrida_samples::capture::RunCapture;
 use akrida_users::auth::SharedTokens;
 use akrida_users::clock::PlanClock;
@@ -50,7 +52,8 @@ use futures_util::future::{LocalBoxFuture, join_all};
 use hooks::RunHooks;
 use host::UserHost;
 use loads::{LoadPlace, LoadPools};
-pub use options::{Compile, CompileFn, EngineOptions, Prepared, RowOrigin};
+pub use options::{Compile, CompileFn, EngineOptions, OldSide, Prepared, RowOrigin};
+use pair::PairedPools;
 use running::{ArbiterActors, RunningUsers};
 pub use services::EngineServices;
 use stats_collector::StatsCollector;
@@ -103,6 +106,8 @@ struct Preparation {
     remote_users: Option<Arc<dyn RemoteUsers>>,
     /// Which load, if the plan has several. The assignment is then that of this load.
     load: Option<LoadPlace>,
+    /// Which side, if the run is a paired one.
+    side: Option<Side>,
 }
 
 impl Engine {
@@ -124,9 +129,9 @@ impl Engine {
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let (options, assignment) = (self.options.clone(), Arc::new(assignment.clone()));
         let arbiters: Vec<ArbiterHandle> = self.arbiters.iter().map(Arbiter::handle).collect();
-        let hooks = self.begin_hooks(assignment.run, assignment.has_hooks);
+        let hooks = self.begin_hooks(&assignment);
         Box::pin(async move {
-            let prepared = options.prepared(assignment.bundle.as_ref()).await?;
+            let mut prepared = options.prepared(assignment.bundle.as_ref()).await?;
             links.capture.add_secrets(&prepared.scenario.secrets.values);
             match &hooks {
                 Some(hooks) => _ = hooks.prepared.set(prepared.clone()),
@@ -141,6 +146,10 @@ impl Engine {
             let permit = Arc::clone(&links.permit);
             let observe = |spec| Observer::new(spec, prepared.scenario.observe.access.as_ref(), &options.observer);
             let observer = assignment.settings.get(OBSERVE).map(observe).transpose()?;
+            let old_side = prepared.old_side.take();
+            if old_side.is_some() != assignment.settings.get(PAIRED).is_some() {
+                return Err("the run and its test disagree on whether it has an old side".into());
+            }
             let preparation = Preparation {
                 options,
                 prepared,
@@ -153,8 +162,12 @@ impl Engine {
                 remote_users: None,
                 tokens: Arc::default(),
                 load: None,
+                side: None,
             };
-            let users = preparation.into_pool(&arbiters, &links).await?;
+            let users = match old_side {
+                Some(old_side) => PairedPools::prepare(preparation, *old_side, &arbiters, &links).await?,
+                None => preparation.into_pool(&arbiters, &links).await?,
+            };
             Ok(match observer {
                 Some(observer) => Box::new(ObservedPool { users, observer, clock: None }),
                 None => users,
@@ -223,6 +236,7 @@ impl Preparation {
             capture,
             remote_users,
             load: among,
+            side,
         } = self;
         // It is anchored at the launch.
         let clock = PlanClock::anchored_at(Instant::now());
@@ -232,7 +246,7 @@ impl Preparation {
         let context = ArbiterContext { setup_values, ..context.captured_by(capture) };
         let (iterations, has_arrivals) =
             among.clone().map_or((None, false), |load| (load.iterations, load.has_arrivals));
-        let context = ArbiterContext { iterations, has_arrivals, seeds, tokens, ..context };
+        let context = ArbiterContext { iterations, has_arrivals, seeds, tokens, side, ..context };
         context.recorder.borrow_mut().max_names = assignment.max_names;
         context.recorder.borrow_mut().keeps_unsent_apart = assignment.keeps_unsent_apart;
         context.recorder.borrow_mut().load =
@@ -241,6 +255,7 @@ impl Preparation {
         let context = Rc::new(if is_open { context.open() } else { context });
         let load = OpenLoad::new(&assignment, place, context.seeds.for_arrivals(place.arbiter));
         let load = load.map(|load| among.iter().fold(load, |load, among| load.numbered(among.number)));
+        let load = if side == Some(Side::Old) { load.map(OpenLoad::staggered) } else { load };
         let collector = StatsCollector::new(Rc::clone(&context)).start();
         ArbiterActors { host: UserHost::new(context, load).start(), collector }
     }

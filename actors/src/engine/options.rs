@@ -23,6 +23,8 @@ pub struct EngineOptions {
     pub http: HttpOptions,
     /// Runs the users of `scenario`, if the engine does not.
     pub external_runner: Option<Arc<dyn ExternalRunner>>,
+    /// The old side of `scenario`, if its runs are paired.
+    pub old_side: Option<Box<OldSide>>,
     /// Arbiters, each with a thread of its own; at least 1.
     pub arbiters: usize,
     /// Makes a scenario of what a run brings; `None` if `scenario` is the only one.
@@ -46,6 +48,16 @@ pub struct Prepared {
     pub external_runner: Option<Arc<dyn ExternalRunner>>,
     /// Warnings for the run's output and report.
     pub warnings: Vec<String>,
+    /// In a paired run.
+    pub old_side: Option<Box<OldSide>>,
+}
+
+/// The users of a paired run's old side.
+#[derive(Clone, Debug)]
+pub struct OldSide {
+    pub prepared: Prepared,
+    /// The error that keeps a run from starting. A teardown runs all the same.
+    pub unreachable: Option<Arc<str>>,
 }
 
 /// Makes a scenario of what a run brings. It may take its time, and gives the reason if it cannot.
@@ -88,6 +100,6 @@ impl EngineOptions {
         }
         let (http, external_runner) = (self.http.clone(), self.external_runner.clone());
         let scenario = self.scenario.clone().ok_or("the run has no scenario that this worker can run")?;
-        Ok(Prepared { scenario, http, external_runner, warnings: Vec::new() })
+        Ok(Prepared { scenario, http, external_runner, warnings: Vec::new(), old_side: self.old_side.clone() })
     }
 }

@@ -83,6 +83,14 @@ pub trait ExternalRunner: fmt::Debug + Send + Sync {
         Box::pin(ready(HookEnd::Failed("this kind of test has no hooks".into()).into()))
     }
 
+    /// The runner of the same users for the old side of a paired run, which has this host.
+    ///
+    /// # Errors
+    /// Why they cannot be run twice.
+    fn to_old_side(&self, _host: &str) -> Result<Arc<dyn ExternalRunner>, String> {
+        Err("this kind of test has no paired runs".to_owned())
+    }
+
     /// Gets ready for a run of this scenario: nothing happens until it is launched.
     fn prepare(
         &self,

@@ -126,6 +126,7 @@ impl Load {
         Box::pin(async move {
             let mut sealed = drained.await;
             capture.complete(&mut sealed.measurements, ends_segment);
+            sealed.old_side.iter_mut().for_each(|old| capture.mask_all(&mut old.measurements));
             sealed
         })
     }

@@ -26,7 +26,7 @@ impl StartRun {
             Some(text) => with_text(self.bundle.as_ref(), text)?,
             None => Arc::clone(self.bundle.as_ref().ok_or("the run has no scenario")?),
         };
-        if self.host.is_none() && self.classes.is_empty() {
+        if self.host.is_none() && self.against.is_none() && self.classes.is_empty() {
             return Ok(given);
         }
         let mut bundle = Arc::unwrap_or_clone(given);
@@ -35,6 +35,11 @@ impl StartRun {
         let is_known = |host: &String| selection.host.as_ref().is_some_and(|own| are_one(&without_login(own), host));
         if let Some(host) = self.host.as_ref().filter(|host| !is_known(host)) {
             (selection.host, selection.host_was_shown) = (Some(host.clone()), true);
+        }
+        let is_known =
+            |host: &&String| selection.against.as_ref().is_some_and(|own| are_one(&without_login(own), host));
+        if let Some(against) = self.against.as_ref().filter(|host| !is_known(host)) {
+            selection.against = Some(against.clone()).filter(|host| !host.is_empty());
         }
         if !self.classes.is_empty() {
             selection.classes = self.classes.iter().map(|class| class.name.clone()).collect();

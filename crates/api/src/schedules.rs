@@ -14,11 +14,12 @@ use crate::{StartRun, scenarios};
 const DEFAULT_WAIT_MS: u64 = 3_600_000;
 
 /// Any user may read a schedule, so it accepts no key that can hold a secret.
-const LOAD_KEYS: [&str; 12] = [
+const LOAD_KEYS: [&str; 13] = [
     "users",
     "spawn_rate_per_s",
     "run_time_ms",
     "host",
+    "against",
     "profile",
     "workers",
     "select_tags",
@@ -141,7 +142,7 @@ pub fn start_of(schedule: &ScheduleSpec, saved: SavedScenario) -> Result<StartRu
         return Err(format!("unknown key {key:?} in the load of a schedule; allowed: {}", LOAD_KEYS.join(", ")));
     }
     let start = scenarios::start_of(&schedule.scenario, saved, keys)?;
-    if start.host.as_ref().is_some_and(|host| host.contains('@')) {
+    if start.host.iter().chain(&start.against).any(|host| host.contains('@')) {
         return Err("the host of a schedule takes no credentials; save them with the scenario".to_owned());
     }
     Ok(StartRun { detach: true, wait_for_turn_ms: start.wait_for_turn_ms.or(Some(DEFAULT_WAIT_MS)), ..start })

@@ -1,9 +1,9 @@
 //! The requests about the queue of a cluster.
 
 use akrida_api::limits::{CLUSTER_VERSION_POLL, CLUSTER_VERSION_WAIT};
-use akrida_api::{ClusterStatus, QueueEntry, QueueStatus, paths};
+use akrida_api::{ApiError, ClusterStatus, QueueEntry, QueueStatus, paths};
 use akrida_model::ids::RunId;
-use akrida_state::cluster_version::RELEASE_0_2;
+use akrida_state::cluster_version::{RELEASE_0_2, RELEASE_0_4};
 use awc::http::Method;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
@@ -19,6 +19,18 @@ impl ClusterClient {
     /// When no master answers.
     pub async fn can_be_shared(&self) -> Result<bool, ClientError> {
         Ok(self.await_version(RELEASE_0_2).await?.can_be_shared())
+    }
+
+    /// Refuses a run that `is_paired` on earlier masters, which would skip its old side.
+    ///
+    /// # Errors
+    /// Also when no master answers.
+    pub async fn require_paired_runs(&self, is_paired: bool) -> Result<(), ClientError> {
+        if !is_paired || self.await_version(RELEASE_0_4).await?.cluster_version >= RELEASE_0_4 {
+            return Ok(());
+        }
+        let error = ApiError::new("bad_request", "--against needs version 0.4.0 or later on all masters");
+        Err(ClientError::Refused { status: 400, error })
     }
 
     /// The status once the cluster has this version, or after the moment that a new cluster takes to reach it.

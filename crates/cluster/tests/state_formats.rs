@@ -143,6 +143,7 @@ fn merge_open() -> Command {
         let measurements = recorder.drain().with_arrivals(arrivals).with(&INTERRUPTED, 1).with(&ROUNDED_LATENCIES, 2);
         let to_us = from_us + 1_000_000;
         let interval = Interval {
+            old_side: None,
             from_us,
             to_us,
             segment: 0,

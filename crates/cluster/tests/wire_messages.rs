@@ -101,6 +101,7 @@ impl Draw {
             text: self.text(),
             files: [(self.text(), FileContent(self.bytes.as_slice().into()))].into(),
             selection: BundleSelection {
+                against: None,
                 classes: vec![self.text.clone()],
                 tags: vec![],
                 exclude_tags: vec!["slow".into()],
@@ -142,6 +143,7 @@ impl Draw {
             incarnation: Incarnation(self.numbers[3]),
             seq: Seq(self.numbers[1]),
             interval: Interval {
+                old_side: None,
                 from_us: self.numbers[1],
                 to_us: self.numbers[2],
                 segment: u32::from(self.small),

@@ -46,6 +46,7 @@ fn replace(bundle: &Arc<Bundle>, parts: &[BundlePart], convert: impl Fn(&[u8]) -
             BundlePart::Text => changed.text = text().into(),
             BundlePart::File(name) => drop(changed.files.insert(name, FileContent(bytes.into()))),
             BundlePart::Host => changed.selection.host = Some(text()),
+            BundlePart::Against => changed.selection.against = Some(text()),
             BundlePart::ClassHost(at) => changed.selection.changes[at].host = Some(text()),
         }
     }

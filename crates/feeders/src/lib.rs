@@ -20,8 +20,9 @@ use akrida_model::assignment::Assignment;
 use akrida_model::rows::exchange::RowReply;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::rows::request::RowRequest;
+use akrida_model::side::Side;
 use akrida_model::stats::load_report::UsersOutOfRows;
-use akrida_scenario::data::Feeder;
+use akrida_scenario::data::{Feeder, Pick};
 use akrida_scenario::model::Scenario;
 pub use feeder::RunFeeder;
 pub use holder::{NoRow, RowHolder};
@@ -41,7 +42,9 @@ pub trait WorkerLink: fmt::Debug + Send + Sync {
 /// The feeders of a run, in the order of `Scenario::feeders`; shared by all arbiters of the process.
 #[derive(Debug, Default)]
 pub struct RunFeeders {
-    feeders: Box<[RunFeeder]>,
+    feeders: Box<[Arc<RunFeeder>]>,
+    /// Whether they are those of one side of a paired run, which leaves closing to their owner.
+    is_lent: bool,
 }
 
 impl RunFeeders {
@@ -50,7 +53,7 @@ impl RunFeeders {
     pub fn local(feeders: &[Feeder], worker: Option<&Arc<dyn WorkerLink>>) -> Self {
         let new =
             |(number, feeder)| RunFeeder::new(number, feeder, Source::Local, DrawPlan::alone(feeder), worker.cloned());
-        Self { feeders: feeders.iter().enumerate().map(new).collect() }
+        Self { feeders: feeders.iter().enumerate().map(new).map(Arc::new).collect(), is_lent: false }
     }
 
     /// Feeders that the workers of a cluster share.
@@ -60,7 +63,21 @@ impl RunFeeders {
             let plan = DrawPlan::new(scenario, number, assignment);
             RunFeeder::new(number, feeder, Source::from_assignment(assignment), plan, Some(Arc::clone(worker)))
         };
-        Self { feeders: scenario.feeders.iter().enumerate().map(new).collect() }
+        Self { feeders: scenario.feeders.iter().enumerate().map(new).map(Arc::new).collect(), is_lent: false }
+    }
+
+    /// Those of one side of a paired run. Both draw `unique` rows from one stock. Each goes through `round_robin` rows by
+    /// itself: taking turns, they could get different ones for good.
+    #[must_use]
+    pub fn lend(&self, side: Side, scenario: &Scenario, assignment: &Assignment) -> Self {
+        let lend = |(number, own): (usize, &Arc<RunFeeder>)| match (side, own.feeder.pick) {
+            (Side::Old, Pick::RoundRobin) => {
+                let plan = DrawPlan { leased_draws: None, ..DrawPlan::new(scenario, number, assignment) };
+                Arc::new(RunFeeder::new(number, &own.feeder, Source::Local, plan, None))
+            }
+            _ => Arc::clone(own),
+        };
+        Self { feeders: self.feeders.iter().enumerate().map(lend).collect(), is_lent: true }
     }
 
     /// A feeder by its number in the scenario.
@@ -86,18 +103,23 @@ impl RunFeeders {
 
     /// Returns what was not drawn. For the end of the run, when no user is left.
     pub fn close(&self) {
-        self.feeders.iter().filter_map(|feeder| feeder.stock.as_ref()).for_each(SharedStock::close);
+        let own = self.feeders.iter().filter(|_| !self.is_lent);
+        own.filter_map(|feeder| feeder.stock.as_ref()).for_each(SharedStock::close);
     }
 
     /// Takes the users that ended for lack of rows since the last call.
     pub fn take_users_out_of_rows(&self) -> UsersOutOfRows {
-        let take = |of: &RunFeeder| (Arc::clone(&of.feeder.name), of.users_out_of_rows.swap(0, Ordering::Relaxed));
+        let take = |of: &Arc<RunFeeder>| (Arc::clone(&of.feeder.name), of.users_out_of_rows.swap(0, Ordering::Relaxed));
         UsersOutOfRows(self.feeders.iter().map(take).filter(|(_, users)| *users > 0).collect())
     }
 
     /// Counts a user that is not started because a feeder has run out.
     pub fn count_user_without_draw(&self) {
-        self.feeders.iter().find(|feeder| feeder.has_run_out()).into_iter().for_each(RunFeeder::count_user_out_of_rows);
+        self.feeders
+            .iter()
+            .find(|feeder| feeder.has_run_out())
+            .into_iter()
+            .for_each(|one| one.count_user_out_of_rows());
     }
 
     fn stock(&self, feeder: u32) -> Option<&SharedStock> {

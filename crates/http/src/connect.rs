@@ -81,6 +81,7 @@ impl UserConnector {
         if !self.network.permits(host, port) {
             return Err(HttpError::NotAllowed(server.as_str().into()));
         }
+        self.network.note_destination(host, port);
         self.meter.on_opening();
         let started = Instant::now();
         // A literal IPv6 address stands in brackets in a URL and nowhere else.

@@ -111,6 +111,8 @@ pub struct HttpOptions {
     pub unix_socket: Option<Arc<str>>,
     /// How much is kept for later.
     pub kept: KeptMax,
+    /// Whether the servers that users connect to are recorded.
+    pub lists_destinations: bool,
 }
 
 /// How much is kept for later requests, at most; each is at least 1.

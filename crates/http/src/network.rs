@@ -1,10 +1,11 @@
 //! What the connections of an arbiter share: names, routes, TLS settings, and counts that are yet to be recorded.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
+use akrida_model::stats::destinations::Destinations;
 use akrida_model::stats::metrics::builtin::{FULL_HANDSHAKES, RESUMED_HANDSHAKES};
 use akrida_model::stats::recorder::{Recorder, Sample};
 use akrida_model::stats::servers::ServerId;
@@ -37,8 +38,10 @@ pub struct Network {
     pub(super) routes: RouteTable,
     /// The full and the resumed ones that are not recorded yet.
     handshakes: Cell<[u64; 2]>,
+    /// `None` unless they are recorded.
+    destinations: Option<RefCell<Destinations>>,
     has_unrecorded: Cell<bool>,
-    /// When the addresses that are left are recorded again, since a reset erases them.
+    /// When the destinations and the addresses that are left are recorded again, since a reset erases them.
     repeat_at: Cell<Option<Instant>>,
 }
 
@@ -69,6 +72,7 @@ impl Network {
             observer: None,
             routes: RouteTable::default(),
             handshakes: Cell::default(),
+            destinations: options.lists_destinations.then(RefCell::default),
             has_unrecorded: Cell::new(false),
             repeat_at: Cell::new(None),
         }
@@ -87,6 +91,13 @@ impl Network {
     pub(super) fn note_failed_connect(&self, server: &Server, error: &HttpError) {
         server.note_failure(error, Instant::now());
         self.has_unrecorded.set(true);
+    }
+
+    pub(super) fn note_destination(&self, host: &str, port: u16) {
+        if let Some(destinations) = &self.destinations {
+            destinations.borrow_mut().add(&format!("{}:{port}", host.to_ascii_lowercase()));
+            self.has_unrecorded.set(true);
+        }
     }
 
     pub(super) fn note_handshake(&self, is_resumed: bool) {
@@ -115,6 +126,10 @@ impl Network {
         let [full, resumed] = self.handshakes.take();
         recorder.add(&FULL_HANDSHAKES, full);
         recorder.add(&RESUMED_HANDSHAKES, resumed);
+        if let Some(destinations) = &self.destinations {
+            recorder.add_destinations(&destinations.borrow());
+            self.repeat_at.set(Some(Instant::now() + LEFT_REPEATED_AFTER));
+        }
         for server in self.routes.servers.borrow().iter() {
             if let Some((count, error)) = &mut *server.failed_connects.borrow_mut()
                 && (*count > 0 || server.is_left())

@@ -33,12 +33,16 @@ pub fn is_script(file: &Path) -> bool {
 #[derive(Debug)]
 pub struct K6Kind;
 
+const NO_PAIRS: &str = "--against is not supported for a k6 script, which chooses its own hosts and load; \
+    run it once for each build, and compare with --baseline";
+
 fn features() -> Features {
     Features { runtime: Some("k6"), heeds_load: true, ..Features::default() }
 }
 
 impl TestKind for K6Kind {
     fn unpack(&self, bundle: &Bundle, _: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
+        ensure!(bundle.selection.against.is_none(), NO_PAIRS);
         ensure!(bundle.selection.host.is_none(), NO_HOST);
         Outline::from_bundle(bundle)?.to_scenario(&bundle.name)
     }
@@ -91,6 +95,7 @@ impl ScriptFile {
         if let Some(script) = self.0.get() {
             return Ok(script);
         }
+        ensure!(options.against.is_none(), NO_PAIRS);
         ensure!(options.host.is_none(), "--host: {NO_HOST}");
         ensure!(options.selection() == Default::default(), "a k6 script has no user classes or task tags to select");
         ensure!(!options.load_flags.contains(&"--spawn-rate"), NO_SPAWN_RATE);

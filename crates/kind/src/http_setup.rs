@@ -17,7 +17,6 @@ use anyhow::{Context, anyhow, bail, ensure};
 use url::Url;
 
 use crate::options::NetworkOptions;
-use crate::unused_pins;
 
 /// Refuses a scenario with requests that cannot be sent, builds the TLS settings and looks up the hosts.
 pub async fn http_options(scenario: &Scenario, options: &NetworkOptions) -> anyhow::Result<HttpOptions> {
@@ -30,11 +29,6 @@ pub async fn http_options(scenario: &Scenario, options: &NetworkOptions) -> anyh
     check_sources(scenario)?;
     check_hosts(scenario, &options.allowed_hosts)?;
     check_unix_sockets(scenario, options)?;
-    if !options.pinned_addresses.is_empty() {
-        let targets = Program::known_targets(scenario);
-        let servers = targets.iter().map(|target| (target.authority().host().to_owned(), target.port()));
-        unused_pins::warn(scenario, servers.collect(), &options.pinned_addresses);
-    }
     let addresses = dns::look_up_all(&names(scenario, options)).await.context("look-up before the run")?;
     let allowed = &options.allowed_hosts;
     let allowed = (!allowed.is_empty()).then(|| allowed.clone().into());
@@ -49,22 +43,23 @@ pub async fn http_options(scenario: &Scenario, options: &NetworkOptions) -> anyh
     })
 }
 
-/// The names to connect to that are known before the run. Where there is a proxy that is its own, for it resolves the
-/// others.
+/// The host and port that a class connects to. Where there is a proxy that is its own, for it resolves the others.
+pub(crate) fn find_server(scenario: &Scenario, class: &UserClass) -> Option<(String, Option<u16>)> {
+    if let Some(proxy) = &class.connection.proxy {
+        return Some((proxy.host.to_string(), Some(proxy.port)));
+    }
+    let url = Url::parse(hosts::base_url(scenario, class)?).ok()?;
+    Some((url.host_str()?.to_owned(), url.port_or_known_default()))
+}
+
+/// The names to connect to that are known before the run.
 fn names(scenario: &Scenario, options: &NetworkOptions) -> BTreeSet<String> {
-    let server = |class: &UserClass| match &class.connection.proxy {
-        Some(proxy) => Some((proxy.host.to_string(), Some(proxy.port))),
-        None => {
-            let url = Url::parse(hosts::base_url(scenario, class)?).ok()?;
-            Some((url.host_str()?.to_owned(), url.port_or_known_default()))
-        }
-    };
     let is_early = |class: &&UserClass| {
         let uses_tcp = options.unix_socket.is_none() && class.connection.unix_socket.is_none();
         uses_tcp && options.dns.unwrap_or(class.connection.dns) != DnsPolicy::PerConnection
     };
     let is_pinned = |host: &str, port| pinned_addresses::find(&options.pinned_addresses, host, port).is_some();
-    let servers = scenario.classes.iter().filter(is_early).filter_map(server);
+    let servers = scenario.classes.iter().filter(is_early).filter_map(|class| find_server(scenario, class));
     servers.filter(|(host, port)| !port.is_some_and(|port| is_pinned(host, port))).map(|(host, _)| host).collect()
 }
 

@@ -13,6 +13,7 @@ pub mod debug;
 pub mod host;
 pub mod http_setup;
 pub mod logging;
+mod old_side;
 pub mod option_problem;
 pub mod options;
 pub mod requirements;

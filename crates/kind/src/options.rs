@@ -38,6 +38,8 @@ pub struct RunOptions {
     /// The base URL of the target, if it is not the scenario's: `http` or `https` unless the program brings its own
     /// users.
     pub host: Option<String>,
+    /// The base URL of the old side of a paired run.
+    pub against: Option<String>,
     /// The load and the other parameters that the HTTP API takes, too.
     pub params: RunParams,
     /// Which of the options for users and their rate were given.
@@ -84,6 +86,7 @@ impl RunOptions {
             host: self.host.clone(),
             changes: Vec::new(),
             host_was_shown: false,
+            against: self.against.clone(),
         };
         self.class_changes.iter().for_each(|change| selection.change(change.clone()));
         selection

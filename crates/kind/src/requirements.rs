@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use akrida_model::bundle::BundleKind;
+use akrida_model::bundle::{Bundle, BundleKind};
 use akrida_scenario::hosts;
 use akrida_scenario::model::Scenario;
 use akrida_state::requirements::{Requirements, Server, Support};
@@ -20,9 +20,9 @@ const SERVERS_MAX: usize = 32;
 
 /// What a test requires.
 #[must_use]
-pub fn describe_test(kind: BundleKind, scenario: &Scenario, observe_url: Option<&str>) -> Requirements {
-    let kind = kind.name();
-    let urls = hosts::base_urls(scenario).chain(observe_url).filter_map(|base| Url::parse(base).ok());
+pub fn describe_test(bundle: &Bundle, scenario: &Scenario, observe_url: Option<&str>) -> Requirements {
+    let (kind, against) = (bundle.kind.name(), bundle.selection.against.as_deref());
+    let urls = hosts::base_urls(scenario).chain(against).chain(observe_url).filter_map(|base| Url::parse(base).ok());
     let servers: BTreeSet<_> = urls
         .filter_map(|url| {
             Some(Server { host: url.host_str()?.to_ascii_lowercase().into(), port: url.port_or_known_default() })

@@ -3,7 +3,9 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use akrida_actors::engine::Prepared;
 use akrida_actors::engine::user_pool::ExternalRunner;
+use akrida_http::{HttpOptions, KeptMax};
 use akrida_model::bundle::Bundle;
 use akrida_results::view::RunView;
 use akrida_scenario::model::Scenario;
@@ -15,9 +17,9 @@ use serde_json::Value;
 
 use crate::bundle_file::{Packed, ReadLarge};
 use crate::host::HostProcess;
-use crate::options::RunOptions;
+use crate::options::{NetworkOptions, RunOptions};
 use crate::requirements::{SCENARIO, describe_worker};
-use crate::{Features, TestKind};
+use crate::{Features, TestKind, http_setup, old_side, unused_pins};
 
 /// A kind of test that `-f` can name.
 pub trait FileKind {
@@ -164,6 +166,33 @@ pub struct Users {
 impl From<Arc<Scenario>> for Users {
     fn from(scenario: Arc<Scenario>) -> Self {
         Self { scenario, external_runner: None, warnings: Vec::new() }
+    }
+}
+
+impl Users {
+    /// Sets up how they connect, and the old side of a paired run if `against` names one.
+    pub async fn prepare(
+        self,
+        against: Option<&str>,
+        options: &NetworkOptions,
+        kept: KeptMax,
+    ) -> anyhow::Result<Prepared> {
+        let Self { scenario, external_runner, warnings } = self;
+        let http = match external_runner {
+            Some(_) => HttpOptions::default(),
+            None => HttpOptions { kept, ..http_setup::http_options(&scenario, options).await? },
+        };
+        let mut prepared = Prepared { scenario, http, external_runner, warnings, old_side: None };
+        if let Some(host) = against {
+            prepared.old_side = Some(old_side::prepare(&prepared, host, options).await?);
+        }
+        let sides = [&prepared].into_iter().chain(prepared.old_side.iter().map(|old| &old.prepared));
+        unused_pins::warn(
+            sides.map(|side| &*side.scenario),
+            prepared.external_runner.is_none(),
+            &options.pinned_addresses,
+        );
+        Ok(prepared)
     }
 }
 

@@ -1,24 +1,25 @@
 //! Finds the entries of `--resolve` that would leave the load at a name's real address.
 
 use akrida_http::pinned_addresses::{self, PinnedAddresses};
-use akrida_scenario::hosts;
 use akrida_scenario::model::Scenario;
-use url::Url;
+use akrida_users::steps::program::Program;
+
+use crate::http_setup::find_server;
 
 /// A host and a port.
-pub type Server = (String, u16);
+type Server = (String, u16);
 
-/// Logs the entries that apply to no server of a class, and to none of the `others`.
-pub fn warn(scenario: &Scenario, others: Vec<Server>, entries: &[PinnedAddresses]) {
-    let has_direct_class = scenario.classes.iter().any(|class| class.connection.proxy.is_none());
-    let of_classes = scenario.classes.iter().filter_map(|class| match &class.connection.proxy {
-        Some(proxy) => Some((proxy.host.to_string(), proxy.port)),
-        None => {
-            let url = Url::parse(hosts::base_url(scenario, class)?).ok()?;
-            Some((url.host_str()?.to_owned(), url.port_or_known_default()?))
+/// Logs the entries that apply to no server of these scenarios. Only those that are `compiled` have URLs beside their hosts.
+pub fn warn<'s>(scenarios: impl IntoIterator<Item = &'s Scenario>, compiled: bool, entries: &[PinnedAddresses]) {
+    let mut servers = Vec::new();
+    for scenario in scenarios.into_iter().filter(|_| !entries.is_empty()).map(Scenario::with_hook_classes) {
+        let of_classes = scenario.classes.iter().filter_map(|class| find_server(&scenario, class));
+        servers.extend(of_classes.filter_map(|(host, port)| Some((host, port?))));
+        if compiled && scenario.classes.iter().any(|class| class.connection.proxy.is_none()) {
+            let targets = Program::known_targets(&scenario);
+            servers.extend(targets.iter().map(|target| (target.authority().host().to_owned(), target.port())));
         }
-    });
-    let servers = Vec::from_iter(of_classes.chain(others.into_iter().filter(|_| has_direct_class)));
+    }
     describe_unused(entries, &servers).for_each(|warning| tracing::warn!("{warning}"));
 }
 

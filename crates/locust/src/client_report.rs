@@ -39,6 +39,7 @@ pub(crate) fn add(report: &Report, measured: &mut Measurements) {
     for PathCount(path, reason, requests) in &report.client_paths {
         measured.client_paths.add(*path, reason, *requests);
     }
+    report.destinations.iter().for_each(|server| measured.destinations.add(server));
     // A master disconnects a worker whose kinds are too many or too long.
     for (at, (kind, count)) in report.generator_errors.iter().filter(|(_, count)| **count > 0).enumerate() {
         let kind = if at < GENERATOR_ERROR_KINDS_MAX { kind } else { OTHER };

@@ -17,6 +17,7 @@ use akrida_model::ids::UserIndex;
 use akrida_model::plan::Plan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
+use akrida_model::side::Side;
 use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
 use akrida_users::clock::PlanClock;
@@ -40,6 +41,9 @@ use crate::session::class_settings::{ClassSettings, common_host};
 
 const UNHOSTED: &str = "no process runs the master-side code of the locustfile during this run, so its listeners fire only \
     on workers; start the run with 'akrida run', or start all masters with -f";
+
+const OLD_SIDE_UNHOSTED: &str = "the old side has only worker processes: what the locustfile does on its master, such as a \
+    setup or messages, is only for --host";
 
 const UNTRACED: &str = "--trace-context has no effect on Locust workers behind a bridge; use 'akrida --worker -f -'";
 
@@ -103,6 +107,21 @@ pub async fn listen(address: &str, files: Vec<File>) -> io::Result<Addr<Bridge>>
 }
 
 impl ExternalRunner for LocustRunner {
+    fn to_old_side(&self, host: &str) -> Result<Arc<dyn ExternalRunner>, String> {
+        let mut old = self.clone();
+        let Processes::Own { launch, .. } = &mut old.processes else {
+            return Err("Locust workers behind a bridge do not support paired runs; use 'akrida --worker -f -'".into());
+        };
+        launch.client.side = Some(Side::Old);
+        launch.options.insert("host".to_owned(), host.into());
+        old.settings.iter_mut().for_each(|class| (class.host, class.is_host_asked_for) = (Some(host.into()), true));
+        // The stages of such a shape reach the old side through the plan, but the classes that it chooses would not.
+        if let Some(shape) = old.shape.take_if(|shape| shape.stages.is_empty()).filter(|_| self.settings.len() > 1) {
+            return Err(format!("the load shape {} may choose user classes as it goes; use one process", shape.name));
+        }
+        Ok(Arc::new(old))
+    }
+
     fn prepare(
         &self,
         scenario: &Scenario,
@@ -135,8 +154,10 @@ impl ExternalRunner for LocustRunner {
         let exhausted = ExhaustedNotice { run: assignment.run, to: links.exhausted.clone() };
         let (warnings, is_hosted) = (links.warnings.clone(), links.is_hosted);
         let master_side = is_hosted.then(|| links.master_side.clone());
+        let is_old_side = matches!(&processes, Processes::Own { launch, .. } if launch.client.side == Some(Side::Old));
         if has_master_side && !is_hosted && position == 0 {
-            warnings.do_send(RunWarning { run: assignment.run, text: UNHOSTED.to_owned() });
+            let text = if is_old_side { OLD_SIDE_UNHOSTED } else { UNHOSTED };
+            warnings.do_send(RunWarning { run: assignment.run, text: text.to_owned() });
         }
         let capture = Arc::clone(&links.capture);
         if matches!(processes, Processes::Connected(_)) && capture.trace_sampled_ppm().is_some() {
@@ -183,7 +204,8 @@ fn options_of_run(plan: &Plan, host: Option<&str>) -> [(String, Value); 4] {
 
 /// Starts processes for a run.
 async fn started(launch: Launch, count: usize, capture: Arc<RunCapture>) -> Result<LocustUsers, Arc<str>> {
-    let launch = Launch { capture: crate::samples::settings(&capture), ..launch };
+    let mut launch = Launch { capture: crate::samples::settings(&capture), ..launch };
+    launch.client.side = launch.client.side.or(Some(Side::New)).filter(|_| capture.is_paired);
     let users = LocustUsers::behind(Bridge::open(BridgeMode::Owning), true);
     let opened = users.bridge.send(Listen { address: "127.0.0.1:0".to_owned() }).await.map_err(gone)?;
     opened.map_err(|error| format!("no port for Locust processes can be opened: {error}"))?;

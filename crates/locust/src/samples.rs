@@ -23,6 +23,7 @@ pub(crate) fn settings(capture: &RunCapture) -> Value {
         "logs_failures": selection == Some(LogSelection::Failures),
         "log_share": if let Some(LogSelection::Share(ppm)) = selection { share(ppm) } else { 0.0 },
         "trace_share": capture.trace_sampled_ppm().map(share),
+        "is_paired": capture.is_paired,
     })
 }
 

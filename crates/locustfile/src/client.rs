@@ -11,6 +11,7 @@ use akrida_kind::http_setup::host_not_allowed;
 use akrida_kind::options::{LocustClient, RunOptions};
 use akrida_locust::client::ClientOptions;
 use akrida_model::assignment::Assignment;
+use akrida_model::side::Side;
 use akrida_scenario::hosts;
 use akrida_scenario::model::Scenario;
 use anyhow::ensure;
@@ -28,6 +29,7 @@ pub(crate) fn options_of(options: &RunOptions) -> ClientOptions {
         allowed: (!allowed.is_empty()).then(|| allowed.clone().into()),
         dns: options.network.dns,
         pinned: options.network.pinned_addresses.as_slice().into(),
+        side: options.against.as_ref().map(|_| Side::New),
     }
 }
 
@@ -67,7 +69,6 @@ pub(crate) fn restrict(
     options: &RunOptions,
 ) -> anyhow::Result<Arc<dyn ExternalRunner>> {
     check_destinations(scenario, options)?;
-    akrida_kind::unused_pins::warn(scenario, Vec::new(), &options.network.pinned_addresses);
     Ok(if options.network.allowed_hosts.is_empty() { runner } else { Arc::new(RestrictedRunner(runner)) })
 }
 
@@ -75,6 +76,10 @@ pub(crate) fn restrict(
 struct RestrictedRunner(Arc<dyn ExternalRunner>);
 
 impl ExternalRunner for RestrictedRunner {
+    fn to_old_side(&self, host: &str) -> Result<Arc<dyn ExternalRunner>, String> {
+        self.0.to_old_side(host)
+    }
+
     fn prepare(
         &self,
         scenario: &Scenario,

@@ -106,7 +106,7 @@ impl<'de> Deserialize<'de> for FileContent {
 }
 
 /// What of a scenario runs.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct BundleSelection {
     /// The user classes; all if there are none.
     pub classes: Vec<String>,
@@ -122,9 +122,20 @@ pub struct BundleSelection {
     #[serde(default)]
     pub changes: Vec<ClassChange>,
     /// Whether a page sent the host as it was shown: one of the scenario that differs only by its login stays then.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default)]
     pub host_was_shown: bool,
+    /// The base URL of the old side, in a paired run.
+    #[serde(default)]
+    pub against: Option<String>,
 }
+
+crate::layout!(BundleSelection {
+    classes, tags, exclude_tags, equal_weights, host, changes
+} optional {
+    host_was_shown
+} since 7 {
+    against
+});
 
 impl BundleSelection {
     /// Changes a class, on top of earlier changes of it.
@@ -151,6 +162,8 @@ pub enum BundlePart {
     File(Arc<str>),
     /// The host of the run.
     Host,
+    /// The host of its old side.
+    Against,
     /// The host in the class change at this index.
     ClassHost(usize),
 }
@@ -162,7 +175,7 @@ impl Bundle {
         let of_classes =
             self.selection.changes.iter().enumerate().map(|(at, change)| (BundlePart::ClassHost(at), &change.host));
         let hosts = of_classes
-            .chain([(BundlePart::Host, &self.selection.host)])
+            .chain([(BundlePart::Host, &self.selection.host), (BundlePart::Against, &self.selection.against)])
             .filter_map(|(part, host)| Some((part, host.as_ref()?.as_bytes())));
         [(BundlePart::Text, self.text.as_bytes())].into_iter().chain(files).chain(hosts)
     }
@@ -185,7 +198,7 @@ impl Bundle {
         let names = parts.iter().map(|part| match part {
             BundlePart::Text => &*self.name,
             BundlePart::File(name) => name,
-            BundlePart::Host | BundlePart::ClassHost(_) => "the host's credentials",
+            BundlePart::Host | BundlePart::Against | BundlePart::ClassHost(_) => "the host's credentials",
         });
         Err(format!(
             "cannot decrypt {}: save the scenario again, or set master.cluster.previous_encryption_key to the earlier \

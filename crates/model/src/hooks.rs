@@ -80,6 +80,23 @@ impl HookPlan {
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HookValues(pub Arc<str>);
 
+impl HookValues {
+    /// Those of a paired run: an array with the values of the new side and of the old one, each on a line of its own.
+    /// They are not parsed on the way, which would round large numbers.
+    #[must_use]
+    pub fn join_sides(sides: [&Self; 2]) -> Self {
+        let [new, old] = sides.map(|values| if values.0.is_empty() { "{}" } else { &values.0 });
+        Self(format!("[{new},\n{old}]").into())
+    }
+
+    /// The reverse of [`Self::join_sides`]; no values before the setup.
+    #[must_use]
+    pub fn split_sides(&self) -> [Self; 2] {
+        let sides = self.0.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')?.split_once(",\n"));
+        <[&str; 2]>::from(sides.unwrap_or_default()).map(|values| Self(values.into()))
+    }
+}
+
 impl fmt::Debug for HookValues {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "HookValues({} bytes)", self.0.len())
@@ -113,6 +130,24 @@ pub struct HookOutcome {
 }
 
 crate::layout!(HookOutcome { end, values } since 6 { has_recorded, measurements });
+
+impl HookOutcome {
+    /// The result of a hook that has run on both sides of a paired run.
+    #[must_use]
+    pub fn join_sides(new: Self, old: Self) -> Self {
+        let values = HookValues::join_sides([&new.values, &old.values]);
+        let end = match (new.end, old.end) {
+            _ if values.0.len() > VALUES_BYTES_MAX => {
+                let reason = format!("the values of both sides together exceed {VALUES_BYTES_MAX} bytes");
+                return HookEnd::Failed(reason.into()).into();
+            }
+            (HookEnd::Failed(reason), _) => HookEnd::Failed(reason),
+            (_, HookEnd::Failed(reason)) => HookEnd::Failed(format!("on the old side: {reason}").into()),
+            (HookEnd::Succeeded, end) | (end, _) => end,
+        };
+        Self { end, values, ..new }
+    }
+}
 
 impl From<HookEnd> for HookOutcome {
     fn from(end: HookEnd) -> Self {

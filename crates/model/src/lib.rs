@@ -50,6 +50,7 @@ pub mod script_rules;
 mod secret_forms;
 pub mod secret_names;
 pub mod settings;
+pub mod side;
 pub mod stats;
 pub mod stop_reason;
 pub mod text_file;

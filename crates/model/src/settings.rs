@@ -25,11 +25,14 @@ pub const SEGMENTED: Setting<bool> = crate::script_rules::STORED.setting();
 /// The large files of the bundle are encrypted. Earlier workers would take the ciphertext for data.
 pub const ENCRYPTED_FILES: Setting<bool> = Setting::new("encrypted data files");
 
+/// Each user runs twice: once for the host of the run, and once for the old side that its bundle names.
+pub const PAIRED: Setting<bool> = Setting::new("paired runs");
+
 /// The capability of sending a run's remaining deltas after a timeout. It has no setting.
 const LATE_DELTAS: &str = "late deltas";
 
 /// What workers of this build can do.
-const SUPPORTED: &[&str] = &[SEED.name, OBSERVE.name, SEGMENTED.name, ENCRYPTED_FILES.name, LATE_DELTAS];
+const SUPPORTED: &[&str] = &[SEED.name, OBSERVE.name, SEGMENTED.name, ENCRYPTED_FILES.name, PAIRED.name, LATE_DELTAS];
 
 /// The name and the type of a setting. Neither changes once it is released.
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use crate::console::printable;
 use crate::fit::{Fit, Layout};
 use crate::table::Column;
 
-pub(crate) const TITLES: [&str; 7] = ["Name", "Figure", "Baseline", "New", "Change", "Interval", "Result"];
+const COLUMNS: usize = 7;
 
 /// With more statistics than this, the console shows only the notable ones.
 const ROWS_MAX: usize = 60;
@@ -45,6 +45,10 @@ pub fn to_text(comparison: &Comparison, layout: Layout) -> String {
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n")
 }
 
+pub(crate) fn titles(comparison: &Comparison) -> [&'static str; COLUMNS] {
+    ["Name", "Figure", if comparison.is_paired { "Old" } else { "Baseline" }, "New", "Change", "Interval", "Result"]
+}
+
 pub(crate) fn headline(comparison: &Comparison) -> String {
     format!("{}: {}", comparison.result.as_str().to_uppercase(), comparison.message)
 }
@@ -59,13 +63,13 @@ pub(crate) fn render_table(comparison: &Comparison, layout: Layout) -> String {
     let more = Some(comparison.figures.len() - shown.len())
         .filter(|more| *more > 0)
         .map(|more| format!("and {more} more figures, which --html has\n"));
-    let columns: [_; TITLES.len()] =
+    let columns: [_; COLUMNS] =
         std::array::from_fn(|at| if (2..6).contains(&at) { Column::right(0, 2) } else { Column::TEXT });
-    let rows = [TITLES.map(str::to_uppercase)].into_iter().chain(shown.into_iter().map(cells));
+    let rows = [titles(comparison).map(str::to_uppercase)].into_iter().chain(shown.into_iter().map(cells));
     FIT.render(&columns, &rows.map(Vec::from).collect::<Vec<_>>(), layout) + &more.unwrap_or_default()
 }
 
-pub(crate) fn cells(figure: &FigureChange) -> [String; TITLES.len()] {
+pub(crate) fn cells(figure: &FigureChange) -> [String; COLUMNS] {
     let [base, new] =
         [figure.base, figure.new].map(|value| value.map_or_else(|| "-".to_owned(), |value| figure.format_value(value)));
     let change = match (figure.change, figure.base) {

@@ -49,6 +49,7 @@ mod metrics;
 pub mod milliseconds;
 pub mod numbers;
 pub mod observed;
+mod old_side;
 mod origin;
 pub mod percentiles;
 pub mod samples;

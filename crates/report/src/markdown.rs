@@ -7,11 +7,12 @@ use akrida_analysis::estimates::Figure;
 use akrida_results::view::{EndpointView, RunView};
 
 use crate::compare;
+use crate::old_side::list_failures;
 
 /// The first line. A pipeline finds its earlier comment by it.
 pub const MARKER: &str = "<!-- akrida -->";
 
-/// Of each list and table. A run has seven and its short accounts, so the whole stays below 60 000; GitHub takes 65 536 characters.
+/// Of each list and table. A run has eight and its short accounts, so the whole stays below 60 000; GitHub takes 65 536 characters.
 const SECTION_BYTES_MAX: usize = 7_000;
 
 const SECTION_LINES_MAX: usize = 25;
@@ -39,6 +40,9 @@ pub fn of_run(view: &RunView) -> String {
     text += &list("### Accounts\n\n", crate::accounts::lines(view));
     text += &list("### Findings\n\n", view.findings().iter().map(|finding| finding.text.clone()));
     text.extend(view.comparison().map(|comparison| format!("#{}{}", conclusion(comparison), changes(comparison))));
+    if let Some((old, comparison)) = view.old_side.as_ref().zip(view.comparison()) {
+        text += &list("", comparison.runs.iter().cloned().chain(list_failures(old)));
+    }
     let mut thresholds: Vec<_> = view.thresholds.iter().collect();
     thresholds.sort_by_key(|result| result.verdict.is_kept());
     text += &list("### Thresholds\n\n", thresholds.into_iter().map(ToString::to_string));
@@ -72,7 +76,7 @@ fn conclusion(comparison: &Comparison) -> String {
 }
 
 fn changes(comparison: &Comparison) -> String {
-    table(compare::TITLES, comparison.notable().into_iter().map(compare::cells))
+    table(compare::titles(comparison), comparison.notable().into_iter().map(compare::cells))
         + &list("", compare::remarks(comparison))
 }
 

@@ -14,7 +14,7 @@ pub fn attach_baseline(spec: &mut RunSpec, pinned: &Run) {
         rules: Rules::new(None),
         estimates: None,
     });
-    if baseline.mode != BaselineMode::Off {
+    if baseline.mode != BaselineMode::Off && spec.against.is_none() {
         baseline.estimates.get_or_insert_with(|| RunView::from_run(pinned).estimates().to_json().into());
     }
 }

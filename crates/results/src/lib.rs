@@ -8,6 +8,7 @@
 mod accounts;
 pub mod baseline;
 pub mod check;
+mod pair_caveats;
 #[cfg(test)]
 mod tests;
 pub mod validity;

@@ -21,6 +21,7 @@ pub mod open_model;
 pub mod outcome;
 pub mod outputs;
 pub mod own_file;
+mod pairing;
 mod progress;
 mod proxy_variables;
 pub mod recipe;

@@ -8,10 +8,10 @@ use akrida_api::RunParams;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_cluster::exit::Exit;
 use akrida_coordinator::ViewReceiver;
-use akrida_http::HttpOptions;
+use akrida_http::KeptMax;
 use akrida_kind::host::Host;
 use akrida_kind::options::RunOptions;
-use akrida_kind::{Loaded, Purpose, Test, describe_idle_class, http_setup, logging};
+use akrida_kind::{Loaded, Purpose, Test, Users, describe_idle_class, logging};
 use akrida_model::ids::RunId;
 use akrida_model::settings::OBSERVE;
 use akrida_os::preflight;
@@ -21,14 +21,14 @@ use akrida_report::live::{LiveView, LogLines};
 use akrida_scenario::model::Scenario;
 use akrida_scenario::select::Selected;
 use akrida_state::master_side::HostKind;
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use tokio::sync::mpsc;
 
 use crate::conclusion::Conclusion;
 use crate::follow::{Display, follow};
 use crate::outputs::Outputs;
 use crate::standalone::Standalone;
-use crate::{hangup, hosting, run_spec};
+use crate::{hangup, hosting, pairing, run_spec};
 
 /// Keys that wait to be acted on.
 const KEYS_WAITING_MAX: usize = 64;
@@ -62,7 +62,8 @@ async fn run_scenario(
 ) -> anyhow::Result<Option<Exit>> {
     let features = test.features(options)?;
     let mut outputs = Outputs::open(test, options)?;
-    let mut spec = run_spec::create(scenario, &features, &options.params)?;
+    let spec = run_spec::create(scenario, &features, &options.params)?;
+    let mut spec = pairing::add_old_side(spec, scenario, &features, options.against.as_deref())?;
     ensure!(
         options.params.baseline.as_deref() != Some(RunParams::PINNED),
         "--baseline pinned needs a cluster; name a summary or a directory"
@@ -77,14 +78,17 @@ async fn run_scenario(
     spec.reset_when_spawned &= local.is_none();
     let external_runner = test.create_runner(options, scenario, local)?;
     run_spec::warnings(scenario, options, &features).iter().for_each(|warning| tracing::warn!("{warning}"));
-    warn_of_limits(spec.plan.users_max(), scenario);
+    warn_of_limits(spec.plan.users_max() * if spec.against.is_some() { 2 } else { 1 }, scenario);
+    let users = Users { external_runner, ..Arc::clone(scenario).into() };
+    let prepared = users.prepare(options.against.as_deref(), &options.network, KeptMax::default()).await?;
+    if let Some(error) = prepared.old_side.as_ref().and_then(|old| old.unreachable.as_ref()) {
+        bail!("{error}");
+    }
     let engine = EngineOptions {
-        http: match external_runner {
-            Some(_) => HttpOptions::default(),
-            None => http_setup::http_options(scenario, &options.network).await?,
-        },
-        external_runner,
-        scenario: Some(Arc::clone(scenario)),
+        http: prepared.http,
+        external_runner: prepared.external_runner,
+        scenario: Some(prepared.scenario),
+        old_side: prepared.old_side,
         natives: test.natives(),
         arbiters: options.processes.get(),
         compile: None,

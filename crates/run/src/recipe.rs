@@ -9,7 +9,7 @@ use akrida_api::scenarios::StartBasis;
 use akrida_api::{RunParams, StartRun};
 use akrida_encryption::Keyring;
 use akrida_kind::SecretOptions;
-use akrida_model::bundle::{Bundle, FileContent};
+use akrida_model::bundle::{Bundle, BundleSelection, FileContent};
 use akrida_model::environment::EnvironmentVariable;
 use akrida_model::url_credentials::without_login;
 use akrida_state::ClusterState;
@@ -27,10 +27,17 @@ type Secrets = BTreeMap<Arc<str>, Secret>;
 enum Secret {
     /// The value of an environment variable.
     Variable(FileContent),
-    /// A URL with credentials: the host of the run, or of one class.
-    Host { class: Option<String>, url: String },
+    /// A URL with credentials.
+    Host { of: HostOwner, url: String },
     /// Options that the test defines.
     Options(SecretOptions),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum HostOwner {
+    Run,
+    OldSide,
+    Class(String),
 }
 
 /// The provenance of a run of this bundle, as far as the bundle determines it.
@@ -137,13 +144,16 @@ fn split_secrets(bundle: &Bundle, version: Version) -> (Bundle, Secrets) {
     let mut public = bundle.clone();
     let variables = public.files.extract_if(.., |name, _| EnvironmentVariable::parse(name).is_some());
     let mut secrets: Secrets = variables.map(|(name, value)| (name, Secret::Variable(value))).collect();
-    let of_classes = public.selection.changes.iter_mut().map(|change| (Some(change.class.clone()), &mut change.host));
-    for (class, host) in of_classes.chain([(None, &mut public.selection.host)]) {
+    for (of, host) in list_hosts(&mut public.selection) {
         let Some(host) = host.as_mut().filter(|host| without_login(host) != **host) else { continue };
         let shown = without_login(host);
-        let place = class.as_ref().map(|class| format!(" in class {class}")).unwrap_or_default();
+        let place = match &of {
+            HostOwner::Run => String::new(),
+            HostOwner::OldSide => " as the old side".to_owned(),
+            HostOwner::Class(class) => format!(" in class {class}"),
+        };
         let name = format!("the credentials for {shown}{place}");
-        secrets.insert(name.into(), Secret::Host { class, url: std::mem::replace(host, shown) });
+        secrets.insert(name.into(), Secret::Host { of, url: std::mem::replace(host, shown) });
     }
     if let Some(options) = kinds::for_bundle(bundle).take_secrets(&mut public) {
         let names = options.values.keys().map(String::as_str).collect::<Vec<_>>().join(" and ");
@@ -153,15 +163,19 @@ fn split_secrets(bundle: &Bundle, version: Version) -> (Bundle, Secrets) {
     (public, secrets)
 }
 
+fn list_hosts(selection: &mut BundleSelection) -> impl Iterator<Item = (HostOwner, &mut Option<String>)> {
+    let of_classes = selection.changes.iter_mut().map(|one| (HostOwner::Class(one.class.clone()), &mut one.host));
+    of_classes.chain([(HostOwner::Run, &mut selection.host), (HostOwner::OldSide, &mut selection.against)])
+}
+
 fn restore(bundle: &mut Bundle, name: Arc<str>, secret: Secret) -> anyhow::Result<()> {
     match secret {
         Secret::Variable(value) => drop(bundle.files.insert(name, value)),
-        Secret::Host { class: None, url } => bundle.selection.host = Some(url),
-        Secret::Host { class: Some(class), url } => {
-            let Some(change) = bundle.selection.changes.iter_mut().find(|change| change.class == class) else {
+        Secret::Host { of, url } => {
+            let Some((_, host)) = list_hosts(&mut bundle.selection).find(|(owner, _)| *owner == of) else {
                 bail!("it has no place for {name}");
             };
-            change.host = Some(url);
+            *host = Some(url);
         }
         Secret::Options(options) => kinds::for_bundle(bundle).restore_secrets(bundle, options)?,
     }

@@ -29,7 +29,7 @@ use akrida_state::master_side::HostKind;
 use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::own_file::OwnFile;
-use crate::{kinds, open_model, recipe};
+use crate::{kinds, open_model, pairing, recipe};
 
 /// The run as the leader knows it. It is checked against the thresholds of its scenario and to those that were asked
 /// for.
@@ -112,6 +112,7 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         capture: params.parse_capture().map_err(anyhow::Error::msg)?,
         provenance: None,
         storage_warning: None,
+        against: None,
         gate: Some(gate),
         settings: params.to_settings().with(OBSERVE, observe).with(SEGMENTED, load.script.map(|_| true)),
         baseline: params.parse_baseline().map_err(anyhow::Error::msg)?,
@@ -162,7 +163,9 @@ pub fn for_cluster(
     bundle: Arc<Bundle>,
     policy: WorkerPolicy,
 ) -> anyhow::Result<RunSpec> {
-    let spec = create(scenario, &kinds::features(&bundle), params)?;
+    let features = kinds::features(&bundle);
+    let spec = create(scenario, &features, params)?;
+    let spec = pairing::add_old_side(spec, scenario, &features, bundle.selection.against.as_deref())?;
     let distribution = WorkerPolicy { unique_rows: spec.distribution.unique_rows, ..policy };
     let provenance = Some(Box::new(recipe::record(&bundle, params, distribution.master_side.is_some())));
     let storage_warning = crate::secret_parts::find_unprotected(&bundle, scenario).map(Arc::from);
@@ -258,7 +261,7 @@ pub fn from_request(
         master_side,
         workers: start.workers,
         queue: start.queue_policy(),
-        requirements: Some(describe_test(bundle.kind, &scenario, observe.as_ref().map(|spec| &*spec.url))),
+        requirements: Some(describe_test(&bundle, &scenario, observe.as_ref().map(|spec| &*spec.url))),
         is_detached: start.detach,
     };
 

@@ -33,7 +33,9 @@ pub fn find(bundle: &Bundle, read_large: &ReadLarge) -> Vec<BundlePart> {
                 || EnvironmentVariable::parse(name).is_some()
                 || scenario.iter().flat_map(|scenario| list_secret_files(scenario)).any(|file| *file == **name)
         }
-        BundlePart::Host | BundlePart::ClassHost(_) => has_login(&String::from_utf8_lossy(content)),
+        BundlePart::Host | BundlePart::Against | BundlePart::ClassHost(_) => {
+            has_login(&String::from_utf8_lossy(content))
+        }
     };
     bundle.parts().filter(is_secret).map(|(part, _)| part).collect()
 }

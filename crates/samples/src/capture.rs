@@ -34,7 +34,9 @@ pub struct RunCapture {
     outbox: Mutex<Outbox>,
     /// Samples since the last delta. Apart from the outbox, so that arbiters never wait for masking.
     inbox: Mutex<Samples>,
-    resets: AtomicU32,
+    resets: Arc<AtomicU32>,
+    /// Whether the run is a paired one.
+    pub is_paired: bool,
 }
 
 impl Default for RunCapture {
@@ -60,7 +62,22 @@ impl RunCapture {
             log: options.request_log.clone(),
             outbox: Mutex::new(Outbox::new(workers)),
             inbox: Mutex::default(),
-            resets: AtomicU32::new(0),
+            resets: Arc::default(),
+            is_paired: false,
+        }
+    }
+
+    /// That of the old side of a paired run. It logs nothing. Its samples are never taken, but it selects them, so that
+    /// both sides do the same work.
+    #[must_use]
+    pub fn to_old_side(&self) -> Self {
+        Self {
+            run: Arc::clone(&self.run),
+            log: None,
+            outbox: Mutex::new(Outbox::new(1)),
+            inbox: Mutex::default(),
+            resets: Arc::clone(&self.resets),
+            ..*self
         }
     }
 
@@ -141,8 +158,13 @@ impl RunCapture {
 
     /// Masks the failures and exceptions of a delta, and adds its samples.
     pub fn complete(&self, measurements: &mut Measurements, ends_segment: bool) {
-        mask_measurements(measurements, |text| self.mask(text));
+        self.mask_all(measurements);
         measurements.samples = self.take(ends_segment);
+    }
+
+    /// Masks the secrets of the run in failures and exceptions.
+    pub fn mask_all(&self, measurements: &mut Measurements) {
+        mask_measurements(measurements, |text| self.mask(text));
     }
 
     /// Masks the secrets of the run in a text.

@@ -112,7 +112,7 @@ impl Run {
     /// Records that deltas of a lost worker were merged.
     pub(super) fn note_late_report(&mut self, worker: &WorkerId, is_complete: bool) {
         // It may be cut off again before it has reported that its users have stopped.
-        self.stats.forget_users_of(worker);
+        self.forget_users_of(worker);
         let until_us = self.reported_until_us(worker);
         if let Some(loss) = self.losses.iter_mut().rfind(|loss| loss.worker == *worker) {
             loss.late = Some(LateReport { until_us, is_complete });
@@ -125,7 +125,7 @@ impl Run {
         let was_live = participant.is_live();
         participant.state = state;
         let worker = participant.worker.clone();
-        self.stats.forget_users_of(&worker);
+        self.forget_users_of(&worker);
         self.rows.iter_mut().flatten().for_each(|feeder| feeder.lose(&worker));
         let mut effects = Vec::new();
         if was_live {
@@ -192,6 +192,11 @@ impl Run {
             RunPhase::Active | RunPhase::Stopping | RunPhase::Ended => {}
         }
         self.end(time_ms, &[])
+    }
+
+    fn forget_users_of(&mut self, worker: &WorkerId) {
+        self.stats.forget_users_of(worker);
+        self.extension.old_side.iter_mut().for_each(|old| old.stats.forget_users_of(worker));
     }
 
     /// The plan time up to which the statistics include this worker's measurements.

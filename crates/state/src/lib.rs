@@ -42,6 +42,7 @@ pub mod master_side;
 mod measured_span;
 pub mod member;
 pub mod occupancy;
+mod old_side;
 pub mod owner;
 pub mod ownership;
 pub mod packed_size;

@@ -24,6 +24,7 @@ use crate::hooks::HookState;
 use crate::limits;
 use crate::loads::LoadState;
 use crate::master_side::MasterSide;
+use crate::old_side::OldSide;
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
 use crate::participants::Participants;
 use crate::rows::FeederRows;
@@ -122,6 +123,9 @@ pub(super) struct Extension {
     /// Whether it was added to the trend of its named scenario.
     #[serde(default)]
     pub(super) has_trend_record: bool,
+    /// In a paired run.
+    #[serde(default)]
+    pub(super) old_side: Option<Box<OldSide>>,
 }
 
 layout!(Extension {
@@ -131,7 +135,7 @@ layout!(Extension {
 } since 6 {
     row_sharing, is_concurrent, placed_workers
 } since 7 {
-    keeps_accounts, has_older_worker, earlier_names, has_trend_record
+    keeps_accounts, has_older_worker, earlier_names, has_trend_record, old_side
 });
 
 impl Extension {
@@ -163,6 +167,7 @@ impl Run {
         let master_side = spec.distribution.master_side.map(|_| MasterSide::default());
         let hooks = (!spec.hooks.is_empty()).then(Box::default);
         let loads = vec![LoadState::default(); spec.plan.loads().len()];
+        let old_side = spec.against.as_ref().map(|_| Box::new(OldSide::new()));
         let mut run = Self {
             id,
             spec,
@@ -187,7 +192,7 @@ impl Run {
             edited_at_us: 0,
             early_segment: 0,
             derived: DerivedSlot::default(),
-            extension: Extension { master_side, hooks, loads, ..Extension::default() },
+            extension: Extension { master_side, hooks, loads, old_side, ..Extension::default() },
         };
         run.extension.search = run.spec.search.as_ref().map(Search::new);
         if run.spec.distribution.requirements.is_some() {

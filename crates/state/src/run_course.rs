@@ -91,6 +91,7 @@ impl Run {
             self.extension.earlier_names.add(&self.stats.total);
         }
         self.reset_breakdown(next, keep_series);
+        self.extension.old_side.iter_mut().for_each(|old| old.reset(next, at_us, keep_series));
         if keep_series {
             self.stats.reset_totals(next, at_us)
         } else {
@@ -138,6 +139,7 @@ impl Run {
             self.stats.since_us = 0;
         }
         self.add_to_breakdown(intervals);
+        self.extension.old_side.iter_mut().for_each(|old| old.merge(intervals, &self.stats));
         self.watch.observe(&self.spec.thresholds, &self.stats, intervals);
         let complete_s = self.stats.complete_s(self.live().map(|(_, participant)| &participant.worker));
         self.compare_load(complete_s);
@@ -181,6 +183,7 @@ impl Run {
         self.extension.search.iter_mut().for_each(Search::stop);
         self.compare_last_load();
         self.finish_breakdown();
+        self.extension.old_side.iter_mut().for_each(|old| old.finish());
         let mut effects = self.dismiss_joiners();
         let left_over = |participant: &&Participant| participant.is_live();
         let leave = |participant: &Participant| Effect::Leave { run: self.id, worker: participant.worker.clone() };
@@ -219,6 +222,7 @@ impl Run {
     /// Keeps of an ended run what is looked up later.
     pub(super) fn thin(&mut self) {
         self.stats.recent.clear();
+        self.extension.old_side.iter_mut().for_each(|old| old.stats.recent.clear());
         if let Some(side) = &mut self.extension.master_side {
             side.fallback = None;
         }

@@ -83,6 +83,9 @@ pub struct RunSpec {
     /// Lists the secrets of the run that are stored in plain text.
     #[serde(default)]
     pub storage_warning: Option<Arc<str>>,
+    /// The host of the old side, without its login, if it is a paired run. `baseline` then has the rules.
+    #[serde(default)]
+    pub against: Option<Arc<str>>,
 }
 
 layout!(RunSpec {
@@ -92,6 +95,8 @@ layout!(RunSpec {
     validity, search, metrics, hooks, max_names, capture, provenance
 } since 6 {
     gate, settings, baseline, storage_warning
+} since 7 {
+    against
 });
 
 impl RunSpec {
@@ -123,6 +128,7 @@ impl RunSpec {
             settings: RunSettings::default(),
             baseline: None,
             storage_warning: None,
+            against: None,
         }
     }
 }

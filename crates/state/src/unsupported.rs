@@ -18,7 +18,8 @@ impl Command {
         match self {
             Self::StartRun { spec, .. } => spec.find_unsupported(version),
             Self::MergeDeltas(batch) => batch.intervals.seconds.values().find_map(|second| {
-                second.measurements.find_newer(version).or_else(|| second.load.as_ref()?.find_newer(version))
+                let of_parts = second.measurements.find_newer(version);
+                of_parts.or_else(|| second.load.as_ref()?.find_newer(version)).or_else(|| second.find_newer(version))
             }),
             Self::Hook { change: HookChange::Finish { outcome, .. }, .. } => {
                 outcome.find_newer(version).or_else(|| outcome.measurements.as_ref()?.find_newer(version))
@@ -27,6 +28,7 @@ impl Command {
             Self::SetScenario { bundle, .. }
             | Self::Library(LibraryChange::Save { scenario: SavedScenario { bundle, .. }, .. }) => {
                 since(bundle.kind.first_cluster_version(), bundle.kind.name())
+                    .or_else(|| bundle.selection.find_newer(version))
             }
             Self::ExchangeRows { .. } => since(RELEASE_0_3, "shared rows"),
             Self::SetAvailability(_) => since(RELEASE_0_3, "placement"),

@@ -22,3 +22,6 @@ pub const PANIC_PAUSE: Duration = Duration::from_secs(1);
 
 /// How long the end of a body is awaited after the last event of a stream, to keep the connection.
 pub const STREAM_END_WAIT: Duration = Duration::from_millis(50);
+
+/// In a closed model, each user of a paired run starts up to this much later. `pairing.py` has the same.
+pub(crate) const STAGGER_MAX: Duration = Duration::from_millis(100);

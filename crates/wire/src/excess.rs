@@ -56,29 +56,33 @@ fn is_short(profile: &WorkerProfile) -> bool {
 }
 
 fn check_interval(interval: &Interval) -> Result<(), Excess> {
-    let Measurements { endpoints, errors, exceptions, generator_errors, unanswered, sources, omissions, .. } =
-        &interval.measurements;
-    let holds = |is_so: bool, what| if is_so { Ok(()) } else { Err(Excess(what)) };
-    holds(interval.users.len() <= USER_CLASSES_TOLD_MAX, "the users of its classes")?;
-    holds(interval.measurements.resolution.interval_s <= INTERVAL_WIDTH_MAX_S, "the width of its interval")?;
+    let mut users = interval.old_side.iter().map(|old| &old.users).chain([&interval.users]);
+    holds(users.all(|users| users.len() <= USER_CLASSES_TOLD_MAX), "the users of its classes")?;
     let has_few = |report: &LoadReport| report.loads.len().max(report.iterations.len()) <= limits::LOADS_MAX;
     holds(interval.load.as_ref().is_none_or(has_few), "its loads")?;
+    interval.sides().try_for_each(check_measurements)
+}
+
+fn holds(is_so: bool, what: &'static str) -> Result<(), Excess> {
+    if is_so { Ok(()) } else { Err(Excess(what)) }
+}
+
+fn check_measurements(measured: &Measurements) -> Result<(), Excess> {
+    let Measurements { endpoints, errors, exceptions, generator_errors, unanswered, sources, omissions, .. } = measured;
+    holds(measured.resolution.interval_s <= INTERVAL_WIDTH_MAX_S, "the width of its interval")?;
     let mut names =
         endpoints.keys().chain(unanswered.0.keys()).chain(sources.endpoints.keys()).chain(omissions.0.keys());
     holds(names.all(is_short_name), "the name of a request")?;
-    holds(interval.measurements.unfinished_timings.0.keys().all(is_short_name), "the name of a group")?;
+    holds(measured.unfinished_timings.0.keys().all(is_short_name), "the name of a group")?;
     let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
-    let mut metrics = interval.measurements.metrics.0.keys().chain(sources.metrics.keys());
+    let mut metrics = measured.metrics.0.keys().chain(sources.metrics.keys());
     holds(metrics.all(is_short_metric), "the name of a metric")?;
-    holds(interval.measurements.builtins.0.keys().all(is_short_metric), "the name of a metric")?;
-    holds(interval.measurements.samples.bytes() <= samples::DELTA_BYTES_MAX, "its samples")?;
-    holds(
-        interval.measurements.observed.texts().all(|text| fits(text, observed::TEXT_CHARS_MAX)),
-        "an observed series",
-    )?;
+    holds(measured.builtins.0.keys().all(is_short_metric), "the name of a metric")?;
+    holds(measured.samples.bytes() <= samples::DELTA_BYTES_MAX, "its samples")?;
+    holds(measured.observed.texts().all(|text| fits(text, observed::TEXT_CHARS_MAX)), "an observed series")?;
     let has_short_reasons = omissions.0.values().all(|row| fits(&row.unsent_reason, limits::ERROR_TEXT_CHARS_MAX));
     holds(has_short_reasons && errors.keys().all(is_short_error), "the text of a failure")?;
-    let servers = &interval.measurements.servers.0;
+    let servers = &measured.servers.0;
     let mut texts = servers.iter().flat_map(|(address, row)| [address, &row.connect_error]);
     let is_short = texts.all(|text| fits(text, limits::ERROR_TEXT_CHARS_MAX));
     holds(is_short && servers.len() <= limits::SERVER_ADDRESSES_MAX + 1, "the addresses of servers")?;

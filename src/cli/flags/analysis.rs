@@ -15,6 +15,9 @@ pub struct AnalysisFlags {
     /// Fail on a regression against this summary, or a directory of them; on a cluster also pinned or none
     #[arg(long, value_name = "PATH")]
     pub baseline: Vec<PathBuf>,
+    /// Load this old build at the same time as --host, and fail on a regression against it
+    #[arg(long, value_name = "URL", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub against: Option<String>,
     /// How it is compared.
     #[command(flatten)]
     pub rules: RuleArgs,

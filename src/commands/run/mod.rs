@@ -56,6 +56,7 @@ pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptio
     let protected = actix_rt::System::new().block_on(async {
         let client = client();
         client.check_balancer().await?;
+        client.require_paired_runs(options.against.is_some()).await?;
         upload::protect(&client, packed).await
     });
     let Packed { bundle, scenario, large, .. } = match protected {

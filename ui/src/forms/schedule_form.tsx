@@ -64,6 +64,7 @@ export function ScheduleForm({ done }: { done: () => void }) {
             {...AS_SAVED}
           />
           <Field label="Host" name="host" inputMode="url" {...AS_SAVED} />
+          <Field label="Compare with (old build)" name="against" inputMode="url" {...AS_SAVED} />
           <LabelField value="" />
         </div>
       </details>
@@ -84,6 +85,7 @@ function readSchedule(form: FormData): AddSchedule {
     spawn_rate_per_s: optional("rate", Number),
     run_time_ms: optional("time", spanMs),
     host: optional("host", String),
+    against: optional("against", String),
     profile: optional("label", String),
     wait_for_turn_ms: optional("wait", spanMs),
     ...workerKeys(form),

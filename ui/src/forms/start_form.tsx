@@ -91,6 +91,8 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
       stop_timeout_ms: spanMs(text("grace")),
       reset_stats: form.has("reset"),
       host: text("host") || null,
+      // An empty text removes the old side of the scenario.
+      against: text("against") || (scenario?.against ? "" : undefined),
       classes: chosenClasses(form, scenario?.users ?? []),
       options: chosenOptions(form, scenario?.options ?? []),
       shape: form.get("shape"),
@@ -177,6 +179,14 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
             inputMode="url"
             placeholder={scenario?.host ?? "from the scenario"}
             value={kept(ownHost) ?? ""}
+          />
+          <Field
+            key={`old side of ${name} ${scenario?.against}`}
+            label="Compare with (an old build that gets the same load)"
+            name="against"
+            inputMode="url"
+            placeholder="none"
+            value={scenario?.against ?? ""}
           />
           <div class="pair">
             <Field

@@ -9,6 +9,7 @@ import { HeatMapChart } from "../parts/heat_map";
 import { LongList } from "../parts/long_list";
 import { Notice } from "../parts/notice";
 import { ObservedCharts } from "../parts/observed_charts";
+import { PairedCharts } from "../parts/paired_charts";
 import { SearchChart } from "../parts/search";
 import { SpectrumChart } from "../parts/spectrum";
 import { useRunResource } from "../series";
@@ -38,6 +39,7 @@ export function Charts({ run, points, theme }: Props) {
   return (
     <div class="charts">
       <MarkLegend run={head} incidents={incidents} />
+      {run.old_side && <PairedCharts run={run} old={run.old_side} theme={theme} />}
       {run.search && <SearchChart search={run.search} theme={theme} />}
       <Chart
         title="Total requests per second"

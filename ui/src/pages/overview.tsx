@@ -8,6 +8,7 @@ import { Chart, settled } from "../parts/chart";
 import { BaselineLink } from "../parts/comparison_result";
 import { LATENCIES, latencyTitle, limitsOf, RATES } from "../parts/curves";
 import { Findings } from "../parts/findings";
+import { PairedCharts } from "../parts/paired_charts";
 import { Tiles } from "../parts/tiles";
 import { Badge, Thresholds, ValidityBadge, VerdictBadge } from "../parts/verdict";
 import type { Line, Point, Run, Threshold } from "../types";
@@ -25,6 +26,11 @@ export function Overview({ run, points, theme }: { run: Run; points: Point[]; th
     <div class="overview">
       <Headline run={run} />
       <Tiles run={head} stats={run.totals} />
+      {run.old_side && (
+        <div class="side-by-side">
+          <PairedCharts run={run} old={run.old_side} theme={theme} height={CHART_HEIGHT_PX} />
+        </div>
+      )}
       <div class="side-by-side">
         <Chart title="Requests per second" curves={RATES} limits={limitsOf(thresholds, "per_s")} {...chart} />
         <Chart title={latencyTitle(run)} curves={LATENCIES} limits={limitsOf(thresholds, "us")} {...chart} />

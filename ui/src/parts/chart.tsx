@@ -16,6 +16,9 @@ interface CurveStyle {
   show: (value: number) => string;
 }
 
+/** What a point needs for its place on the time axis. */
+type Span = Pick<Interval, "unix_ms" | "width_s">;
+
 export interface Curve<P = Interval> extends CurveStyle {
   of: (point: P) => number | null;
 }
@@ -34,6 +37,7 @@ interface Props {
   theme: string;
   height?: number;
   isLinked?: boolean;
+  children?: ComponentChildren;
 }
 
 /** Seconds between two marks of the time axis: labels have no fractions. */
@@ -48,7 +52,7 @@ const STEP_FROM_S = 1.999;
 const NO_LIMITS: Limit[] = [];
 
 /** Curves of one time series. */
-export function Chart<P extends Interval>({ points, curves, ...props }: Props & { points: P[]; curves: Curve<P>[] }) {
+export function Chart<P extends Span>({ points, curves, ...props }: Props & { points: P[]; curves: Curve<P>[] }) {
   const data = useMemo(() => dataOf(points, curves, 0), [points, curves]);
   return <TimeChart {...props} data={data} curves={curves} points={points.length} />;
 }
@@ -58,7 +62,6 @@ interface TimeChartProps extends Props {
   curves: CurveStyle[];
   points: number;
   formatTick?: (value: number) => string;
-  children?: ComponentChildren;
 }
 
 /** Curves over the time of a run. All charts of a run share one cursor and one zoom. */
@@ -187,7 +190,7 @@ export function settled<P>(run: RunHead, points: P[]): P[] {
 }
 
 /** Columns for the chart, in seconds since a moment; a second that is missing breaks the curves. */
-export function dataOf<P extends Interval>(
+export function dataOf<P extends Span>(
   points: P[],
   curves: Pick<Curve<P>, "of">[],
   sinceUnixMs: number,

@@ -21,10 +21,10 @@ const isNotable = (row: ComparedFigure) => rankOf(row) <= ORDER.indexOf("improve
 
 const kindOf = ({ kind }: ComparedFigure) => KINDS[kind] ?? kind;
 
-const COLUMNS: Column<ComparedFigure>[] = [
+const columnsOf = ({ is_paired: isPaired }: Comparison): Column<ComparedFigure>[] => [
   { key: "kind", title: "Type", show: kindOf, isText: true },
   { key: "figure", title: "Figure", show: (row) => figureTitle(row.figure), isText: true, isPrimary: true },
-  { key: "base", title: "Baseline", show: (row) => formatValue(row, row.base) },
+  { key: "base", title: isPaired ? "Old" : "Baseline", show: (row) => formatValue(row, row.base) },
   { key: "new", title: "New", show: (row) => formatValue(row, row.new) },
   { key: "change", title: "Change", show: (row) => formatChange(row, row.change), isPrimary: true },
   { key: "interval", title: "Confidence interval", show: formatInterval },
@@ -107,7 +107,7 @@ export function ComparedFigures({ comparison, run, isComplete }: Props) {
       {(rows.length > 0 || (isComplete && showsAll)) && (
         <Table
           label="Compared figures"
-          columns={[nameColumn(run), ...COLUMNS]}
+          columns={[nameColumn(run), ...columnsOf(comparison)]}
           rows={rows.slice(0, ROWS_MAX)}
           rowKey={figureKey}
           empty="No figures match the filter."

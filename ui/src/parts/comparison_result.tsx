@@ -10,7 +10,7 @@ import { ResultBadge } from "./verdict";
 export function BaselineLink({ run: { run, comparison } }: { run: Run }) {
   return comparison ? (
     <a class="baseline-link" href={linkTo("comparison", { run: run.id })} title={comparison.message}>
-      Against baseline <ResultBadge result={comparison.result} />
+      Against {comparison.is_paired ? "old side" : "baseline"} <ResultBadge result={comparison.result} />
     </a>
   ) : null;
 }
@@ -41,7 +41,7 @@ export function ComparisonResult({ comparison, run, isComplete }: Props) {
       <p class="result">
         <ResultBadge result={result} /> {conclusion}
       </p>
-      <Findings run={run} findings={findings} base={comparison.base} />
+      <Findings run={run} findings={findings} base={comparison.is_paired ? null : comparison.base} />
       <ComparedFigures comparison={comparison} run={run} isComplete={isComplete} />
       <LongList kind="reasons muted" lines={remarks.map((remark) => <li key={remark}>{remark}</li>)} />
     </>

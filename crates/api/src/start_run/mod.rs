@@ -30,6 +30,10 @@ pub struct StartRun {
     /// The base URL of the target, in place of the scenario's.
     #[serde(default)]
     pub host: Option<String>,
+    /// The base URL of an old build that gets the same load at the same time, and that the run is compared with. An empty
+    /// text removes that of the scenario.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub against: Option<String>,
     /// The user classes that run; all that were selected if there are none.
     #[serde(default)]
     pub classes: Vec<ClassRequest>,

@@ -6,6 +6,7 @@ use akrida_model::ids::WorkerId;
 use akrida_model::layout::Versioned;
 use akrida_model::limits::{ENDPOINTS_DEFAULT, ROUNDED_LATENCY_DIGITS};
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::resolution::{NameQuota, Resolution};
 use akrida_model::stats::run::{MergedInterval, MergedIntervals};
 use akrida_state::command::{DeltaBatch, DeltaPart};
@@ -35,8 +36,9 @@ pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32, se
         (part.last, part.finished, part.exchanges_so_far) = (delta.seq, delta.last, delta.exchanges_so_far);
     }
     for second in intervals.seconds.values_mut() {
-        let resolution = &mut second.measurements.resolution;
-        *resolution = Resolution { max_names, rounded_requests: 0, interval_s: resolution.interval_s };
+        for Measurements { resolution, .. } in second.sides_mut() {
+            *resolution = Resolution { max_names, rounded_requests: 0, interval_s: resolution.interval_s };
+        }
         second.measurements.downgrade(cluster_version);
         second.load.iter_mut().for_each(|load| load.downgrade(cluster_version));
     }
@@ -45,7 +47,7 @@ pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32, se
 
 /// Rounds the latencies of a batch, and records that.
 pub(super) fn round(batch: &mut DeltaBatch) {
-    for MergedInterval { measurements, .. } in batch.intervals.seconds.values_mut() {
+    for measurements in batch.intervals.seconds.values_mut().flat_map(MergedInterval::sides_mut) {
         measurements.resolution.rounded_requests = measurements.requests();
         measurements.round_latencies(ROUNDED_LATENCY_DIGITS);
     }

@@ -11,6 +11,7 @@ use akrida_model::rows::exchange::RowReply;
 use akrida_model::rows::iterations::IterationTally;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::rows::request::RowRequest;
+use akrida_model::stats::delta::OldSideInterval;
 use akrida_model::stats::load_report::UsersOutOfRows;
 use akrida_model::stats::measurements::{Measurements, STATISTICS_LOST};
 use akrida_model::stop_reason::StopReason;
@@ -83,6 +84,8 @@ pub struct Sealed {
     pub users_without_process: u64,
     /// For each load of a plan that has several: what became of its iterations, if it counts them.
     pub iterations: Vec<Option<IterationTally>>,
+    /// Only in a paired run.
+    pub old_side: Option<Box<OldSideInterval>>,
 }
 
 impl Sealed {

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use akrida_model::assignment::Assignment;
 use akrida_model::ids::UserIndex;
-use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, LatePolicy};
+use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, Distribution, LatePolicy};
 use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::mixed::mixed;
 use akrida_model::plan::slots::SlotSet;
@@ -12,6 +12,9 @@ use akrida_state::limits;
 use fastrand::Rng;
 
 const HANDOVER_US: u64 = limits::HANDOVER_AHEAD.as_micros() as u64;
+
+/// The longest delay of a staggered arrival.
+const STAGGER_MAX_US: u64 = 1_000_000;
 
 /// From when on a worker that launches at an instant of plan time serves arrivals. What was due a moment ago is late;
 /// of what was due before, others had the time to serve it.
@@ -56,6 +59,8 @@ pub struct OpenLoad {
     all_users_max: u64,
     users_max: u64,
     users: UserNumbers,
+    /// Whether arrivals are served half a gap late.
+    is_staggered: bool,
 }
 
 /// What is otherwise from an instant on, which is the same for all arbiters.
@@ -110,6 +115,7 @@ impl OpenLoad {
             all_users_max,
             users_max: 0,
             users: UserNumbers::new(position, place),
+            is_staggered: false,
         })
     }
 
@@ -120,6 +126,30 @@ impl OpenLoad {
         self.users.next += load << 34;
         self.random = Rng::with_seed(self.random.u64(..) ^ mixed(load));
         self
+    }
+
+    /// The same for the old side of a paired run, whose arrivals must not coincide with those of the new side: on a
+    /// shared machine, the side that always came second would be slower. Even ones lie halfway between, and random ones
+    /// are drawn separately.
+    #[must_use]
+    pub fn staggered(mut self) -> Self {
+        self.random = Rng::with_seed(mixed(self.random.u64(..)));
+        self.is_staggered = self.source.plan().distribution == Distribution::Uniform;
+        self
+    }
+
+    /// The load ends now, so what is due waits no longer.
+    pub fn end_staggering(&mut self) {
+        self.is_staggered = false;
+    }
+
+    /// The next arrival, as it is served: before the end, and before a change that follows it.
+    fn peek(&self) -> Option<Arrival> {
+        let Some(arrival) = self.next.filter(|_| self.is_staggered) else { return self.next };
+        let half_gap_us = (500_000.0 / self.source.plan().rate_at(arrival.due_us).as_per_second()) as u64;
+        let latest_us = self.next_change_us().unwrap_or(u64::MAX).min(self.ends_at_us).saturating_sub(1);
+        let due_us = arrival.due_us.saturating_add(half_gap_us.min(STAGGER_MAX_US)).min(latest_us);
+        Some(Arrival { due_us: due_us.max(arrival.due_us), ..arrival })
     }
 
     /// From an instant of plan time on the worker has these slots.
@@ -168,7 +198,7 @@ impl OpenLoad {
     /// When there is something to do, in plan time; `None` when there are no more arrivals.
     #[must_use]
     pub fn next_due_us(&self) -> Option<u64> {
-        let arrival = self.next.map(|arrival| arrival.due_us);
+        let arrival = self.peek().map(|arrival| arrival.due_us);
         [arrival, self.next_change_us()].into_iter().flatten().min()
     }
 
@@ -177,8 +207,8 @@ impl OpenLoad {
         loop {
             let change_us = self.next_change_us();
             let is_before = |arrival: &Arrival| change_us.is_none_or(|change_us| arrival.due_us < change_us);
-            if let Some(arrival) = self.next.filter(|arrival| arrival.due_us <= now_us && is_before(arrival)) {
-                self.given_until_us = self.given_until_us.max(arrival.due_us + 1);
+            if let Some(arrival) = self.peek().filter(|arrival| arrival.due_us <= now_us && is_before(arrival)) {
+                self.given_until_us = self.given_until_us.max(self.next.map_or(0, |planned| planned.due_us + 1));
                 self.advance();
                 // Classes repeat when only fixed counts are given: then these are their shares.
                 let index = self.classes.users_max().map_or(arrival.index, |fixed| arrival.index % fixed.max(1));

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use akrida_model::ids::Seq;
 use akrida_model::stats::delta::Delta;
+use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED};
 
 use crate::limits;
@@ -108,8 +109,7 @@ impl Outbox {
     /// How many deltas hold something that was measured, and are not known to be safe.
     #[must_use]
     pub fn with_samples(&self) -> usize {
-        let is_empty = |delta: &&Delta| {
-            let measured = &delta.interval.measurements;
+        let is_empty = |measured: &Measurements| {
             let nothing_failed = measured.errors.is_empty() && measured.exceptions.is_empty();
             nothing_failed
                 && measured.endpoints.is_empty()
@@ -117,7 +117,7 @@ impl Outbox {
                 && measured.omissions.0.is_empty()
                 && (measured.count(&HTTP_EXCHANGES), measured.count(&INTERRUPTED)) == (0, 0)
         };
-        self.deltas.iter().filter(|delta| !is_empty(delta)).count()
+        self.deltas.iter().filter(|delta| !delta.interval.sides().all(is_empty)).count()
     }
 
     /// Whether everything is safe.

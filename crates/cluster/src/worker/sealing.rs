@@ -163,9 +163,12 @@ impl Sealing {
         let Seal { to_us, closes, opens_segment, mut load, loads } = self.asked.take()?;
         let without_process_us = sealed.users_without_process.saturating_mul(to_us - self.open_from_us);
         load.delivered_us = load.delivered_us.saturating_sub(without_process_us);
-        sealed.measurements.resolution.interval_s = Some(self.width_s()).filter(|width_s| *width_s > 1).unwrap_or(0);
-        sealed.measurements.round_latencies(sealed.measurements.resolution.interval_digits());
-        sealed.measurements.unanswered.0.values_mut().for_each(|row| row.until_us = to_us);
+        let of_old_side = sealed.old_side.iter_mut().map(|old| &mut old.measurements);
+        for measured in of_old_side.chain([&mut sealed.measurements]) {
+            measured.resolution.interval_s = Some(self.width_s()).filter(|width_s| *width_s > 1).unwrap_or(0);
+            measured.round_latencies(measured.resolution.interval_digits());
+            measured.unanswered.0.values_mut().for_each(|row| row.until_us = to_us);
+        }
         self.seq = self.seq.next();
         self.exchanges = self.exchanges.saturating_add(sealed.measurements.count(&HTTP_EXCHANGES));
         let interval = Interval {
@@ -175,6 +178,7 @@ impl Sealing {
             users: sealed.users,
             cpu_permille: sealed.cpu_permille,
             measurements: sealed.measurements,
+            old_side: sealed.old_side,
             // Set by the caller, which knows whether users are held back.
             is_held_back: false,
             load: Some(LoadReport {

@@ -18,6 +18,7 @@ from locust.exception import StopUser
 from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING, LOCUST_STATE_WAITING
 
 from .channel import Channel
+from .pairing import pairing
 from .recorder import Recorder
 from .rows import TASK_LOOP, Rows
 
@@ -74,7 +75,7 @@ class ArrivalPool:
         hold_task_loops()
 
     def set_available(self, is_available: bool) -> None:
-        self.is_available = is_available
+        self.is_available, pairing.has_arrivals = is_available, True
         self.link.emit("available", is_available)
 
     def start(self, order: dict[str, Any]) -> None:

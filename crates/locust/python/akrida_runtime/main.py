@@ -26,6 +26,9 @@ def main(parent: int, configuration: dict[str, Any]) -> None:
     from . import client
 
     client.install(configuration["client"])
+    from .pairing import pairing
+
+    pairing.configure(configuration["is_paired"])
     # A full collection of all that Locust imports would stall every user for tens of milliseconds.
     getattr(gc, "freeze", lambda: None)()
     if configuration["role"] == "worker":

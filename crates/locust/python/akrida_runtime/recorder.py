@@ -20,6 +20,7 @@ from .client.tally import tally
 from .deferred_stats import Batch, Failures, batches, has_logged_in
 from .entry_changes import REPORT_KEY, SideEntries
 from .loop_lag import LoopLag
+from .pairing import pairing
 from .patching import module_of
 from .report_parts import (
     Samples,
@@ -308,6 +309,7 @@ class Recorder:
             "akrida_phases": phases,
             REPORT_KEY: side,
             **take_tally(),
+            **pairing.report(),
             # A long gap means that code blocked the event loop, and with it all users.
             "seconds_since_report": self.reported_at - before,
         }

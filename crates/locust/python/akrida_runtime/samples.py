@@ -14,6 +14,7 @@ from locust import User
 from locust.stats import StatsError
 
 from . import messages, trace_context
+from .pairing import pairing
 from .snapshots import Snapshot, take_snapshot, to_text
 
 # The same in Rust.
@@ -60,6 +61,7 @@ class Sampler:
         self.keeps_samples, self.logs_failures = settings["keeps_samples"], settings["logs_failures"]
         self.log_share = settings["log_share"]
         trace_context.configure(settings["trace_share"])
+        pairing.configure(settings["is_paired"])
         self.reset()
 
     def reset(self) -> None:

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_http::pinned_addresses::PinnedAddresses;
 use akrida_model::http::dns::DnsPolicy;
+use akrida_model::side::Side;
 
 /// How `self.client` of a locustfile sends.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,4 +18,6 @@ pub struct ClientOptions {
     pub dns: Option<DnsPolicy>,
     /// Servers whose addresses are given.
     pub pinned: Arc<[PinnedAddresses]>,
+    /// Which side the process loads, if its runs are known to be paired.
+    pub side: Option<Side>,
 }

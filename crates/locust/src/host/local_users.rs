@@ -12,6 +12,7 @@ use akrida_model::ids::UserIndex;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::samples::Samples;
+use akrida_model::side::Side;
 use akrida_model::stats::measurements::Measurements;
 use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
@@ -21,6 +22,7 @@ use futures_util::future::LocalBoxFuture;
 use tokio::sync::watch;
 use tokio::time::{sleep_until, timeout};
 
+use super::old_side::OldSideRunner;
 use super::{Host, Request};
 use crate::extensions::Extensions;
 use crate::message::from_worker::{FromWorker, Vitals};
@@ -49,6 +51,11 @@ pub(super) struct LocalReports {
 }
 
 impl LocalReports {
+    pub(super) fn new(scenario: &Scenario, links: &RunLinks) -> Self {
+        let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
+        Self { users: vec![0; classes.len()], classes, capture: Arc::clone(&links.capture), ..Self::default() }
+    }
+
     pub(super) fn add(&mut self, message: FromWorker) {
         match message {
             FromWorker::Heartbeat(vitals) => self.vitals = vitals,
@@ -105,12 +112,25 @@ impl LocalReports {
 }
 
 #[derive(Debug)]
-struct LocalUsers {
+pub(super) struct LocalUsers {
     host: Host,
+    reports: watch::Sender<LocalReports>,
     stop_timeout: Duration,
+    /// The host starts the old side with the new one.
+    side: Side,
+}
+
+impl LocalUsers {
+    pub(super) fn new(host: Host, reports: watch::Sender<LocalReports>, assignment: &Assignment, side: Side) -> Self {
+        Self { host, reports, stop_timeout: Duration::from_millis(assignment.stop_timeout_ms), side }
+    }
 }
 
 impl ExternalRunner for Host {
+    fn to_old_side(&self, host: &str) -> Result<Arc<dyn ExternalRunner>, String> {
+        Ok(Arc::new(OldSideRunner { host: self.clone(), target: host.into() }))
+    }
+
     fn prepare(
         &self,
         scenario: &Scenario,
@@ -118,15 +138,9 @@ impl ExternalRunner for Host {
         links: &RunLinks,
         services: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
-        let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
-        let (capture, settings) = (Arc::clone(&links.capture), samples::settings(&links.capture));
-        self.reports.send_replace(LocalReports {
-            users: vec![0; classes.len()],
-            classes,
-            capture,
-            ..LocalReports::default()
-        });
-        let users = LocalUsers { host: self.clone(), stop_timeout: Duration::from_millis(assignment.stop_timeout_ms) };
+        let settings = samples::settings(&links.capture);
+        self.reports.send_replace(LocalReports::new(scenario, links));
+        let users = LocalUsers::new(self.clone(), self.reports.clone(), assignment, Side::New);
         let extensions = Extensions::open(scenario, assignment, services);
         Box::pin(async move {
             let extensions = extensions?;
@@ -145,12 +159,14 @@ fn done() -> Acknowledgement {
 
 impl UserPool for LocalUsers {
     fn launch(&mut self, clock: PlanClock, _: SlotSet, _: u64) -> Acknowledgement {
-        self.host.reports.send_modify(|reports| reports.clock = Some(clock));
-        let host = self.host.clone();
-        actix::spawn(async move {
-            sleep_until(clock.instant_of(0).into()).await;
-            host.send(Request::StartUsers).await;
-        });
+        self.reports.send_modify(|reports| reports.clock = Some(clock));
+        if self.side == Side::New {
+            let host = self.host.clone();
+            actix::spawn(async move {
+                sleep_until(clock.instant_of(0).into()).await;
+                host.send(Request::StartUsers).await;
+            });
+        }
         done()
     }
 
@@ -176,12 +192,12 @@ impl UserPool for LocalUsers {
     }
 
     fn stop_all(&self, _: StopMode) -> Acknowledgement {
-        let (host, wait) = (self.host.clone(), self.stop_timeout + limits::STOP_WAIT);
+        let (host, reports, wait) = (self.host.clone(), self.reports.clone(), self.stop_timeout + limits::STOP_WAIT);
         Box::pin(async move {
             host.send(Request::StopUsers).await;
-            if timeout(wait, stopped(host.reports.subscribe())).await.is_err() {
+            if timeout(wait, stopped(reports.subscribe())).await.is_err() {
                 tracing::error!("on_stop or a listener of test_stop has not returned after {} s", wait.as_secs());
-                host.reports.send_modify(|reports| reports.mark_stopped(false));
+                reports.send_modify(|reports| reports.mark_stopped(false));
             }
         })
     }
@@ -189,12 +205,12 @@ impl UserPool for LocalUsers {
     fn give_rows(&self, _: u32, _: &[RowRange]) {}
 
     fn memory_bytes(&self) -> u64 {
-        self.host.reports.borrow().vitals.current_memory_usage
+        self.reports.borrow().vitals.current_memory_usage
     }
 
     fn drain(&self, segment: u32) -> LocalBoxFuture<'static, Sealed> {
         let mut sealed = Sealed::default();
-        self.host.reports.send_modify(|reports| sealed = reports.drain(segment));
+        self.reports.send_modify(|reports| sealed = reports.drain(segment));
         Box::pin(ready(sealed))
     }
 }

@@ -3,11 +3,12 @@
 //! - [`protocol`]: commands for the process, and its events
 //! - `hosted_run`: the decisions for one run
 //! - `task`: the loop that executes them; `connection`: its socket to the process
-//! - `local_users`: the users of a `LocalRunner`, for the worker in the same process
+//! - `local_users`: the users of a `LocalRunner`, for the worker in the same process; `old_side`: those of a second one
 
 mod connection;
 mod hosted_run;
 mod local_users;
+mod old_side;
 pub mod protocol;
 mod task;
 
@@ -29,7 +30,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::extensions::LinkOptions;
 use crate::limits;
-use crate::python::controller::Controller;
+use crate::python::controller::{Controller, LoadRequest};
 
 /// Reads a run's merged statistics so far: `report` in a Locust worker's format, `exceptions` as in Locust's web UI.
 pub type ReadStatistics = Box<dyn Fn() -> Option<Value> + Send>;
@@ -40,6 +41,8 @@ pub struct Host {
     requests: mpsc::Sender<Request>,
     reports: watch::Sender<LocalReports>,
     entries: watch::Receiver<ChangedEntries>,
+    /// How the file was loaded, and what its `init` sees.
+    loaded: Arc<(LoadRequest, Settings)>,
 }
 
 /// The last run in which the code has changed entries.
@@ -75,6 +78,7 @@ enum Request {
     Quit(oneshot::Sender<Option<u8>>),
     Connect(LinkOptions),
     Capture(serde_json::Value),
+    OldSide(Box<old_side::LoadedOldSide>),
     StartUsers,
     StopUsers,
     Route(RouteRequest, oneshot::Sender<RouteResponse>),
@@ -86,8 +90,9 @@ impl Host {
     pub fn start(controller: Controller, options: HostOptions) -> Self {
         let ((requests, received), reports) = (mpsc::channel(limits::MAILBOX), watch::Sender::default());
         let (changes, entries) = watch::channel(None);
+        let loaded = Arc::new((controller.request.clone(), options.settings.clone()));
         actix::spawn(task::run(controller, options, received, reports.clone(), changes));
-        Self { requests, reports, entries }
+        Self { requests, reports, entries, loaded }
     }
 
     /// Offers to host a run, until [`Self::finish`].

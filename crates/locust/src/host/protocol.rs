@@ -113,6 +113,16 @@ pub struct Settings {
     pub shape: Option<String>,
 }
 
+impl Settings {
+    /// The same with this host for all classes.
+    pub(super) fn with_host(&self, host: &Arc<str>) -> Self {
+        let mut settings = Self { host: Some(Arc::clone(host)), ..self.clone() };
+        settings.options.insert("host".to_owned(), (**host).into());
+        settings.attributes.values_mut().for_each(|attributes| drop(attributes.remove("host")));
+        settings
+    }
+}
+
 /// A worker of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Worker {

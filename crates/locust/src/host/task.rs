@@ -1,6 +1,7 @@
 //! The loop of a host: it waits for requests, for its process, for the leader and for timeouts.
 
 mod ending;
+mod old_side;
 mod signals;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +18,7 @@ use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
 use akrida_state::master_side::{HostAction, HostId};
 use akrida_wire::master_side::ToHost;
 use ending::Waiter;
+use old_side::OldSide;
 use signals::HandledSignals;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::sleep_until;
@@ -37,6 +39,8 @@ struct Task {
     request: LoadRequest,
     began: Instant,
     process: ProcessState,
+    /// The second process of a paired run.
+    old_side: Option<OldSide>,
     attached: Option<Attached>,
     waiter: Option<Waiter>,
     reports: watch::Sender<LocalReports>,
@@ -78,6 +82,7 @@ pub(super) async fn run(
         request: LoadRequest { inits_at_once: true, ..controller.request.clone() },
         began: Instant::now(),
         process: ProcessState::default(),
+        old_side: None,
         attached: None,
         waiter: None,
         reports,
@@ -99,6 +104,9 @@ pub(super) async fn run(
             },
             incoming = or_pending(task.process.connection.as_mut().map(Connection::next)) => {
                 task.take_incoming(incoming).await;
+            }
+            incoming = or_pending(task.old_side.as_mut().map(|old| old.connection.next())) => {
+                task.take_from_old_side(incoming);
             }
             Some(message) = or_pending(link.map(mpsc::Receiver::recv)) => task.take_message(message).await,
             number = task.signals.next() => task.command(&Command::Signal(number)),
@@ -164,6 +172,7 @@ impl Task {
     fn command(&mut self, command: &Command) {
         self.ensure_initialized();
         self.process.connection.iter_mut().for_each(|connection| connection.command(command));
+        self.command_old_side(command);
     }
 
     fn ensure_initialized(&mut self) {
@@ -198,6 +207,7 @@ impl Task {
             Request::Init => self.ensure_initialized(),
             Request::Connect(link) => self.command(&Command::Connect(link)),
             Request::Capture(settings) => self.command(&Command::Capture(settings)),
+            Request::OldSide(loaded) => self.take_old_side(*loaded),
             Request::StartUsers if self.owned_run().is_some_and(|run| run.starts_before_launch()) => {
                 self.command(&Command::Launched);
             }
@@ -205,7 +215,8 @@ impl Task {
             Request::StopUsers if self.owned_run().is_some() && !self.reports.borrow().has_stopped() => {
                 self.command(&Command::Stop);
             }
-            Request::StartUsers | Request::StopUsers => {}
+            Request::StopUsers => self.command_old_side(&Command::Stop),
+            Request::StartUsers => {}
             Request::Route(request, answer) => self.route(request, answer),
         }
     }
@@ -259,8 +270,13 @@ impl Task {
             Step::Message(position, message) => {
                 self.process.connection.iter_mut().for_each(|connection| connection.send(position, &message));
             }
-            Step::ResetApplied(segment) => self.reports.send_modify(|reports| reports.complete_reset(segment)),
+            Step::ResetApplied(segment) => self.change_reports(|reports| reports.complete_reset(segment)),
         }
+    }
+
+    /// Changes the reports of both sides alike.
+    fn change_reports(&self, change: impl Fn(&mut LocalReports)) {
+        self.old_side.iter().map(|old| &old.reports).chain([&self.reports]).for_each(|one| one.send_modify(&change));
     }
 
     async fn take_incoming(&mut self, incoming: Incoming) {
@@ -293,7 +309,7 @@ impl Task {
     fn take_event(&mut self, event: Event) {
         let now = self.began.elapsed();
         match (event, self.owned_run()) {
-            (Event::Launch { load, run_time_s }, Some(run)) => run.launch(load, run_time_s),
+            (Event::Launch { load, run_time_s }, Some(_)) => self.launch(load, run_time_s),
             (Event::Load(load), Some(run)) => run.edit(load),
             (Event::Stop(cause), Some(run)) => {
                 run.stop(cause);
@@ -303,7 +319,7 @@ impl Task {
             }
             (Event::Reset, Some(run)) => {
                 run.reset(now);
-                self.reports.send_modify(LocalReports::begin_reset);
+                self.change_reports(LocalReports::begin_reset);
             }
             (Event::Stopped, _) => self.reports.send_modify(|reports| reports.mark_stopped(true)),
             (Event::Entries(left), _) => {

@@ -125,6 +125,9 @@ pub struct Report {
     /// How the requests of `self.client` were sent.
     #[serde(rename = "akrida_client_paths", deserialize_with = "or_default")]
     pub client_paths: Vec<PathCount>,
+    /// The servers that the process has connected to, in a paired run.
+    #[serde(rename = "akrida_destinations", deserialize_with = "or_default")]
+    pub destinations: Vec<String>,
 }
 
 /// All of `environment.stats`.

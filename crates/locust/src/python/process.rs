@@ -10,6 +10,7 @@ use std::thread;
 use std::time::Duration;
 
 use akrida_kind::runtime::remove_own_variables;
+use akrida_model::side::Side;
 use akrida_samples::mask::Masker;
 use bytes::BytesMut;
 use serde_json::{Value, json};
@@ -95,6 +96,7 @@ impl Process {
         configuration: &Value,
         on_exit: impl FnOnce(Exited) + Send + 'static,
     ) -> io::Result<Self> {
+        let name = &if client.side == Some(Side::Old) { format!("old-{name}") } else { name.to_owned() };
         let ((mut socket, theirs), (lines, stderr)) = (UnixStream::pair()?, io::pipe()?);
         if !console.shares_stdout {
             python.stdout(stderr.try_clone()?);
@@ -104,6 +106,7 @@ impl Process {
         let (_client, inherited) = (!client.is_stock).then(|| ClientThread::start(name, client)).transpose()?.unzip();
         let mut configuration = configuration.clone();
         configuration["typed"] = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+        configuration["is_paired"] = client.side.is_some().into();
         configuration["client"] = json!({
             "descriptor": inherited.as_ref().map(AsRawFd::as_raw_fd),
             "allowed": client.allowed.as_ref().map(|hosts| Vec::from_iter(hosts.iter().map(ToString::to_string))),

@@ -60,6 +60,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "messages",
         "option_changes",
         "outline",
+        "pairing",
         "patching",
         "recorder",
         "report_parts",

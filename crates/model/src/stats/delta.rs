@@ -47,15 +47,33 @@ pub struct Interval {
     /// The load that was delivered.
     #[serde(default)]
     pub load: Option<LoadReport>,
+    /// Only in a paired run.
+    #[serde(default)]
+    pub old_side: Option<Box<OldSideInterval>>,
+}
+
+/// What the users of a paired run's old side did in an interval.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OldSideInterval {
+    /// Users that exist at the end, per class.
+    pub users: Vec<u64>,
+    pub measurements: Measurements,
 }
 
 crate::layout!(Interval {
     from_us, to_us, segment, users, cpu_permille, measurements, is_held_back
 } optional {
     load
+} since 7 {
+    old_side
 });
 
 impl Interval {
+    /// What was measured on each side.
+    pub fn sides(&self) -> impl Iterator<Item = &Measurements> {
+        [&self.measurements].into_iter().chain(self.old_side.iter().map(|old| &old.measurements))
+    }
+
     /// Its segment, and the second of plan time in which it begins.
     #[must_use]
     pub fn key(&self) -> (u32, u64) {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::client_paths::ClientPaths;
+use super::destinations::Destinations;
 use super::endpoint::{EndpointKey, EndpointKind};
 use super::errors::{ErrorCount, ErrorKey, FailureClass};
 use super::histogram::Histogram;
@@ -64,6 +65,8 @@ pub struct Measurements {
     pub script: ScriptReport,
     pub omissions: Omissions,
     pub servers: Servers,
+    /// Only in a paired run.
+    pub destinations: Destinations,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -287,6 +290,7 @@ impl Measurements {
         self.script.merge(&other.script);
         self.omissions.merge(&other.omissions);
         self.servers.merge(&other.servers);
+        self.destinations.merge(&other.destinations);
     }
 
     /// Records the worker on which the exceptions occurred.

@@ -9,6 +9,7 @@ pub mod breakdown;
 mod buckets;
 pub mod client_paths;
 pub mod delta;
+pub mod destinations;
 pub mod endpoint;
 pub mod errors;
 pub mod heat;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::destinations::Destinations;
 use super::endpoint::{EndpointKey, EndpointKind};
 use super::errors::{ErrorCount, ErrorKey, FailureClass};
 use super::measurements::{ExceptionKey, Measurements};
@@ -188,6 +189,10 @@ impl Recorder {
             row.requests += 1;
             row.failures += u64::from(sample.failure.is_some());
         }
+    }
+
+    pub fn add_destinations(&mut self, destinations: &Destinations) {
+        self.open.rest.destinations.merge(destinations);
     }
 
     pub fn count_failed_connects(&mut self, address: &Arc<str>, count: u64, error: &str) {

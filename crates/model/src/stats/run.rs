@@ -26,7 +26,7 @@ pub struct MergedIntervals {
 }
 
 /// What workers measured in one second of plan time.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct MergedInterval {
     /// The earliest start of the intervals, in plan time.
     pub from_us: u64,
@@ -37,9 +37,14 @@ pub struct MergedInterval {
     /// What was measured.
     pub measurements: Measurements,
     /// The load that was delivered. Written only from cluster version 3 on.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub load: Option<MergedLoadReports>,
+    /// The same second on the old side of a paired run.
+    #[serde(default)]
+    pub old_side: Option<Box<MergedInterval>>,
 }
+
+crate::layout!(MergedInterval { from_us, to_us, workers, measurements } optional { load } since 7 { old_side });
 
 /// What a worker reports about itself for an interval.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,26 +92,48 @@ impl MergedIntervals {
     /// Adds a worker's interval.
     pub fn add(&mut self, worker: &WorkerId, interval: &Interval) {
         let merged = self.second_of(interval);
-        merged.from_us = merged.from_us.min(interval.from_us);
-        merged.to_us = merged.to_us.max(interval.to_us);
-        let [from_s, to_s] = [interval.from_us, interval.to_us].map(|us| us / limits::INTERVAL.as_micros() as u64);
-        let width_s = to_s.saturating_sub(from_s) as u32;
-        let figures = WorkerInterval {
-            users: interval.users.clone(),
-            cpu_permille: interval.cpu_permille,
-            width_s,
-            is_held_back: interval.is_held_back,
-            counts: merged.workers.get(worker).and_then(|known| known.counts),
-        };
-        merged.workers.insert(worker.clone(), figures);
+        merged.add(worker, interval, &interval.users, &interval.measurements);
         if let Some(report) = &interval.load {
             merged.load.get_or_insert_default().add(worker, interval.from_us, interval.to_us, report);
         }
-        let mut measured = Cow::Borrowed(&interval.measurements);
+        if let Some(old) = &interval.old_side {
+            let fresh = || Box::new(MergedInterval { from_us: interval.from_us, ..MergedInterval::default() });
+            merged.old_side.get_or_insert_with(fresh).add(worker, interval, &old.users, &old.measurements);
+        }
+    }
+
+    /// Those of the old side of a paired run.
+    #[must_use]
+    pub fn to_old_side(&self) -> Self {
+        let seconds = self.seconds.iter().filter_map(|(key, merged)| Some((*key, merged.old_side.as_deref()?.clone())));
+        Self { seconds: seconds.collect() }
+    }
+}
+
+impl MergedInterval {
+    /// What was measured on each side.
+    pub fn sides_mut(&mut self) -> impl Iterator<Item = &mut Measurements> {
+        [&mut self.measurements].into_iter().chain(self.old_side.iter_mut().map(|old| &mut old.measurements))
+    }
+
+    fn add(&mut self, worker: &WorkerId, interval: &Interval, users: &[u64], measurements: &Measurements) {
+        self.from_us = self.from_us.min(interval.from_us);
+        self.to_us = self.to_us.max(interval.to_us);
+        let [from_s, to_s] = [interval.from_us, interval.to_us].map(|us| us / limits::INTERVAL.as_micros() as u64);
+        let width_s = to_s.saturating_sub(from_s) as u32;
+        let figures = WorkerInterval {
+            users: users.to_vec(),
+            cpu_permille: interval.cpu_permille,
+            width_s,
+            is_held_back: interval.is_held_back,
+            counts: self.workers.get(worker).and_then(|known| known.counts),
+        };
+        self.workers.insert(worker.clone(), figures);
+        let mut measured = Cow::Borrowed(measurements);
         if !measured.exceptions.is_empty() {
             measured.to_mut().stamp(worker);
         }
-        merged.measurements.merge(&measured);
+        self.measurements.merge(&measured);
     }
 }
 

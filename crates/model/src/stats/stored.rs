@@ -10,6 +10,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::client_paths::ClientPaths;
+use super::destinations::Destinations;
 use super::endpoint::EndpointKey;
 use super::errors::{ErrorCount, ErrorKey};
 use super::histogram::Histogram;
@@ -83,6 +84,8 @@ pub(super) struct StoredMeasurements<'a> {
     omissions: Cow<'a, Omissions>,
     #[serde(default)]
     servers: Cow<'a, Servers>,
+    #[serde(default)]
+    destinations: Cow<'a, Destinations>,
 }
 
 crate::layout!(StoredMeasurements<'_> {
@@ -92,7 +95,7 @@ crate::layout!(StoredMeasurements<'_> {
 } since 6 {
     unanswered, builtins, sources, unfinished_timings, observed, script
 } since 7 {
-    omissions, servers
+    omissions, servers, destinations
 });
 
 /// The schedule lag with the digits that it is recorded with, as the released formats have it. The table keeps each of its
@@ -130,6 +133,7 @@ impl<'a> From<&'a Measurements> for StoredMeasurements<'a> {
             script: Cow::Borrowed(&measured.script),
             omissions: Cow::Borrowed(&measured.omissions),
             servers: Cow::Borrowed(&measured.servers),
+            destinations: Cow::Borrowed(&measured.destinations),
         }
     }
 }
@@ -153,6 +157,7 @@ impl From<StoredMeasurements<'_>> for Measurements {
             script: stored.script.into_owned(),
             omissions: stored.omissions.into_owned(),
             servers: stored.servers.into_owned(),
+            destinations: stored.destinations.into_owned(),
         };
         stored.schedule_lag.iter().for_each(|lag| measured.add_times(&SCHEDULE_LAG, lag));
         measured

@@ -46,6 +46,7 @@ fn outline(bundle: &Bundle, read_large: &ReadLarge) -> Value {
         "text": matches!(bundle.kind, BundleKind::Scenario(_)).then_some(&*bundle.text),
         "files": files.map(|name| &**name).collect::<Vec<_>>(),
         "host": scenario.and_then(run_spec::one_host).as_deref(),
+        "against": bundle.selection.against.as_deref().map(without_login),
         "classes": classes.iter().map(|class| &*class.name).collect::<Vec<_>>(),
         "users": classes.iter().map(|class| user_class(class, default_host)).collect::<Vec<_>>(),
         "options": options,

@@ -19,7 +19,7 @@ use akrida_config::worker::Performance;
 use akrida_http::{HttpOptions, KeptMax};
 use akrida_kind::bundle_file::ReadLarge;
 use akrida_kind::options::RunOptions;
-use akrida_kind::{Test, UserSource, Users, WorkerRun, http_setup};
+use akrida_kind::{Test, UserSource, WorkerRun};
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_os::shutdown::Signals;
@@ -163,6 +163,7 @@ fn engine(source: Arc<dyn UserSource>, role: &WorkerRole, files: WorkerFiles) ->
     Ok(EngineOptions {
         scenario: None,
         external_runner: None,
+        old_side: None,
         natives,
         http: HttpOptions::default(),
         arbiters: role.options.processes.get(),
@@ -195,14 +196,11 @@ fn prepare(
     hosted: Option<Arc<dyn ExternalRunner>>,
 ) -> anyhow::Result<Prepared> {
     let run = WorkerRun { bundle, kind: kinds::for_bundle(bundle), read_large, options, hosted };
-    let Users { scenario, external_runner, warnings } = source.prepare(&run)?;
-    let http = match external_runner {
-        Some(_) => HttpOptions::default(),
-        None => {
-            HttpOptions { kept, ..Handle::current().block_on(http_setup::http_options(&scenario, &options.network))? }
-        }
-    };
-    Ok(Prepared { scenario, http, external_runner, warnings })
+    Handle::current().block_on(source.prepare(&run)?.prepare(
+        bundle.selection.against.as_deref(),
+        &options.network,
+        kept,
+    ))
 }
 
 fn links(config: &WorkerConfig, incarnation: Incarnation) -> anyhow::Result<MasterLinksOptions> {

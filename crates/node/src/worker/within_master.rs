@@ -36,6 +36,7 @@ pub(crate) fn start(
     let engine = EngineOptions {
         scenario: None,
         external_runner: None,
+        old_side: None,
         natives,
         http: HttpOptions::default(),
         arbiters: options.processes.get(),

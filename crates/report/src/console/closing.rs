@@ -38,7 +38,7 @@ pub(super) fn block(view: &RunView, layout: Layout) -> String {
     }
     text.extend(view.search.as_ref().map(|search| crate::search::to_text(search, layout)));
     text += &layout.wrap(&thresholds(view), 4);
-    text.extend(view.comparison().map(|result| comparison(result, layout)));
+    text.extend(view.comparison().map(|result| comparison(result, view, layout)));
     text + &layout.wrap(&labelled_lines(view), LABEL_WIDTH + 3)
 }
 
@@ -84,10 +84,15 @@ fn labelled_lines(view: &RunView) -> String {
     text
 }
 
-fn comparison(comparison: &Comparison, layout: Layout) -> String {
-    let remarks: String = compare::remarks(comparison).iter().map(|remark| printable(remark) + "\n").collect();
+fn comparison(comparison: &Comparison, view: &RunView, layout: Layout) -> String {
+    let sides =
+        view.old_side.iter().flat_map(|old| comparison.runs.iter().cloned().chain(crate::old_side::list_failures(old)));
+    let caveats = comparison.caveats.iter().skip(1).map(|caveat| format!("Caveat: {caveat}"));
+    let remarks: String =
+        sides.chain(caveats).chain(compare::remarks(comparison)).map(|line| printable(&line) + "\n").collect();
     format!(
-        "Comparison with the baseline\n{}\n{}{remarks}\n",
+        "Comparison with {}\n{}\n{}{remarks}\n",
+        comparison.name_base(),
         printable(&compare::headline(comparison)),
         compare::render_table(comparison, layout)
     )

@@ -53,7 +53,8 @@ pub(super) fn comparison(comparison: &Comparison) -> Value {
         "caveats": comparison.caveats,
         "findings": comparison.findings,
         "remarks": ([comparison.runs.clone(), compare::remarks(comparison)].concat()),
-        "titles": compare::TITLES,
+        "title": if comparison.is_paired { "Changes from the old side" } else { "Changes since the baseline" },
+        "titles": compare::titles(comparison),
         "notable": comparison.notable().into_iter().map(row).collect::<Value>(),
         "all": comparison.figures.iter().map(row).collect::<Value>(),
     })

@@ -7,6 +7,7 @@ mod even_widths;
 mod format;
 mod metrics;
 mod observed;
+mod old_side;
 mod overview;
 mod page;
 mod phases;
@@ -92,7 +93,9 @@ pub fn report(view: &RunView, ratios: Option<&Value>, theme: Theme) -> Result<St
     let (findings, comparison) =
         (Serde(analysis::findings(view, &sampled_rows)), Serde(view.comparison().map(analysis::comparison)));
     let observed: Vec<_> = observed::figures(view).into_iter().map(minijinja::Value::from_safe_string).collect();
-    let values = context! { overview, findings, comparison, observed,
+    let paired_charts = Vec::from_iter(old_side::figures(view).into_iter().map(minijinja::Value::from_safe_string));
+    let old_failures = Vec::from_iter(view.old_side.iter().flat_map(crate::old_side::list_failures));
+    let values = context! { overview, findings, comparison, observed, paired_charts, old_failures,
     page, charts, series, samples, sampled_rows, search, thresholds_title, ratios, theme => theme.as_str() };
     render("report.html", &values)
 }
@@ -108,7 +111,7 @@ fn render(template: &str, values: &minijinja::Value) -> Result<String, RenderErr
 /// The template cannot be rendered.
 pub fn comparison(comparison: &Comparison) -> Result<String, RenderError> {
     let (comparison, theme) = (Serde(analysis::comparison(comparison)), Theme::default().as_str());
-    render("comparison_page.html", &context! { comparison, theme })
+    render("comparison_page.html", &context! { comparison, theme, paired_charts => (), old_failures => () })
 }
 
 /// The page of `akrida drill`, from the values that its template names.

@@ -41,6 +41,7 @@ pub fn frame(view: &RunView, moment: Moment, size: (u16, u16)) -> Vec<Line> {
     lines.extend(roomy.then(|| requests(view)));
     lines.push(rates(view, columns));
     lines.extend(if roomy { latency_table(view) } else { vec![latency_line(&view.total)] });
+    lines.extend(view.old_side.iter().flat_map(|old| super::old_side::lines(old, roomy, columns)));
     lines.extend(thresholds(view, roomy));
     lines.extend(doubt(view));
     lines.extend(metrics(view, roomy, columns, above_help.saturating_sub(lines.len())));
@@ -229,7 +230,7 @@ fn quantiles(latency: &akrida_model::stats::histogram::Histogram) -> [String; 4]
     [p50, p95, p99, max_ms(latency)]
 }
 
-fn label(name: &str) -> Line {
+pub(super) fn label(name: &str) -> Line {
     Line::styled(Style::Dim, &left_aligned(name, 10))
 }
 

@@ -12,6 +12,7 @@ mod limits;
 pub mod line;
 mod log_lines;
 mod metrics;
+mod old_side;
 mod screen;
 mod terminal;
 

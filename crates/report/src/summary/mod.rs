@@ -6,6 +6,7 @@
 mod accounts;
 mod figures;
 mod incidents;
+mod old_side;
 mod results;
 mod run;
 pub(crate) mod samples;
@@ -27,6 +28,7 @@ use serde_json::{Value, json};
 
 use self::figures::{Distribution, Exception, Failure, Line, Metric, Point, Totals};
 use self::incidents::{Drill, Incidents};
+use self::old_side::OldSide;
 use self::results::{RunVerdict, Search, Threshold, Validity};
 use self::run::{Arrivals, Hooks, LocustClient, Run};
 use self::samples::Samples;
@@ -103,6 +105,9 @@ pub(super) struct Overview<'v> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Comparison")]
     comparison: Option<&'v Comparison>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "OldSide<'v>")]
+    old_side: Option<OldSide<'v>>,
     /// Whether the generator spoiled the measurement; the verdict is the worst of the reasons.
     validity: Validity,
     /// Which run this is and how it was started.
@@ -165,6 +170,7 @@ impl<'v> Overview<'v> {
             verdict: view.verdict.exit_code.map(|code| RunVerdict::new(&view.verdict, code)),
             findings: view.analysis.as_ref().map(|analysis| &*analysis.findings),
             comparison: view.comparison(),
+            old_side: view.old_side.as_ref().map(OldSide::new),
             validity: Validity::new(&view.validity),
             run: Run::new(view),
             totals: Totals::new(view),

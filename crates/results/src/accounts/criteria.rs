@@ -34,7 +34,11 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let mut text =
         if all == 0 { "no thresholds".to_owned() } else { format!("{kept} of {} met", count_of(all, "threshold")) };
     if let Some(baseline) = run.spec().baseline.as_ref().filter(|baseline| baseline.mode != BaselineMode::Off) {
-        text += if baseline.estimates.is_some() { ", a comparison" } else { ", no baseline" };
+        text += if baseline.estimates.is_some() || run.spec().against.is_some() {
+            ", a comparison"
+        } else {
+            ", no baseline"
+        };
     }
     text.extend(
         Some(view.observed.len()).filter(|count| *count > 0).map(|count| format!(", observed queries: {count}")),
@@ -123,7 +127,7 @@ fn check_script(run: &Run) -> Vec<Check> {
 
 /// An empty directory of baselines gives estimates of no run, which is a pipeline's first day and no gap.
 fn check_baseline(run: &Run) -> Option<Check> {
-    let baseline = run.spec().baseline.as_ref()?;
+    let baseline = run.spec().baseline.as_ref().filter(|_| run.spec().against.is_none())?;
     let text = format!("no baseline: none is pinned for {}", run.spec().scenario);
     (baseline.mode == BaselineMode::Required && baseline.estimates.is_none())
         .then(|| Check::new(Code::BaselineMissing, Status::Gap, text).with_counts(1, 0))

@@ -9,10 +9,9 @@ use crate::view::RunView;
 
 pub(super) fn check(view: &RunView) -> Option<Check> {
     let (mode, comparison) = view.analysis.as_ref()?.comparison.as_ref()?;
+    let regressed = format!("regressed against {}", comparison.name_base());
     let (code, status, what) = match (mode, comparison.result) {
-        (BaselineMode::Required, Outcome::Regressed) => {
-            (Code::Regression, Status::Failed, "regressed against the baseline")
-        }
+        (BaselineMode::Required, Outcome::Regressed) => (Code::Regression, Status::Failed, &*regressed),
         (BaselineMode::Required, Outcome::Inconclusive) => {
             (Code::ComparisonInconclusive, Status::Gap, "the comparison is inconclusive")
         }

@@ -14,7 +14,7 @@ use akrida_state::baseline_spec::BaselineMode;
 use akrida_state::run::Run;
 use serde::{Deserialize, Serialize};
 
-use super::{EndpointView, RunView, Status};
+use super::{EndpointView, RunView, Status, old_side};
 use crate::accounts::stalls::count_overdue;
 
 /// What is derived from the final statistics of a run.
@@ -40,28 +40,36 @@ impl Analysis {
 
     fn new(run: &Run, view: &RunView) -> Self {
         let (spec, stats) = (run.spec(), run.stats());
-        let mut measured = MeasuredRun {
-            plan: Some(&spec.plan),
-            higher_is_better: find_lower_limited(&spec.thresholds),
-            ..view.to_measured()
-        };
-        measured.facts.load = measured.facts.load.with_means(&spec.plan, stats.since_us..run.measured_until_us());
-        let overdue = count_overdue(run);
-        measured.facts.overdue = overdue.values().sum();
-        for line in &mut measured.lines {
-            line.overdue =
-                line.key.as_ref().map_or(measured.facts.overdue, |key| overdue.get(key).copied().unwrap_or(0));
-        }
+        let measured = measure(run, view);
         let estimates = measured.estimate();
         let comparison = spec.baseline.as_ref().filter(|baseline| baseline.mode != BaselineMode::Off).map(|baseline| {
-            // They were checked when the run was submitted.
-            let base =
-                baseline.estimates.as_deref().and_then(|text| Estimates::from_json(text).ok()).unwrap_or_default();
-            (baseline.mode, Comparison::between(&base, &estimates, &baseline.rules).into_brief())
+            let comparison = old_side::compare(run, view, &baseline.rules).unwrap_or_else(|| {
+                // They were checked when the run was submitted.
+                let base = baseline.estimates.as_deref().and_then(|text| Estimates::from_json(text).ok());
+                Comparison::between(&base.unwrap_or_default(), &estimates, &baseline.rules)
+            });
+            (baseline.mode, comparison.into_brief())
         });
         let compared = comparison.as_ref().map_or(&[][..], |(_, comparison)| &comparison.findings);
         Self { findings: findings::find(&measured, stats, spec.classes.len(), compared), estimates, comparison }
     }
+}
+
+/// The measurements of a run, with what only its state knows.
+pub(super) fn measure<'a>(run: &'a Run, view: &'a RunView) -> MeasuredRun<'a> {
+    let spec = run.spec();
+    let mut measured = MeasuredRun {
+        plan: Some(&spec.plan),
+        higher_is_better: find_lower_limited(&spec.thresholds),
+        ..view.to_measured()
+    };
+    measured.facts.load = measured.facts.load.with_means(&spec.plan, run.stats().since_us..run.measured_until_us());
+    let overdue = count_overdue(run);
+    measured.facts.overdue = overdue.values().sum();
+    for line in &mut measured.lines {
+        line.overdue = line.key.as_ref().map_or(measured.facts.overdue, |key| overdue.get(key).copied().unwrap_or(0));
+    }
+    measured
 }
 
 /// The names whose values have lower limits, and no others.

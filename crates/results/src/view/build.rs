@@ -18,6 +18,7 @@ use super::breakdown::BreakdownView;
 use super::hooks::HooksView;
 use super::master_side::{self, MasterSideView};
 use super::observed::QueryView;
+use super::old_side::OldSideView;
 use super::origin::RunOrigin;
 use super::progress::{arrivals, elapsed_s, reported_at_us, target_users, unix_ms};
 use super::samples::SamplesView;
@@ -35,11 +36,12 @@ impl RunView {
     #[must_use]
     pub fn from_run(run: &Run) -> Self {
         let view = Self::figures(run);
-        Self { analysis: Analysis::from_run(run, || Cow::Borrowed(&view)), ..view }.with_verdict(run.is_judged())
+        let view = Self { analysis: Analysis::from_run(run, || Cow::Borrowed(&view)), ..view };
+        Self { old_side: OldSideView::from_run(run, &view), ..view }.with_verdict(run.is_judged())
     }
 
     /// All but the analysis and the verdict.
-    fn figures(run: &Run) -> Self {
+    pub(super) fn figures(run: &Run) -> Self {
         let stats = run.stats();
         let users = stats.users_per_class();
         let classes = run.spec().classes.iter().cloned();

@@ -13,6 +13,7 @@ pub mod line;
 pub mod loads;
 pub mod master_side;
 pub mod observed;
+pub mod old_side;
 pub mod origin;
 pub(crate) mod progress;
 mod request_errors;
@@ -158,6 +159,9 @@ pub struct RunView {
     /// The addresses of names that have several.
     #[serde(default, skip_serializing_if = "Servers::is_empty")]
     pub servers: Servers,
+    /// Present in a paired run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub old_side: Option<old_side::OldSideView>,
     /// Whether it has passed.
     #[serde(default)]
     pub verdict: Verdict,

@@ -112,11 +112,19 @@ async fn run_user(live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
     if context.dispatcher.is_none() {
         let lag_us = context.clock.now_us().saturating_sub(spec.intended_start_us);
         context.recorder.borrow_mut().record_schedule_lag(lag_us);
+        if context.side.is_some() && stop.unless(Phase::Finishing, Box::pin(stagger()).as_mut()).await.is_none() {
+            return;
+        }
     }
     stop.unless(Phase::Dead, pin!(run_with_restarts(context, &program, spec, &stop))).await;
     if let Some(iterations) = &context.iterations {
         iterations.change(|stock| stock.end_user(spec.index.0, stop.phase() == Phase::Running, context.clock.now_us()));
     }
+}
+
+/// Two users with the same seed would send in step, and on a shared machine the second would always be slower.
+async fn stagger() {
+    tokio::time::sleep(limits::STAGGER_MAX.mul_f64(fastrand::f64())).await;
 }
 
 /// Runs a user, and restarts it after a panic.

@@ -9,6 +9,7 @@ use akrida_feeders::RunFeeders;
 use akrida_http::HttpOptions;
 use akrida_http::observe::{Event, Observer};
 use akrida_model::hooks::Hook;
+use akrida_model::side::Side;
 use akrida_model::stats::recorder::Recorder;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::failure_texts::FailureTexts;
@@ -69,6 +70,8 @@ pub struct ArbiterContext {
     pub seeds: Arc<UserSeeds>,
     /// The OAuth 2 tokens of the worker.
     pub tokens: Arc<SharedTokens>,
+    /// Which side its users load, in a paired run.
+    pub side: Option<Side>,
 }
 
 impl ArbiterContext {
@@ -95,6 +98,7 @@ impl ArbiterContext {
             setup_values: None,
             hook: None,
             tokens: Arc::default(),
+            side: None,
             observer: None,
             feeders,
             seeds: Arc::new(UserSeeds::new(seed)),

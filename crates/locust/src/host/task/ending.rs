@@ -77,7 +77,7 @@ impl Task {
             let is_late = Instant::now() >= waiter.deadline;
             match self.next_stage(waiter.stage, waiter.ending, is_late) {
                 Some(Stage::Done(code)) => {
-                    self.attached = None;
+                    (self.attached, self.old_side) = (None, None);
                     self.warnings.clear();
                     // The caller that asked may have been interrupted.
                     let _ = waiter.answer.send(code);
@@ -96,6 +96,7 @@ impl Task {
     fn next_stage(&mut self, stage: Stage, ending: Ending, is_late: bool) -> Option<Stage> {
         let is_gone = self.process.connection.is_none();
         match stage {
+            Stage::Ownership if !is_late && self.end_old_side() => None,
             Stage::Ownership => self.await_ownership(ending, is_late),
             Stage::Ending | Stage::Ended | Stage::Quitting if is_gone => {
                 Some(self.record(self.process.exit.unwrap_or(Some(NOT_JUDGED))))

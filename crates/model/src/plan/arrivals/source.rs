@@ -57,6 +57,11 @@ impl ArrivalSource {
         source
     }
 
+    #[must_use]
+    pub fn plan(&self) -> &ArrivalPlan {
+        &self.plan
+    }
+
     /// The next arrival; `None` when there are no more.
     pub fn next(&mut self, random: &mut Rng) -> Option<Arrival> {
         if self.share.is_empty() {

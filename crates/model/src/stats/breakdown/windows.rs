@@ -112,6 +112,14 @@ impl Breakdown {
         }
     }
 
+    /// The same with the latency windows so far, for a run that has not ended.
+    #[must_use]
+    pub fn with_latency_windows(&self) -> Self {
+        let mut so_far = self.clone();
+        so_far.keep_latency_windows();
+        so_far
+    }
+
     /// The counts of each endpoint.
     #[must_use]
     pub fn count_windows(&self) -> WindowTable<EndpointKey, Counts> {

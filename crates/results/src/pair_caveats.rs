@@ -1,0 +1,123 @@
+//! What keeps the sides of a paired run from being compared, beyond their statistics.
+
+use std::collections::BTreeSet;
+
+use akrida_model::side::Side;
+use akrida_model::stats::destinations::find_destination;
+use akrida_state::run::Run;
+
+use crate::check::{list, to_s};
+
+/// The sides may differ by this share of their load, or of their requests.
+const SHARE_MAX: f64 = 0.02;
+
+/// The processes of a locustfile report their users at different moments, which matters during a ramp.
+const REPORT_OFFSET_S: f64 = 2.0;
+
+/// A shorter pause in a side's answers may be one in its reports.
+const PAUSE_MIN_US: u64 = 2_000_000;
+
+/// The caveats of the old side and the new one. `ignored` may name servers.
+pub(crate) fn find(old: &Run, new: &Run, ignored: &[String]) -> Vec<String> {
+    let of_servers = [(Side::Old, old, new), (Side::New, new, old)]
+        .map(|(side, own, other)| describe_destinations(side, own, other, ignored));
+    let of_old_side = [describe_pause(old, new), describe_errors(old, new)];
+    let all = of_servers.into_iter().chain(of_old_side).chain([describe_users(old, new), describe_arrivals(old, new)]);
+    all.flatten().collect()
+}
+
+/// The servers of both sides, by which `--ignore` may name them.
+pub(crate) fn list_servers(sides: [&Run; 2]) -> BTreeSet<String> {
+    let seen = sides.into_iter().flat_map(|side| &side.stats().total.destinations.0);
+    seen.map(ToString::to_string).chain(sides.map(find_own_server)).collect()
+}
+
+/// What the hosts themselves mean for the result.
+pub(crate) fn describe_hosts(old: &Run, new: &Run) -> Option<String> {
+    let text = if old.spec().host == new.spec().host {
+        "both sides have the same host, so any difference is noise"
+    } else {
+        "both hosts are on one server, so a request that leaves its side's base path is not detected"
+    };
+    (find_own_server(old) == find_own_server(new)).then(|| text.to_owned())
+}
+
+fn find_own_server(side: &Run) -> String {
+    find_destination(side.spec().host.as_deref().unwrap_or_default())
+}
+
+fn describe_destinations(side: Side, own: &Run, other: &Run, ignored: &[String]) -> Option<String> {
+    let (total, [server, other_server]) = (&own.stats().total, [own, other].map(find_own_server));
+    let is_ignored = |server: &str| ignored.iter().any(|name| name.eq_ignore_ascii_case(server));
+    // Another port of the same name, as after a redirect to HTTPS, unless ports tell the sides apart.
+    let is_own =
+        |one: &str| one == server || (name_of(one) == name_of(&server) && name_of(one) != name_of(&other_server));
+    let (seen, side) = (total.destinations.0.iter().map(|one| &**one), side.as_str());
+    let foreign = Vec::from_iter(seen.clone().filter(|one| !is_own(one) && !is_ignored(one)));
+    match foreign.first() {
+        Some(_) if foreign.contains(&&*other_server) => Some(format!(
+            "{side} connected to {other_server}, the host of the other side: a URL or a redirect does not follow the host"
+        )),
+        Some(first) => Some(format!(
+            "{side} connected to {}, and its host is {server}; if both sides share that server, add --ignore {first}",
+            list(foreign.iter().map(|one| (*one).to_owned()))?
+        )),
+        None => (total.requests() > 0 && !seen.clone().any(is_own) && !is_ignored(&server)).then(|| {
+            format!("{side} was not seen to connect to its host; if the test's own client does, add --ignore {server}")
+        }),
+    }
+}
+
+fn name_of(server: &str) -> &str {
+    server.rsplit_once(':').map_or(server, |(name, _)| name)
+}
+
+/// An old side that stalls and recovers has only a lower rate, which would count as an improvement.
+fn describe_pause(old: &Run, new: &Run) -> Option<String> {
+    let [slowest_us, other_us] = [old, new].map(|side| side.stats().total.total().latency().max_us().unwrap_or(0));
+    let points = old.stats().series.points().map(|(_, point)| point);
+    let points = Vec::from_iter(points.filter(|point| point.from_us >= old.stats().since_us));
+    let pauses = points.chunk_by(|one, next| one.requests == 0 && next.requests == 0);
+    let pauses = pauses.filter(|points| points[0].requests == 0);
+    let (length_us, from_us) =
+        pauses.map(|all| (all[all.len() - 1].to_us.saturating_sub(all[0].from_us), all[0].from_us)).max()?;
+    // A pause of two seconds covers at least one whole point.
+    (slowest_us >= PAUSE_MIN_US.max(other_us.saturating_mul(2)) && length_us >= PAUSE_MIN_US / 2)
+        .then(|| format!("the old side stalled at about {:.0} s, for up to {:.1} s", to_s(from_us), to_s(slowest_us)))
+}
+
+/// Exceptions and requests that could not be sent are in no name's statistics.
+fn describe_errors(old: &Run, new: &Run) -> Option<String> {
+    let [before, now] = [old, new].map(|side| {
+        let total = &side.stats().total;
+        let raised = total.exceptions.values().map(|one| one.count).chain(total.generator_errors.values().copied());
+        raised.fold(total.omissions.count_unsent(|_| true), u64::saturating_add) as f64
+    });
+    let total = &old.stats().total;
+    let most = total.exceptions.iter().max_by_key(|(_, one)| one.count).map(|(key, _)| &key.message);
+    let unsent = total.omissions.unsent().map(|(_, row)| &row.unsent_reason);
+    let example = most.into_iter().chain(unsent).chain(total.generator_errors.keys()).next()?;
+    (before > 2.0 * now && before - now > SHARE_MAX * total.requests() as f64).then(|| {
+        format!("the old side had {before} exceptions or unsent requests, and the new one {now}, such as: {example}")
+    })
+}
+
+/// Users end by themselves after a failed login, or without rows.
+fn describe_users(old: &Run, new: &Run) -> Option<String> {
+    let [before, now] = [old, new].map(|side| {
+        let points = side.stats().series.points().filter(|(_, point)| point.from_us >= side.stats().since_us);
+        points.map(|(_, point)| point.users as f64 * to_s(point.width_us())).sum::<f64>()
+    });
+    let offset_s = if new.stats().total.client_paths.is_empty() { 0.1 } else { REPORT_OFFSET_S };
+    let allowed = SHARE_MAX * before.max(now) + offset_s * new.plan().peak_users() as f64;
+    // In an open model, the slower side needs more users for the same load.
+    (new.plan().distribution().is_none() && (before - now).abs() > allowed).then(|| {
+        format!("the sides had different loads: {before:.0} user-seconds on the old one, and {now:.0} on the new one")
+    })
+}
+
+fn describe_arrivals(old: &Run, new: &Run) -> Option<String> {
+    let [before, now] = [old, new].map(|side| side.stats().total.arrivals().dropped);
+    (before.abs_diff(now) as f64 > SHARE_MAX * new.arrivals_due() as f64)
+        .then(|| format!("the sides had different loads: the old one dropped {before} arrivals, and the new one {now}"))
+}

@@ -1,0 +1,116 @@
+//! The old side of a paired run, and its comparison with the new one.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use akrida_analysis::comparison::{Comparison, Rules};
+use akrida_analysis::estimates::{Figure, SubjectKind};
+use akrida_analysis::figure_change::FigureChange;
+use akrida_analysis::measured::MeasuredRun;
+use akrida_analysis::paired::Pair;
+use akrida_model::stats::metrics::Metrics;
+use akrida_state::run::Run;
+use serde::{Deserialize, Serialize};
+
+use super::analysis::measure;
+use super::{ErrorView, HistoryPoint, RunView};
+use crate::pair_caveats;
+
+/// The live feed repeats all points each second.
+const POINTS_MAX: usize = 120;
+
+const ERRORS_MAX: usize = 10;
+
+/// What is shown of the old side.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct OldSideView {
+    /// Without its login.
+    pub host: Arc<str>,
+    /// Requests, failed ones included.
+    pub requests: u64,
+    pub failures: u64,
+    /// The most frequent kinds of failures.
+    pub errors: Vec<ErrorView>,
+    /// The median of all requests on both sides, so far.
+    pub median: Option<FigureChange>,
+    /// Both sides over time, oldest first.
+    pub points: Vec<PairPoint>,
+}
+
+/// A span of a paired run.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PairPoint {
+    /// Its start, milliseconds since the Unix epoch.
+    pub unix_ms: u64,
+    pub width_s: f64,
+    /// The median latency of the old side and of the new one; in a wide span, the mean of those of its parts.
+    pub medians_us: [Option<u64>; 2],
+}
+
+impl PairPoint {
+    /// From the old side to the new one, as a fraction.
+    #[must_use]
+    pub fn to_change(&self) -> Option<f64> {
+        Some(self.medians_us[1]? as f64 / self.medians_us[0].filter(|us| *us > 0)? as f64 - 1.0)
+    }
+
+    fn join(parts: &[[&HistoryPoint; 2]]) -> Self {
+        let median_us = |side: usize| {
+            let timed = parts.iter().filter_map(|part| Some((part[side].p50_us? as f64, part[side].timed() as f64)));
+            let (sum, count) = timed.fold((0.0, 0.0), |(sum, all), (us, count)| (sum + us * count, all + count));
+            (count > 0.0).then(|| (sum / count).round() as u64)
+        };
+        let width_s = parts.iter().map(|[_, new]| new.width_s).sum();
+        Self { unix_ms: parts[0][1].unix_ms, width_s, medians_us: [0, 1].map(median_us) }
+    }
+}
+
+impl OldSideView {
+    /// `view` is that of the new side, with its analysis if the run is over.
+    pub(super) fn from_run(run: &Run, view: &RunView) -> Option<Self> {
+        let old_run = run.to_old_side()?;
+        let mut old = RunView::figures(&old_run);
+        let so_far = view.comparison().is_none().then(|| compare_so_far([(&old_run, &old), (run, view)]));
+        let mut figures = view.comparison().or(so_far.as_ref())?.figures.iter();
+        let median = figures.find(|one| (one.kind, one.figure) == (SubjectKind::Aggregate, Figure::P50Us)).cloned();
+        let by_second: BTreeMap<_, _> = old.history.iter().map(|point| (point.unix_ms, point)).collect();
+        let both = Vec::from_iter(view.history.iter().filter_map(|new| Some([*by_second.get(&new.unix_ms)?, new])));
+        let points = both.chunks(both.len().div_ceil(POINTS_MAX).max(1)).map(PairPoint::join).collect();
+        old.errors.sort_by_key(|error| Reverse(error.occurrences));
+        old.errors.truncate(ERRORS_MAX);
+        let (requests, failures) = (old.total.requests, old.total.failures);
+        Some(Self { host: old.run.host?, requests, failures, errors: old.errors, median, points })
+    }
+}
+
+/// The comparison of a run that is over, if it is a paired one.
+pub(super) fn compare(run: &Run, view: &RunView, rules: &Rules) -> Option<Comparison> {
+    let old_run = run.to_old_side()?;
+    let old = RunView::figures(&old_run);
+    let pair = Pair {
+        old: measure(&old_run, &old),
+        new: measure(run, view),
+        hosts: [&old, view].map(|side| side.run.host.as_deref().unwrap_or_default()),
+        caveats: pair_caveats::find(&old_run, run, &rules.ignored),
+    };
+    let (servers, mut of_names) = (pair_caveats::list_servers([&old_run, run]), rules.clone());
+    of_names.ignored.retain(|name| !servers.contains(&name.to_ascii_lowercase()));
+    let mut comparison = pair.compare(&of_names);
+    comparison.notes.extend(pair_caveats::describe_hosts(&old_run, run));
+    Some(comparison)
+}
+
+/// That of the aggregate alone, since it is made every second.
+fn compare_so_far(sides: [(&Run, &RunView); 2]) -> Comparison {
+    let breakdowns = sides.map(|(_, view)| view.breakdown.get().with_latency_windows());
+    let no_metrics = Metrics::default();
+    let [old, new] = [0, 1].map(|at| {
+        let mut measured = measure(sides[at].0, sides[at].1);
+        measured.lines.truncate(1);
+        MeasuredRun { breakdown: &breakdowns[at], metrics: &no_metrics, ..measured }
+    });
+    let mut comparison = Pair { old, new, hosts: [""; 2], caveats: Vec::new() }.compare(&Rules::new(None));
+    comparison.figures.iter_mut().for_each(|one| (one.result, one.regression, one.is_decisive) = (None, false, false));
+    comparison
+}
