@@ -16,16 +16,17 @@ import yaml
 from broken_target import answer
 from clusters import AKRIDA, ROOT, WAIT_S
 from servers import RecorderHandler, Server
-from shops import SLOW, after, arrivals, single
+from shops import SLOW, Shop, after, arrivals, single
 
 pytestmark = pytest.mark.extended
-GITHUB, GITLAB = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/reference/pipelines.md").read_text(), re.DOTALL)
+PAIRED, GITHUB, GITLAB = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/reference/pipelines.md").read_text(), re.DOTALL)
 TOKEN = "a-token"
 
 
-def test_actionlint_accepts_the_workflow():
+@pytest.mark.parametrize("workflow", [PAIRED, GITHUB], ids=["paired", "baselines"])
+def test_actionlint_accepts_the_workflow(workflow):
     command = [ROOT / "target/tools/actionlint/bin/actionlint", "-"]
-    done = subprocess.run(command, input=GITHUB, capture_output=True, text=True)
+    done = subprocess.run(command, input=workflow, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
@@ -191,3 +192,22 @@ def test_missing_artifacts_fail_the_job_unless_it_is_the_first(target, tmp_path)
 def test_a_failed_download_is_not_taken_for_the_first_day(forge, target):
     forge.token = "another"
     assert forge.push("main") == (False, "") and not target.received
+
+
+@pytest.mark.parametrize(("route", "result"), [(after(0.2), "UNCHANGED"), (SLOW, "REGRESSED")])
+def test_a_pull_request_starts_both_builds_and_gets_the_result_as_a_comment(target, tmp_path, route, result):
+    recipe, target.routes["pay"] = yaml.safe_load(PAIRED), route
+    with contextlib.closing(Forge(tmp_path, "")) as forge, Shop() as old:
+        forge.checkout, ports = tmp_path, [shop.url.rpartition(":")[2] for shop in (target, old)]
+        for side in ("new", "old"):
+            (tmp_path / side / "ci").mkdir(parents=True)
+            (tmp_path / side / "ci/load.yml").write_text(single(load=arrivals(100, 60)))
+            (tmp_path / side / "ci/start-target.sh").write_text('#!/bin/sh\necho "$1" >port\n')
+            (tmp_path / side / "ci/start-target.sh").chmod(0o755)
+        variables = {"NEW_PORT": ports[0], "OLD_PORT": ports[1], "RUN_TIME": "6s", "TOKEN": TOKEN, "NUMBER": 7}
+        variables |= {"GITHUB_API_URL": forge.url, "GITHUB_REPOSITORY": "ann/shop", "GITHUB_STEP_SUMMARY": "shown"}
+        passed = [forge.shell(step["run"], variables) for step in recipe["jobs"]["load"]["steps"] if "run" in step]
+        [(headers, body)] = forge.posts
+    assert passed == [True, True, result == "UNCHANGED", True]
+    assert [(tmp_path / side / "port").read_text().strip() for side in ("new", "old")] == ports
+    assert headers["Authorization"] == f"Bearer {TOKEN}" and f"Comparison: {result}" in json.loads(body)["body"]
