@@ -41,6 +41,24 @@ masters:
   tlsSecret: ""
   # Variables, which win over the configuration: docs/reference/command-line.md has them all.
   env: {}
+  # Variables from single keys of Secrets, such as { API_TOKEN: { name: shop, key: token } }.
+  secretEnv: {}
+  # As in a container, such as [{ secretRef: { name: shop } }].
+  envFrom: []
+  # Merged over the generated master.yml, such as { master: { retention: { max_runs: 2000 } } }; a list replaces the chart's.
+  # docs/reference/configuration.md has the keys. It ends up in a ConfigMap, so write secrets as "${NAME}".
+  config: {}
+  # Encrypts the secrets of saved scenarios, such as { name: akrida-keys, key: key-1 }. Without it the cluster secret does, and
+  # changing that locks them.
+  encryptionKeyFrom: {}
+  # The key or cluster secret that was used before.
+  previousEncryptionKeyFrom: {}
+  # As in a pod and its container. A volume named `tmp` or `work` (the working directory, /app) replaces the chart's.
+  volumes: []
+  volumeMounts: []
+  # The text of a locustfile, which the web UI offers instead of `scenario`: --set-file masters.locustfile=locustfile.py. The
+  # image must have Locust.
+  locustfile: ""
   # Which nodes may run them.
   nodeSelector: {}
   tolerations: []
@@ -65,12 +83,22 @@ workers:
   tlsSecret: ""
   # As of masters. `AKRIDA_LOCUSTFILE: "-"` lets workers run Python locustfiles, with an image that has Locust.
   env: {}
+  # As of masters.
+  secretEnv: {}
+  envFrom: []
+  volumes: []
+  volumeMounts: []
+  # Merged over the generated worker.yml, such as { worker: { logging: { level: DEBUG } } }.
+  config: {}
+  # The CA (PEM) of a target, such as { name: shop, key: ca.crt }. It is mounted as /app/target-ca/ca.crt.
+  targetCaFrom: {}
   # Nodes without masters, and without the target, measure best.
   nodeSelector: {}
   tolerations: []
 
 # Further workers, one Deployment for each group. Its name is a tag of its workers: --select-workers large. A group has the
-# resources, memoryLimit, maxUsers, env, nodeSelector and tolerations of `workers`; each that it sets replaces that value whole.
+# resources, memoryLimit, maxUsers, config, env, secretEnv, envFrom, volumes, volumeMounts, targetCaFrom, nodeSelector and
+# tolerations of `workers`; each that it sets replaces that value whole.
 workerGroups: {}
 #  large:
 #    tags: ["zone:a"]

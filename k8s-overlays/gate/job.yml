@@ -52,12 +52,18 @@ spec:
             capabilities:
               drop: ["ALL"]
           volumeMounts:
+            - name: work
+              mountPath: /app
             - name: locustfiles
               mountPath: /app/locustfiles
               readOnly: true
             - name: tmp
               mountPath: /tmp
       volumes:
+        # The working directory, where tests may write.
+        - name: work
+          emptyDir:
+            sizeLimit: 1Gi
         - name: locustfiles
           configMap:
             name: locustfiles-config

@@ -3,11 +3,10 @@
 import contextlib
 import json
 import secrets
-import socket
 import subprocess
 
 import pytest
-from tools import BIN, CHART, KUBECTL, CommandError, index, run, wait_for
+from tools import BIN, CHART, KUBECTL, CommandError, find_free_ports, index, run, wait_for
 
 # Registered without a schema, so that what contains them can be applied. Their fields are not validated.
 CUSTOM_KINDS = [
@@ -38,11 +37,6 @@ class Client:
     def upgrade(self, values, reuse="--reuse-values"):
         command = ["upgrade", "--install", reuse, "akrida", CHART, "-n", self.namespace, "-f", "-"]
         run(BIN / "helm", *command, stdin=json.dumps(values), env=self.env)
-
-
-def find_free_ports(count):
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
 
 
 def write_credentials(directory, port):
@@ -103,7 +97,7 @@ def cluster(tmp_path_factory):
         --tls-cert-file=cert.pem --tls-private-key-file=key.pem --token-auth-file=tokens.csv --authorization-mode=RBAC
         --service-account-issuer=test --service-account-key-file=key.pem --service-account-signing-key-file=key.pem"""
     controllers = """kube-controller-manager --kubeconfig=kubeconfig --secure-port=0 --leader-elect=false
-        --controllers=deployment,replicaset,statefulset,serviceaccount"""
+        --controllers=deployment,replicaset,statefulset,serviceaccount,job,garbagecollector"""
     client = Client(directory, "locust")
     with serve(directory, etcd) as etcd_process, serve(directory, api) as api_process:
         wait_for(lambda: is_ready(client, [etcd_process, api_process]))

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from pod import Pod
 from tools import AKRIDA, KEDA, ROOT, CommandError, render_overlay, run, wait_for
 
 VALUES = yaml.safe_load(Path(__file__).with_name("values.yml").read_text())
@@ -31,23 +32,10 @@ def get_templates(client):
     return {name: item["spec"]["template"] for name, item in client.get("statefulsets,deployments").items()}
 
 
-def check_config(pod, config_maps, secrets, root):
-    """The settings that Akrida reads from the files and secret variables of a pod, mounted under `root`."""
-    container = pod["containers"][0]
-    mounts = {mount["name"]: mount["mountPath"] for mount in container["volumeMounts"]}
-    for volume in pod["volumes"]:
-        files = {}
-        if source := volume.get("configMap"):
-            files = config_maps[f"ConfigMap/{source['name']}"]["data"]
-        elif source := volume.get("secret"):
-            files = {item["path"]: secrets[source["secretName"]][item["key"]] for item in source["items"]}
-        for name, text in files.items():
-            path = Path(f"{root}{mounts[volume['name']]}/{name}")
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(text.replace(" /app/", f" {root}/app/"))
-    sources = {variable["name"]: variable.get("valueFrom", {}).get("secretKeyRef") for variable in container["env"]}
-    env = {name: secrets[source["name"]][source["key"]] for name, source in sources.items() if source}
-    return yaml.safe_load(run(AKRIDA, "check-config", f"{root}{container['args'][1]}", env=env))
+def check_config(spec, config_maps, secrets, root):
+    """The settings that Akrida reads from the files and variables of a pod, mounted under `root`."""
+    pod = Pod(spec, config_maps, secrets, root)
+    return yaml.safe_load(run(AKRIDA, "check-config", pod.args[1], env=pod.env))
 
 
 def check_configs(client, secrets, directory):
@@ -88,6 +76,9 @@ def test_accounts_webhooks_and_groups_reach_akrida(release, secrets, tmp_path):
     ci, chat = master["webhooks"]
     assert (ci["timeout"], ci["max_attempts"], Path(ci["ca"]).read_text()) == ("3s", 2, secrets["team"]["ca"])
     assert (chat["format"], chat["events"]) == ("slack", ["threshold.missed"])
+    assert {"encryption_key", "previous_encryption_key"} <= set(master["cluster"])
+    assert (master["retention"]["max_runs"], master["data_dir"]) == (2000, f"{tmp_path / MASTERS}/var/lib/akrida")
+    assert [settings[name]["worker"]["logging"]["level"] for name in (WORKERS, LARGE)] == ["DEBUG", "INFO"]
     assert settings[LARGE]["worker"]["identity"]["tags"] == ["large", "zone:a"]
     assert [settings[name]["worker"]["resources"]["max_users"] for name in (WORKERS, LARGE)] == [1000, 2_000_000]
 
@@ -105,6 +96,9 @@ def test_a_changed_configuration_changes_only_the_pods_that_read_it(release):
     for change, expected in [
         ({"ingress": {"host": "load.example"}}, set()),
         ({"accounts": [{**account, "role": "operator"} for account in VALUES["accounts"]]}, {MASTERS}),
+        ({"masters": {"config": {"master": {"retention": {"max_runs": 9}}}}}, {MASTERS}),
+        ({"masters": {"locustfile": "# one"}}, {MASTERS}),
+        ({"masters": {"locustfile": "# two"}}, {MASTERS}),
         ({"workers": {"maxUsers": 7}}, {WORKERS, f"{WORKERS}-parked"}),
         ({"workerGroups": {"large": {"tags": ["zone:b"]}}}, {LARGE}),
     ]:

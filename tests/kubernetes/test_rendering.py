@@ -27,7 +27,11 @@ def test_reused_values_need_none_of_the_newer_keys(tmp_path):
     chart = shutil.copytree(CHART, tmp_path / "akrida")
     defaults = yaml.safe_load((chart / "values.yaml").read_text())
     del defaults["accounts"], defaults["webhooks"], defaults["workerGroups"], defaults["onDemand"]
-    del defaults["workers"]["tags"]
+    for key in ["secretEnv", "envFrom", "config", "volumes", "volumeMounts"]:
+        del defaults["masters"][key], defaults["workers"][key]
+    for key in ["encryptionKeyFrom", "previousEncryptionKeyFrom", "locustfile"]:
+        del defaults["masters"][key]
+    del defaults["workers"]["tags"], defaults["workers"]["targetCaFrom"]
     (chart / "values.yaml").write_text(json.dumps(defaults))
     for values in [{}, {"onDemand": KEDA}]:
         assert render_chart(values, chart) == render_chart(values)

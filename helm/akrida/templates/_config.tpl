@@ -1,5 +1,41 @@
 {{/* master.yml. */}}
 {{- define "akrida.masterConfig" -}}
+{{- include "akrida.mergedConfig" (list (include "akrida.generatedMasterConfig" .) .Values.masters.config) }}
+{{- end }}
+
+{{/* worker.yml. Takes (list ROOT GROUP). */}}
+{{- define "akrida.workerConfig" -}}
+{{- include "akrida.mergedConfig" (list (include "akrida.generatedWorkerConfig" .) (last .).config) }}
+{{- end }}
+
+{{/* Without overrides, the text keeps its comments. Takes (list TEXT OVERRIDES). */}}
+{{- define "akrida.mergedConfig" -}}
+{{- if last . }}
+{{- $config := first . | fromYaml }}
+{{- include "akrida.mergeInto" (list $config (last .)) }}
+{{- toYaml $config }}
+{{- else }}
+{{- first . }}
+{{- end }}
+{{- end }}
+
+{{/* Unlike mergeOverwrite, it skips null, which is how Helm unsets a value. Takes (list TARGET OVERRIDES). */}}
+{{- define "akrida.mergeInto" -}}
+{{- $target := first . }}
+{{- range $key, $value := last . }}
+{{- if kindIs "map" $value }}
+{{- $section := get $target $key | default dict }}
+{{- include "akrida.mergeInto" (list $section $value) }}
+{{- if $section }}
+{{- $_ := set $target $key $section }}
+{{- end }}
+{{- else if not (kindIs "invalid" $value) }}
+{{- $_ := set $target $key $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "akrida.generatedMasterConfig" -}}
 # Read by every master: the name of its pod says which one it is. docs/reference/configuration.md explains every key.
 master_cluster:
   nodes:
@@ -25,14 +61,22 @@ master:
     secret: "${AKRIDA_CLUSTER_SECRET}"
     # So that no worker can pass for a master.
     worker_secret: "${AKRIDA_WORKER_SECRET}"
+    {{- if .Values.masters.encryptionKeyFrom }}
+    encryption_key: "${AKRIDA_ENCRYPTION_KEY}"
+    {{- end }}
+    {{- if .Values.masters.previousEncryptionKeyFrom }}
+    previous_encryption_key: "${AKRIDA_PREVIOUS_ENCRYPTION_KEY}"
+    {{- end }}
     {{- if .Values.masters.tlsSecret }}
     tls: { ca: /app/tls/ca.crt, certificate: /app/tls/tls.crt, key: /app/tls/tls.key }
     {{- end }}
   workers:
     expect_workers_max_wait: 5m
+  {{- with .Values.masters.maxMemoryUsage }}
   resources:
     # Below the memory limit of the pod.
-    max_memory_usage: {{ .Values.masters.maxMemoryUsage }}
+    max_memory_usage: {{ . }}
+  {{- end }}
   data_dir: /var/lib/akrida
   monitoring:
     metrics_enabled: true
@@ -62,8 +106,8 @@ master:
   {{- end }}
 {{- end }}
 
-{{/* worker.yml. Takes (list ROOT GROUP). */}}
-{{- define "akrida.workerConfig" -}}
+{{/* Takes (list ROOT GROUP). */}}
+{{- define "akrida.generatedWorkerConfig" -}}
 {{- $root := first . }}
 {{- $group := last . -}}
 # docs/reference/configuration.md explains every key.
@@ -85,10 +129,16 @@ worker:
     {{- if $group.tlsSecret }}
     tls: { ca: /app/tls/ca.crt, certificate: /app/tls/tls.crt, key: /app/tls/tls.key }
     {{- end }}
+  {{- if or $group.maxUsers $group.memoryLimit }}
   resources:
-    max_users: {{ int $group.maxUsers }}
+    {{- with $group.maxUsers }}
+    max_users: {{ int . }}
+    {{- end }}
+    {{- with $group.memoryLimit }}
     # Below the memory limit of the pod.
-    memory_limit: {{ $group.memoryLimit }}
+    memory_limit: {{ . }}
+    {{- end }}
+  {{- end }}
   monitoring:
     metrics_enabled: true
     metrics_port: 9090

@@ -7,19 +7,51 @@
 {{- toYaml $annotations }}
 {{- end }}
 
-{{/* The environment of a container, each name once. Takes (list DEFAULTS_AS_YAML OVERRIDES). */}}
-{{- define "akrida.env" -}}
-{{- $overrides := last . | default dict }}
+{{/*
+`env`, `volumes` and `volumeMounts` of a pod as YAML: the chart's own, and those of the values, which replace variables and
+volumes of the same name. Takes (list PATH VALUES OWN_AS_YAML).
+*/}}
+{{- define "akrida.pod" -}}
+{{- $path := first . }}
+{{- $values := index . 1 }}
+{{- $own := last . | fromYaml }}
 {{- $env := list }}
-{{- range fromYamlArray (first .) }}
-{{- if not (hasKey $overrides .name) }}
-{{- $env = append $env . }}
-{{- end }}
-{{- end }}
-{{- range $name, $value := $overrides }}
+{{- range $name, $value := $values.env }}
 {{- $env = append $env (dict "name" $name "value" $value) }}
 {{- end }}
-{{- toYaml $env }}
+{{- range $name, $source := $values.secretEnv }}
+{{- if $source }}
+{{- $env = append $env (dict "name" $name "valueFrom" (dict "secretKeyRef" $source)) }}
+{{- end }}
+{{- end }}
+{{- $volumes := $values.volumes | default list }}
+{{- include "akrida.requireUniqueNames" (list (print $path ".secretEnv") $env list) }}
+{{- /* A StatefulSet would silently prefer its claim. */}}
+{{- include "akrida.requireUniqueNames" (list (print $path ".volumes") $volumes (ternary (list "data") list (eq $path "masters"))) }}
+{{- $pod := dict "volumeMounts" (concat $own.volumeMounts ($values.volumeMounts | default list)) }}
+{{- range $field, $added := dict "env" $env "volumes" $volumes }}
+{{- $names := list }}
+{{- range $added }}
+{{- $names = append $names .name }}
+{{- end }}
+{{- $kept := list }}
+{{- range get $own $field }}
+{{- if not (has .name $names) }}
+{{- $kept = append $kept . }}
+{{- end }}
+{{- end }}
+{{- $_ := set $pod $field (concat $kept $added) }}
+{{- end }}
+{{- include "akrida.checkMounts" (list $path $values $own $pod) }}
+{{- toYaml $pod }}
+{{- end }}
+
+{{/* Not empty if a container requests some of a resource. A limit is also the default request. Takes (list RESOURCES NAME). */}}
+{{- define "akrida.isRequested" -}}
+{{- $resources := first . | default dict }}
+{{- $amounts := pluck (last .) ($resources.requests | default dict) ($resources.limits | default dict) }}
+{{- /* null is a request of 0 to the API server. */}}
+{{- regexFind "[1-9]" (first $amounts | default 0 | toString) }}
 {{- end }}
 
 {{/*

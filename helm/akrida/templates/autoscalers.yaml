@@ -85,18 +85,18 @@ spec:
   # workers.usersPerWorker to 0 if there is none: while one metric has no value, Kubernetes adds workers by the others, but takes
   # none away.
   metrics:
+    {{- $resources := .resources }}
+    {{- range $name, $percent := dict "cpu" 70 "memory" 80 }}
+    {{- /* Utilization is a share of the request, and has no value without one. */}}
+    {{- if include "akrida.isRequested" (list $resources $name) }}
     - type: Resource
       resource:
-        name: cpu
+        name: {{ $name }}
         target:
           type: Utilization
-          averageUtilization: 70
-    - type: Resource
-      resource:
-        name: memory
-        target:
-          type: Utilization
-          averageUtilization: 80
+          averageUtilization: {{ $percent }}
+    {{- end }}
+    {{- end }}
     {{- if .usersPerWorker }}
     - type: Pods
       pods:

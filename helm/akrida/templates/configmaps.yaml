@@ -6,6 +6,9 @@ metadata:
   name: locustfiles-config
 data:
   {{- dict "akrida.yml" .Values.scenario | toYaml | nindent 2 }}
+  {{- with .Values.masters.locustfile }}
+  {{- dict "locustfile.py" . | toYaml | nindent 2 }}
+  {{- end }}
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -1,41 +1,119 @@
-{{- define "akrida.masterEnv" }}
-- name: AKRIDA_CLUSTER_SECRET
-  valueFrom:
-    secretKeyRef:
-      name: {{ .Values.secret | quote }}
-      key: cluster-secret
-- name: AKRIDA_WORKER_SECRET
-  valueFrom:
-    secretKeyRef:
-      name: {{ .Values.secret | quote }}
-      key: worker-secret
-- name: AKRIDA_WEB_PASSWORD
-  valueFrom:
-    secretKeyRef:
-      name: {{ .Values.secret | quote }}
-      key: web-password
-# The least number of workers that the autoscaler keeps: runs that start by themselves wait for them, and an alert
-# fires when too many of them are missing.
-- name: LOCUST_EXPECT_WORKERS
-  value: {{ max 1 .Values.workers.min | quote }}
-{{- range .Values.accounts }}
-- name: ACCOUNT_{{ include "akrida.id" .name }}
-  valueFrom:
-    secretKeyRef: {{ .hashFrom | default .passwordFrom | toJson }}
+{{- /* The chart's own variables and volumes of a master. */}}
+{{- define "akrida.masterPod" }}
+env:
+  - name: AKRIDA_CLUSTER_SECRET
+    valueFrom:
+      secretKeyRef:
+        name: {{ .Values.secret | quote }}
+        key: cluster-secret
+  - name: AKRIDA_WORKER_SECRET
+    valueFrom:
+      secretKeyRef:
+        name: {{ .Values.secret | quote }}
+        key: worker-secret
+  - name: AKRIDA_WEB_PASSWORD
+    valueFrom:
+      secretKeyRef:
+        name: {{ .Values.secret | quote }}
+        key: web-password
+  {{- with .Values.masters.encryptionKeyFrom }}
+  - name: AKRIDA_ENCRYPTION_KEY
+    valueFrom:
+      secretKeyRef: {{ toJson . }}
+  {{- end }}
+  {{- with .Values.masters.previousEncryptionKeyFrom }}
+  - name: AKRIDA_PREVIOUS_ENCRYPTION_KEY
+    valueFrom:
+      secretKeyRef: {{ toJson . }}
+  {{- end }}
+  {{- if not (include "akrida.masterConfig" . | fromYaml).master.workers.expect_workers }}
+  # The least number of workers that the autoscaler keeps: runs that start by themselves wait for them, and an alert
+  # fires when too many of them are missing.
+  - name: LOCUST_EXPECT_WORKERS
+    value: {{ max 1 .Values.workers.min | quote }}
+  {{- end }}
+  {{- range .Values.accounts }}
+  - name: ACCOUNT_{{ include "akrida.id" .name }}
+    valueFrom:
+      secretKeyRef: {{ .hashFrom | default .passwordFrom | toJson }}
+  {{- end }}
+  {{- range .Values.webhooks }}
+  - name: WEBHOOK_{{ include "akrida.id" .name }}_URL
+    valueFrom:
+      secretKeyRef: {{ toJson .urlFrom }}
+  {{- if .secretFrom }}
+  - name: WEBHOOK_{{ include "akrida.id" .name }}_SECRET
+    valueFrom:
+      secretKeyRef: {{ toJson .secretFrom }}
+  {{- end }}
+  {{- end }}
+volumeMounts:
+  {{- if .Values.masters.locustfile }}
+  - name: work
+    mountPath: /app
+  {{- end }}
+  - name: data
+    mountPath: /var/lib/akrida
+  - name: config
+    mountPath: /app/config
+    readOnly: true
+  - name: locustfiles
+    mountPath: /app/locustfiles
+    readOnly: true
+  - name: tmp
+    mountPath: /tmp
+  {{- if .Values.masters.tlsSecret }}
+  - name: tls
+    mountPath: /app/tls
+    readOnly: true
+  {{- end }}
+  {{- range $i, $webhook := .Values.webhooks }}
+  {{- if .caFrom }}
+  - name: webhook-ca-{{ $i }}
+    mountPath: /app/webhooks/{{ .name }}
+    readOnly: true
+  {{- end }}
+  {{- end }}
+volumes:
+  {{- if .Values.masters.locustfile }}
+  # The working directory, where its master side may write.
+  - name: work
+    emptyDir:
+      sizeLimit: 1Gi
+  {{- end }}
+  {{- range $i, $webhook := .Values.webhooks }}
+  {{- with .caFrom }}
+  - name: webhook-ca-{{ $i }}
+    secret:
+      secretName: {{ quote .name }}
+      items: [{ key: {{ quote .key }}, path: ca.crt }]
+  {{- end }}
+  {{- end }}
+  {{- with .Values.masters.tlsSecret }}
+  - name: tls
+    secret:
+      secretName: {{ quote . }}
+  {{- end }}
+  - name: config
+    configMap:
+      name: master-config
+  - name: locustfiles
+    configMap:
+      name: locustfiles-config
+  - name: tmp
+    emptyDir:
+      sizeLimit: 256Mi
 {{- end }}
-{{- range .Values.webhooks }}
-- name: WEBHOOK_{{ include "akrida.id" .name }}_URL
-  valueFrom:
-    secretKeyRef: {{ toJson .urlFrom }}
-{{- if .secretFrom }}
-- name: WEBHOOK_{{ include "akrida.id" .name }}_SECRET
-  valueFrom:
-    secretKeyRef: {{ toJson .secretFrom }}
-{{- end }}
-{{- end }}
-{{- end }}
+{{- $pod := include "akrida.pod" (list "masters" .Values.masters (include "akrida.masterPod" .)) | fromYaml }}
+{{- include "akrida.checkMasterConfig" (list .Values $pod) }}
+{{- include "akrida.checkVariables" (list "masters" .Values.masters $pod (include "akrida.masterConfig" .)) }}
 {{- include "akrida.requireUniqueNames" (list "accounts" .Values.accounts (list "admin")) }}
 {{- include "akrida.requireUniqueNames" (list "webhooks" .Values.webhooks list) }}
+{{- if regexMatch `(?m)^(from|import) [\w{*]` .Values.scenario }}
+{{- fail "scenario is code, but must be YAML: a locustfile belongs in masters.locustfile" }}
+{{- else if not (or .Values.masters.locustfile (contains "users" .Values.scenario)) }}
+{{- fail "scenario lacks the key `users`" }}
+{{- end }}
 {{- if ne (empty .Values.masters.tlsSecret) (empty .Values.workers.tlsSecret) }}
 {{- fail "masters.tlsSecret and workers.tlsSecret belong together: name both, or none" }}
 {{- end }}
@@ -127,6 +205,9 @@ spec:
       annotations:
         # The configuration is read only at startup, so a change has to replace the pods.
         checksum/config: {{ include "akrida.masterConfig" . | sha256sum | quote }}
+        {{- with .Values.masters.locustfile }}
+        checksum/locustfile: {{ sha256sum . | quote }}
+        {{- end }}
         prometheus.io/scrape: "true"
         prometheus.io/port: "9090"
         prometheus.io/path: "/metrics"
@@ -179,9 +260,13 @@ spec:
       containers:
         - name: locust-master
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          args: ["--config", "/app/config/master.yml", "-f", "/app/locustfiles/akrida.yml"]
+          args: ["--config", "/app/config/master.yml", "-f", "/app/locustfiles/{{ if .Values.masters.locustfile }}locustfile.py{{ else }}akrida.yml{{ end }}"]
           env:
-            {{- include "akrida.env" (list (include "akrida.masterEnv" .) .Values.masters.env) | nindent 12 }}
+            {{- toYaml $pod.env | nindent 12 }}
+          {{- with .Values.masters.envFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - name: web
               containerPort: 8089
@@ -225,51 +310,9 @@ spec:
             capabilities:
               drop: ["ALL"]
           volumeMounts:
-            - name: data
-              mountPath: /var/lib/akrida
-            - name: config
-              mountPath: /app/config
-              readOnly: true
-            - name: locustfiles
-              mountPath: /app/locustfiles
-              readOnly: true
-            - name: tmp
-              mountPath: /tmp
-            {{- if .Values.masters.tlsSecret }}
-            - name: tls
-              mountPath: /app/tls
-              readOnly: true
-            {{- end }}
-            {{- range $i, $webhook := .Values.webhooks }}
-            {{- if .caFrom }}
-            - name: webhook-ca-{{ $i }}
-              mountPath: /app/webhooks/{{ .name }}
-              readOnly: true
-            {{- end }}
-            {{- end }}
+            {{- toYaml $pod.volumeMounts | nindent 12 }}
       volumes:
-        {{- range $i, $webhook := .Values.webhooks }}
-        {{- with .caFrom }}
-        - name: webhook-ca-{{ $i }}
-          secret:
-            secretName: {{ quote .name }}
-            items: [{ key: {{ quote .key }}, path: ca.crt }]
-        {{- end }}
-        {{- end }}
-        {{- with .Values.masters.tlsSecret }}
-        - name: tls
-          secret:
-            secretName: {{ quote . }}
-        {{- end }}
-        - name: config
-          configMap:
-            name: master-config
-        - name: locustfiles
-          configMap:
-            name: locustfiles-config
-        - name: tmp
-          emptyDir:
-            sizeLimit: 256Mi
+        {{- toYaml $pod.volumes | nindent 8 }}
   # Kept when masters are deleted or fewer: it is what they have promised not to forget.
   volumeClaimTemplates:
     - metadata:
