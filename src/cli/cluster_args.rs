@@ -375,7 +375,7 @@ pub enum ClusterCommand {
     },
     /// Write a backup of the replicated state to a file
     Snapshot {
-        /// The backup file to write
+        /// The backup file to write, or - for standard output
         #[arg(value_name = "FILE")]
         file: PathBuf,
     },
@@ -386,7 +386,7 @@ pub enum ClusterCommand {
 /// What a new cluster is made of. The master must not run, and its data directory must be empty.
 #[derive(clap::Args, Clone, Debug, PartialEq, Eq)]
 pub struct RestoreArgs {
-    /// The backup file to restore
+    /// The backup file to restore, or - for standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// The configuration of the masters

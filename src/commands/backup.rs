@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use akrida_client::ClusterClient;
-use akrida_model::chunks::ChunkHash;
+use akrida_node::master::restore::warn_of_missing_files;
 use akrida_os::stdio::print_to_stderr;
 use akrida_state::ClusterState;
 use akrida_storage::store::backup;
@@ -41,7 +41,8 @@ pub(super) async fn write(client: &ClusterClient, file: &Path) -> anyhow::Result
     drop(sender);
     writing.await??;
 
-    let (name, size) = (file.display(), bytes.len());
+    let name = if file == backup::STANDARD_STREAM { Path::new("the backup") } else { file };
+    let (name, size) = (name.display(), bytes.len());
     let files = if chunk_bytes > 0 { format!(", and {chunk_bytes} bytes of large files") } else { String::new() };
     print_to_stderr(&format!("{name} has {size} bytes: the state at log index {index}, from {master}{files}\n"));
     match state {
@@ -49,16 +50,4 @@ pub(super) async fn write(client: &ClusterClient, file: &Path) -> anyhow::Result
         None => print_to_stderr("this program cannot read that state, so no large files were saved: upgrade it\n"),
     }
     Ok(())
-}
-
-/// Names the stored scenarios whose large files are not among the chunks of a backup.
-pub(super) fn warn_of_missing_files(state: &ClusterState, saved: &BTreeSet<ChunkHash>) {
-    let named = state.library().scenarios().map(|(name, named)| (&**name, &named.saved.bundle));
-    let stored = named.chain(state.scenario().map(|bundle| ("the masters' scenario", bundle)));
-    let incomplete = stored.filter(|(_, bundle)| !bundle.chunks().all(|chunk| saved.contains(&chunk)));
-    let names: Vec<_> = incomplete.map(|(name, _)| name).collect();
-    if !names.is_empty() {
-        let names = names.join(", ");
-        print_to_stderr(&format!("the backup lacks large files of {names}: send them again after a restore\n"));
-    }
 }

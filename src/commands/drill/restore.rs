@@ -27,6 +27,7 @@ pub(super) async fn drill(
     source: Option<&ClusterClient>,
     round: u32,
 ) -> anyhow::Result<RestoreOutcome> {
+    ensure!(file.is_none_or(|file| file != backup::STANDARD_STREAM), "--backup is read twice, so it must be a file");
     let mut outcome = RestoreOutcome { round, began_unix_ms: now_unix_ms(), ..RestoreOutcome::default() };
     let name = file.map_or_else(|| "a new backup".to_owned(), |file| file.display().to_string());
     print_to_stderr(&format!("restore: {name}, into a scratch cluster on this machine\n"));
@@ -50,7 +51,7 @@ async fn restore_and_compare(
     source: Option<(String, Inventory)>,
     outcome: &mut RestoreOutcome,
 ) -> anyhow::Result<()> {
-    let (snapshot, origin) = backup::read(file)?;
+    let (snapshot, origin, _) = backup::open(file)?;
     let state =
         ClusterState::from_bytes(&snapshot.data).with_context(|| format!("{} cannot be used", file.display()))?;
     let saved = take_inventory(&state);

@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 use std::fs;
+use std::io::Write as _;
+use std::process::Stdio;
 
 use super::{expect, printed_json};
 use crate::support::cluster::{Cluster, Options};
@@ -21,8 +23,9 @@ fn a_restored_cluster_runs_a_named_scenario_with_its_large_file() {
     expect(&cluster, "ann", &format!("scenarios save rows -f rows.yml -H {}", target.url()), 0);
     expect(&cluster, "ann", &format!("run -f rows.yml -H {}", target.url()), 0);
     fs::remove_file(file("rows.csv")).unwrap();
-    assert!(expect(&cluster, "ann", "cluster snapshot whole", 0).contains("bytes of large files"));
-    let whole = fs::read(file("whole")).unwrap();
+    let saved = cluster.operate_by(&cluster.addresses(), &["snapshot", "-"]);
+    assert!(String::from_utf8_lossy(&saved.stderr).contains("bytes of large files"), "{saved:?}");
+    let whole = saved.stdout;
     fs::write(file("cut"), &whole[..whole.len() - 1_000]).unwrap();
 
     cluster.kill_master(0);
@@ -30,7 +33,11 @@ fn a_restored_cluster_runs_a_named_scenario_with_its_large_file() {
     fs::remove_dir_all(cluster.directory().join("data")).unwrap();
     let restore = |file: &str| format!("cluster restore {file} --config masters.yml --node master-1");
     assert!(expect(&cluster, "ann", &restore("cut"), 2).contains("its data files are cut off"));
-    assert!(!expect(&cluster, "ann", &restore("whole"), 0).contains("lacks large files"));
+    let mut from_pipe = cluster.command(&Vec::from_iter(restore("-").split(' ')));
+    let mut from_pipe = from_pipe.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    from_pipe.stdin.take().unwrap().write_all(&whole).unwrap();
+    let restored = from_pipe.wait_with_output().unwrap();
+    assert!(restored.status.success() && !String::from_utf8_lossy(&restored.stderr).contains("lacks"), "{restored:?}");
     cluster.start_master(0);
     cluster.leader();
     cluster.start_worker(0);

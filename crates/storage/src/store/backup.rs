@@ -4,7 +4,8 @@
 //! one master.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
+use std::os::fd::AsFd;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
@@ -13,9 +14,13 @@ use akrida_state::member::Member;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::backup_chunks::ChunkReader;
 use super::error::StoreError;
 use super::snapshot_file::{self, Kind, Unusable};
 use super::{StoredSnapshot, backup_chunks, durable_file};
+
+/// The name of standard input or output, in place of a file.
+pub const STANDARD_STREAM: &str = "-";
 
 /// Where a backup comes from.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,13 +52,32 @@ pub fn of_bytes(path: &Path, bytes: Bytes) -> Result<(StoredSnapshot, Origin), S
     Ok((snapshot, origin_of(path, &origin)?))
 }
 
-/// Reads a backup file.
+/// Reads a backup up to its large files. It is read once, from start to end, so it may be a pipe or [`STANDARD_STREAM`].
 ///
 /// # Errors
 /// When it cannot be read, or is not what was written.
-pub fn read(path: &Path) -> Result<(StoredSnapshot, Origin), StoreError> {
-    let (snapshot, origin) = read_backup(path)?;
-    Ok((snapshot, origin_of(path, &origin)?))
+pub fn open(path: &Path) -> Result<(StoredSnapshot, Origin, ChunkReader), StoreError> {
+    let (snapshot, origin, chunks) = open_with_raw_origin(path)?;
+    Ok((snapshot, origin_of(path, &origin)?, chunks))
+}
+
+fn open_with_raw_origin(path: &Path) -> Result<(StoredSnapshot, Bytes, ChunkReader), StoreError> {
+    let file = if path == STANDARD_STREAM { duplicate(io::stdin()) } else { File::open(path) };
+    let mut file = file.map_err(StoreError::io("read", path))?;
+    if path.is_dir() {
+        return Err(StoreError::BadBackup { path: path.to_owned(), what: "it is a directory".to_owned() });
+    }
+    let (snapshot, origin) = snapshot_file::read_start(&mut file).map_err(unusable(path))?;
+    Ok((snapshot, origin, ChunkReader::open(path, file)?))
+}
+
+/// A standard stream as a file. `/dev/stdout` would not do: in a container, the pipe behind it belongs to another user.
+fn duplicate(stream: impl AsFd) -> io::Result<File> {
+    let file = File::from(stream.as_fd().try_clone_to_owned()?);
+    if file.is_terminal() {
+        return Err(io::Error::other("it is a terminal, and a backup is binary; use a file or a pipe"));
+    }
+    Ok(file)
 }
 
 /// Writes a backup, as a whole or not at all, in place of what had the name. Only the owner may read the file: it holds
@@ -92,7 +116,7 @@ pub fn write_backup(path: &Path, snapshot: &StoredSnapshot, origin: &[u8]) -> Re
 }
 
 fn write_file(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> Result<(), StoreError> {
-    if fs::symlink_metadata(path).is_ok_and(|found| !found.is_file()) {
+    if path == STANDARD_STREAM || fs::symlink_metadata(path).is_ok_and(|found| !found.is_file()) {
         return write_into(path, fill).map_err(StoreError::io("write", path));
     }
     durable_file::write(path, fill)
@@ -100,7 +124,11 @@ fn write_file(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> Re
 
 /// Writes to what has the name. A symbolic link may lead to a file that is not there yet.
 fn write_into(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
-    let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+    let mut file = if path == STANDARD_STREAM {
+        duplicate(io::stdout())?
+    } else {
+        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)?
+    };
     fill(&mut file)?;
     // Nothing else can be synced.
     if file.metadata()?.is_file() { file.sync_all() } else { Ok(()) }
@@ -111,7 +139,7 @@ fn write_into(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io
 /// # Errors
 /// When it cannot be read, or is not what was written.
 pub fn read_backup(path: &Path) -> Result<(StoredSnapshot, Bytes), StoreError> {
-    snapshot_file::read(path, Kind::Backup).map_err(unusable(path))
+    open_with_raw_origin(path).map(|(snapshot, origin, _)| (snapshot, origin))
 }
 
 fn origin_of(path: &Path, bytes: &[u8]) -> Result<Origin, StoreError> {

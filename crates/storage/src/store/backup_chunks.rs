@@ -10,14 +10,13 @@
 
 use std::collections::BTreeSet;
 use std::fs::File;
-use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
-use std::path::Path;
+use std::io::{self, ErrorKind, Read, Write};
+use std::path::{Path, PathBuf};
 
 use akrida_model::chunks::ChunkHash;
 use akrida_model::limits::CHUNK_BYTES;
 
 use super::error::StoreError;
-use super::snapshot_file;
 
 const MAGIC: &[u8; 8] = b"AKRIDA F";
 
@@ -36,52 +35,58 @@ pub(super) fn write(file: &mut impl Write, chunks: impl Iterator<Item = io::Resu
     file.write_all(&0_u32.to_le_bytes())
 }
 
-/// Where the section of a backup begins; `None` if it has none.
-pub(super) fn find(mut file: &File) -> io::Result<Option<u64>> {
-    let Some(start) = snapshot_file::announced_bytes(file)? else { return Ok(None) };
-    let mut magic = [0; MAGIC.len()];
-    let is_within = start.saturating_add(MAGIC.len() as u64) <= file.metadata()?.len();
-    if is_within {
-        file.seek(SeekFrom::Start(start))?;
-        file.read_exact(&mut magic)?;
-    }
-    Ok((magic == *MAGIC).then_some(start))
+/// The rest of a backup whose snapshot has been read.
+pub struct ChunkReader {
+    path: PathBuf,
+    /// At the first chunk; `None` if the backup has no such section.
+    input: Option<File>,
 }
 
-/// Hands each chunk of a backup to `store`, and returns those of the `expected` ones that it does not hold.
-///
-/// # Errors
-/// When the section is cut off or holds another chunk, or when `store` fails.
-pub fn read<E: From<StoreError>>(
-    path: &Path,
-    mut expected: BTreeSet<ChunkHash>,
-    mut store: impl FnMut(ChunkHash, &[u8]) -> Result<(), E>,
-) -> Result<BTreeSet<ChunkHash>, E> {
-    let damaged = |what: &str| StoreError::BadBackup { path: path.to_owned(), what: what.to_owned() };
-    let unreadable = |error: io::Error| match error.kind() {
-        ErrorKind::UnexpectedEof => damaged("its data files are cut off"),
-        _ => StoreError::io("read", path)(error),
-    };
-    let mut file = File::open(path).map_err(unreadable)?;
-    if find(&file).map_err(unreadable)?.is_none() {
-        return Ok(expected);
-    }
-    loop {
-        let mut length = [0; 4];
-        file.read_exact(&mut length).map_err(unreadable)?;
-        let length = u32::from_le_bytes(length) as usize;
-        if length == 0 {
-            let is_at_end = file.read(&mut [0]).map_err(unreadable)? == 0;
-            return if is_at_end { Ok(expected) } else { Err(damaged("there is more after its end").into()) };
+impl ChunkReader {
+    pub(super) fn open(path: &Path, mut input: File) -> Result<Self, StoreError> {
+        let mut magic = Vec::new();
+        (&mut input).take(MAGIC.len() as u64).read_to_end(&mut magic).map_err(StoreError::io("read", path))?;
+        if !magic.is_empty() && magic != MAGIC {
+            return Err(damaged(path, "there is more after its end"));
         }
-        let mut content = vec![0; length.min(CHUNK_BYTES)];
-        file.read_exact(&mut content).map_err(unreadable)?;
-        let chunk = ChunkHash::compute(&content);
-        if length > CHUNK_BYTES || !expected.remove(&chunk) {
-            return Err(damaged("a part of its data files is damaged").into());
-        }
-        store(chunk, &content)?;
+        Ok(Self { path: path.to_owned(), input: (!magic.is_empty()).then_some(input) })
     }
+
+    /// Hands each chunk to `store`, and returns those of the `expected` ones that the backup does not hold.
+    ///
+    /// # Errors
+    /// When the section is cut off or holds another chunk, or when `store` fails.
+    pub fn read<E: From<StoreError>>(
+        self,
+        mut expected: BTreeSet<ChunkHash>,
+        mut store: impl FnMut(ChunkHash, &[u8]) -> Result<(), E>,
+    ) -> Result<BTreeSet<ChunkHash>, E> {
+        let (path, Some(mut input)) = (&self.path, self.input) else { return Ok(expected) };
+        let unreadable = |error: io::Error| match error.kind() {
+            ErrorKind::UnexpectedEof => damaged(path, "its data files are cut off"),
+            _ => StoreError::io("read", path)(error),
+        };
+        loop {
+            let mut length = [0; 4];
+            input.read_exact(&mut length).map_err(unreadable)?;
+            let length = u32::from_le_bytes(length) as usize;
+            if length == 0 {
+                let is_at_end = input.read(&mut [0]).map_err(unreadable)? == 0;
+                return if is_at_end { Ok(expected) } else { Err(damaged(path, "there is more after its end").into()) };
+            }
+            let mut content = vec![0; length.min(CHUNK_BYTES)];
+            input.read_exact(&mut content).map_err(unreadable)?;
+            let chunk = ChunkHash::compute(&content);
+            if length > CHUNK_BYTES || !expected.remove(&chunk) {
+                return Err(damaged(path, "a part of its data files is damaged").into());
+            }
+            store(chunk, &content)?;
+        }
+    }
+}
+
+fn damaged(path: &Path, what: &str) -> StoreError {
+    StoreError::BadBackup { path: path.to_owned(), what: what.to_owned() }
 }
 
 #[cfg(test)]
@@ -97,9 +102,10 @@ mod tests {
     const CONTENTS: [&[u8]; 2] = [b"first", b"second"];
 
     fn restore(path: &Path) -> Result<(Vec<Vec<u8>>, usize), StoreError> {
-        assert_eq!(backup::read(path)?.0.data, b"state".as_slice());
+        let (snapshot, _, chunks) = backup::open(path)?;
+        assert_eq!(snapshot.data, b"state".as_slice());
         let (expected, mut stored) = (CONTENTS.map(ChunkHash::compute).into(), Vec::new());
-        let missing = read(path, expected, |_, content| {
+        let missing = chunks.read(expected, |_, content| {
             stored.push(content.to_vec());
             Ok::<_, StoreError>(())
         })?;

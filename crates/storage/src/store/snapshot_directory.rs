@@ -124,7 +124,7 @@ impl SnapshotDirectory {
 
 /// Reads the snapshot that a name promises.
 fn read(path: &Path, position: Position) -> Result<StoredSnapshot, Unusable> {
-    let (snapshot, _) = snapshot_file::read(path, Kind::Snapshot)?;
+    let (snapshot, _) = snapshot_file::read(path)?;
     if (Position { index: snapshot.index, term: snapshot.term }) != position {
         let what = format!("it holds index {} of term {}", snapshot.index, snapshot.term);
         return Err(Unusable::Damaged(what));

@@ -12,9 +12,8 @@
 //! | … | the members, in a backup |
 //! | … | the state |
 
-use std::fs::File;
-use std::io::{self, Read, Seek, Write};
-use std::os::unix::fs::FileExt;
+use std::fs;
+use std::io::{self, Read, Write};
 use std::path::Path;
 
 use bytes::{Buf, Bytes};
@@ -23,7 +22,7 @@ use protobuf::Message;
 use raft::eraftpb::ConfState;
 
 use super::error::StoreError;
-use super::{StoredSnapshot, backup_chunks, durable_file};
+use super::{StoredSnapshot, durable_file};
 use crate::limits::SNAPSHOT_PIECE_BYTES;
 
 /// The format that is written.
@@ -96,28 +95,23 @@ fn before_state(
     Ok((head(kind, &[&before, &snapshot.data]), before))
 }
 
-/// Reads a file: the snapshot and the members.
-pub(super) fn read(path: &Path, kind: Kind) -> Result<(StoredSnapshot, Bytes), Unusable> {
-    let file = File::open(path).map_err(Unusable::Io)?;
-    let metadata = file.metadata().map_err(Unusable::Io)?;
-    if !metadata.is_file() {
+/// Reads a master's own file.
+pub(super) fn read(path: &Path) -> Result<(StoredSnapshot, Bytes), Unusable> {
+    if !fs::metadata(path).map_err(Unusable::Io)?.is_file() {
         return Err(Unusable::Damaged("it is not a regular file".to_owned()));
     }
-    let chunks_at = if kind == Kind::Backup { backup_chunks::find(&file).map_err(Unusable::Io)? } else { None };
-    let length = chunks_at.unwrap_or(metadata.len());
-    let mut bytes = Vec::with_capacity(usize::try_from(length).unwrap_or_default());
-    (&file).rewind().map_err(Unusable::Io)?;
-    (&file).take(length).read_to_end(&mut bytes).map_err(Unusable::Io)?;
-    of_bytes(Bytes::from(bytes), kind)
+    of_bytes(fs::read(path).map_err(Unusable::Io)?.into(), Kind::Snapshot)
 }
 
-/// The length of head and body as the head of a file has it, unchecked; `None` if the file has no whole head.
-pub(super) fn announced_bytes(file: &File) -> io::Result<Option<u64>> {
-    let mut head = [0; HEAD_BYTES];
-    match file.read_exact_at(&mut head, 0) {
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
-        read => read.map(|()| (&head[12..]).get_u64_le().checked_add(HEAD_BYTES as u64)),
+/// Reads the snapshot and the members at the start of a backup, and nothing after them.
+pub(super) fn read_start(input: &mut impl Read) -> Result<(StoredSnapshot, Bytes), Unusable> {
+    let mut bytes = Vec::new();
+    input.take(HEAD_BYTES as u64).read_to_end(&mut bytes).map_err(Unusable::Io)?;
+    if bytes.len() == HEAD_BYTES && bytes.starts_with(magic(Kind::Backup)) {
+        let body_bytes = (&bytes[12..]).get_u64_le();
+        input.take(body_bytes).read_to_end(&mut bytes).map_err(Unusable::Io)?;
     }
+    of_bytes(bytes.into(), Kind::Backup)
 }
 
 /// Reads the content of a file: the snapshot and the members.

@@ -14,7 +14,7 @@ use tempfile::TempDir;
 use crate::role::MasterRole;
 
 /// The directory of large files of scenarios in the data directory.
-pub const FILES: &str = "files";
+pub(crate) const FILES: &str = "files";
 
 /// A configuration as this process follows it.
 pub(crate) struct Placement {
