@@ -12,7 +12,7 @@ fn the_image_is_made_from_what_exists_and_runs_without_privileges() {
     let has = |wanted: &str| instructions.iter().any(|line| line.starts_with(wanted));
     let required = format!("FROM rust:{}-", env!("CARGO_PKG_RUST_VERSION").trim_end_matches(".0"));
     assert!(has(&required), "the image builds with another Rust than {required}");
-    assert!(has("USER 10001") && has("ENTRYPOINT [\"/usr/bin/akrida\"]"));
+    assert!(has("USER 10001") && has(r#"ENTRYPOINT ["/usr/bin/tini", "-s", "--", "/usr/bin/akrida"]"#));
     // The last stage is what is built without a word about it.
     let last = |start: &str| instructions.iter().rev().find(|line| line.starts_with(start)).copied();
     assert_eq!((last("FROM "), last("USER ")), (Some("FROM runtime"), Some("USER 10001:10001")));
