@@ -37,6 +37,21 @@ fn http_users_are_counted_as_their_target_counts_them() {
     assert!(ended.stderr.contains("things"), "each customer says goodbye: {}", ended.stderr);
 }
 
+#[test]
+fn each_side_of_a_paired_run_has_its_own_setup_and_users() {
+    let [new, old] =
+        [(); 2].map(|()| start(TargetOptions { workers: 1, ..TargetOptions::default() }).expect("a target"));
+    let load = ["-u", "12", "-r", "100", "-t", "2s", "-s", "1m", "--tolerance", "100%"];
+    let ended =
+        Akrida::of_program(example("shop")).run(&[&["-H", &new.url(), "--against", &old.url()], &load[..]].concat());
+    assert_eq!(ended.summary["comparison"]["is_paired"], true, "{}", ended.stderr);
+    for (target, side) in [(new, "totals"), (old, "old_side")] {
+        let counts = target.counts();
+        assert_eq!((counts.by_path["/fixtures"], counts.by_path["/login"]), (2, 3), "{side}");
+        assert_eq!(ended.summary[side]["requests"], counts.received - 2, "{side}");
+    }
+}
+
 /// A server of the line protocol that counts what it reads.
 #[derive(Debug, Default)]
 struct Counts {

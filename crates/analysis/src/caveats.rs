@@ -4,19 +4,23 @@ use std::collections::BTreeSet;
 
 use akrida_model::scenario_name::is_same_scenario;
 use akrida_model::stats::metrics::StreamMetric;
-use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, RESPONSES_HTML, RESPONSES_NOT_200};
 
 use crate::baseline::leaves_out_outliers;
-use crate::comparison::Rules;
-use crate::estimates::{Estimates, RunFacts, SubjectKind};
+use crate::comparison::{ListedMetric, Rules};
+use crate::estimates::{Estimates, Figure, RunFacts, SubjectKind};
 
 /// Sizes vary from response to response, so fewer of them must differ by more.
 const SIZE_SAMPLES_MIN: u64 = 20;
 const SIZE_FACTORS: [f64; 2] = [10.0, 2.0];
-const SIZE_FLOOR_BYTES: f64 = 100.0;
 
-/// One more or one fewer redirect for this share of the requests is another kind of answer.
-const REDIRECTED_SHARE: f64 = 0.25;
+/// The least that a response must grow by, and shrink by. A short one may well gain a field.
+const SIZE_FLOORS_BYTES: [f64; 2] = [100.0, 20.0];
+
+/// Another status, or one more or one fewer redirect, for this share of the requests is another kind of answer.
+const CHANGED_SHARE: f64 = 0.25;
+
+const METRICS_SHOWN_MAX: usize = 5;
 
 pub(crate) fn find_caveats(base: &Estimates, new: &RunFacts) -> Vec<String> {
     let is_without_outliers = has_sizes(base) && leaves_out_outliers(&base.runs);
@@ -73,7 +77,8 @@ pub(crate) fn find_changed_responses(base: &Estimates, new: &Estimates, rules: &
         let earlier = known.get(&subject.key())?;
         let (before, now) = earlier.mean_bytes.zip(subject.mean_bytes)?;
         let factor = SIZE_FACTORS[usize::from(earlier.count.min(subject.count) >= SIZE_SAMPLES_MIN)];
-        let is_large = before.max(now) >= (factor * before.min(now)).max(before.min(now) + SIZE_FLOOR_BYTES);
+        let floor_bytes = SIZE_FLOORS_BYTES[usize::from(now < before)];
+        let is_large = before.max(now) >= (factor * before.min(now)).max(before.min(now) + floor_bytes);
         is_large.then_some((&subject.name, before, now))
     }));
     let largest = resized.iter().max_by(|one, other| (one.1 - one.2).abs().total_cmp(&(other.1 - other.2).abs()));
@@ -81,16 +86,48 @@ pub(crate) fn find_changed_responses(base: &Estimates, new: &Estimates, rules: &
         let others = (resized.len() > 1).then(|| format!(", and {} more names have another size", resized.len() - 1));
         format!("the responses of {name} have {now:.0} bytes instead of {before:.0}{}", others.unwrap_or_default())
     });
-    let [before, now] = [base, new].map(|side| {
-        let requests = side.subjects.iter().find(|one| one.kind == SubjectKind::Aggregate)?.count;
-        let exchanges = side.other_metrics.get(HTTP_EXCHANGES.name())?.1?;
-        (requests >= SIZE_SAMPLES_MIN && has_sizes(side)).then(|| exchanges / requests as f64)
-    });
-    let redirects = before.zip(now).filter(|(before, now)| (now - before).abs() >= REDIRECTED_SHARE);
-    let redirects = redirects.map(|(before, now)| {
+    let exchanges = |side: &Estimates| side.other_metrics.get(HTTP_EXCHANGES.name())?.1;
+    let redirects = find_changed_share([base, new], exchanges).map(|[before, now]| {
         format!("a request takes {now:.1} HTTP exchanges instead of {before:.1}, as with other redirects or retries")
     });
-    sizes.into_iter().chain(redirects).collect()
+    // Failures have their own figure.
+    let accepted =
+        |side: &Estimates| Some((count_builtin(side, RESPONSES_NOT_200.name()) - count_failures(side)?).max(0.0));
+    let statuses = find_changed_share([base, new], accepted).filter(|_| redirects.is_none()).map(|shares| {
+        let [before, now] = shares.map(|share| Figure::FailRatio.format(share));
+        format!("{now} of the requests pass with another status than 200, instead of {before}")
+    });
+    sizes.into_iter().chain(redirects).chain(statuses).collect()
+}
+
+/// A web server's fallback page in place of an API's answer may have the same size and status.
+pub(crate) fn find_changed_type(old: &Estimates, new: &Estimates) -> Option<String> {
+    let pages = |side: &Estimates| Some(count_builtin(side, RESPONSES_HTML.name()));
+    // Error pages have their own figure.
+    let failed = [old, new].map(|side| Some(count_failures(side)? / side.find_aggregate()?.count as f64));
+    let [before, now] = find_changed_share([old, new], pages)?;
+    ((now - before).abs() - (failed[1]? - failed[0]?).abs() >= CHANGED_SHARE).then(|| {
+        let [before, now] = [before, now].map(|share| Figure::FailRatio.format(share));
+        format!("{now} of the responses are HTML pages, instead of {before}")
+    })
+}
+
+fn count_builtin(side: &Estimates, name: &str) -> f64 {
+    side.other_metrics.get(name).and_then(|(_, count)| *count).unwrap_or(0.0)
+}
+
+fn count_failures(side: &Estimates) -> Option<f64> {
+    let total = side.find_aggregate()?;
+    Some(total.figures.get(&Figure::FailRatio)?.value * total.count as f64)
+}
+
+/// A count per request on both sides, if it differs enough for another kind of answer.
+fn find_changed_share(sides: [&Estimates; 2], count: impl Fn(&Estimates) -> Option<f64>) -> Option<[f64; 2]> {
+    let [before, now] = sides.map(|side| {
+        let requests = side.find_aggregate()?.count;
+        Some(count(side)? / requests as f64).filter(|_| requests >= SIZE_SAMPLES_MIN && has_sizes(side))
+    });
+    Some([before?, now?]).filter(|[before, now]| (now - before).abs() >= CHANGED_SHARE)
 }
 
 pub(crate) fn find_notes(base: &Estimates, new: &Estimates, rules: &Rules) -> Vec<String> {
@@ -129,6 +166,20 @@ pub(crate) fn find_notes(base: &Estimates, new: &Estimates, rules: &Rules) -> Ve
     }
     notes.extend(find_unknown_names(base, new, rules));
     notes
+}
+
+/// Counters, rates and gauges are not judged, because nothing says which direction is better.
+pub(crate) fn find_changed_metrics(metrics: &[ListedMetric], rules: &Rules) -> Option<String> {
+    let custom = metrics.iter().filter(|one| !one.name.starts_with("akrida.") && !rules.ignored.contains(&one.name));
+    let changed = Vec::from_iter(custom.filter_map(|metric| {
+        let [before, now] = [metric.base, metric.new].map(Option::unwrap_or_default);
+        let is_large = (now - before).abs() >= CHANGED_SHARE.max(before.abs().max(now.abs()) / 2.0);
+        is_large.then(|| format!("{} {} to {}", metric.name, Figure::Mean.format(before), Figure::Mean.format(now)))
+    }));
+    let shown = changed[..changed.len().min(METRICS_SHOWN_MAX)].join(", ");
+    let others = changed.len().checked_sub(METRICS_SHOWN_MAX + 1).map(|more| format!(" and {} more", more + 1));
+    (!changed.is_empty())
+        .then(|| format!("metrics have changed that only a threshold can judge: {shown}{}", others.unwrap_or_default()))
 }
 
 /// The names of the rules that match nothing.

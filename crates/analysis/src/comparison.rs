@@ -6,7 +6,7 @@ use akrida_model::stats::metrics::StreamMetric;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::caveats::{find_caveats, find_changed_responses, find_changed_streams, find_notes};
+use crate::caveats::{find_caveats, find_changed_metrics, find_changed_responses, find_changed_streams, find_notes};
 use crate::estimates::{Estimate, Estimates, Figure, Subject, SubjectKind};
 use crate::figure_change::{FigureChange, Outcome};
 use crate::findings::{self, Finding};
@@ -165,6 +165,7 @@ impl Comparison {
 
     pub(crate) fn add_figures(&mut self, base: &Estimates, new: &Estimates, rules: &Rules) {
         self.metrics = list_metrics(base, new);
+        self.notes.extend(find_changed_metrics(&self.metrics, rules));
         let (named, has_windows) =
             ([base.by_name(), new.by_name()], [base, new].map(|side| side.runs.iter().all(|run| run.has_windows)));
         let zero_rate = Estimator::new(base.figure_count(), []).zero_rate(new.elapsed_s());

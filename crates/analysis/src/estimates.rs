@@ -141,6 +141,10 @@ impl Estimates {
         self.runs.first().map_or(0.0, |run| run.elapsed_s)
     }
 
+    pub(crate) fn find_aggregate(&self) -> Option<&Subject> {
+        self.subjects.iter().find(|one| one.kind == SubjectKind::Aggregate)
+    }
+
     pub(crate) fn figure_count(&self) -> usize {
         self.subjects.iter().map(|subject| subject.figures.len()).sum()
     }

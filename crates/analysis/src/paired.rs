@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use akrida_model::side::Side;
 
-use crate::caveats::{find_changed_responses, find_changed_streams, find_flaw, find_unknown_names};
+use crate::caveats::{find_changed_responses, find_changed_streams, find_changed_type, find_flaw, find_unknown_names};
 use crate::comparison::{Comparison, Rules};
 use crate::estimates::{Estimates, Figure, Subject, SubjectKind};
 use crate::figure_change::{FigureChange, Outcome};
@@ -41,16 +41,20 @@ impl Pair<'_> {
         let broken = find_broken(&old, &new);
         let of_sides =
             sides.iter().filter_map(|(side, facts)| Some(format!("{} {}", side.as_str(), find_flaw(facts)?)));
-        let of_names = describe_broken(&broken, &new, rules).into_iter().chain(describe_missing(&old, &new, rules));
+        let missing = find_missing(&old, &new);
+        let of_names = describe_broken(&broken, &new, rules).into_iter().chain(describe_missing(&missing, rules));
         let unequal = Vec::from_iter(of_sides.chain(of_names).chain(self.caveats.iter().cloned()));
-        let names: BTreeSet<_> = broken.iter().map(|subject| subject.key()).collect();
+        let added = missing.iter().filter(|one| one.kind == SubjectKind::Request && rules.ignores(one));
+        let distorted = Vec::from_iter(broken.iter().chain(added));
+        let names: BTreeSet<_> = distorted.iter().map(|subject| subject.key()).collect();
         comparison.figures.iter_mut().for_each(|figure| limit_result(figure, &names, !unequal.is_empty()));
         comparison.caveats.splice(..0, unequal);
         comparison.caveats.extend(find_changed_streams(&old, &new, rules));
         comparison.caveats.extend(find_changed_responses(&old, &new, rules));
+        comparison.caveats.extend(find_changed_type(&old, &new));
         comparison.notes.extend(find_unknown_names(&old, &new, rules));
-        comparison.notes.extend(broken.iter().find(|subject| rules.ignores(subject)).map(|subject| {
-            format!("the rates and the aggregate are not judged, since {} fails on the old side", subject.name)
+        comparison.notes.extend(distorted.iter().find(|subject| rules.ignores(subject)).map(|subject| {
+            format!("the rates and the aggregate are not judged, since the old side does not serve {}", subject.name)
         }));
         comparison.conclude(&old, &new);
         comparison
@@ -96,11 +100,14 @@ fn describe_broken(broken: &[&Subject], new: &Estimates, rules: &Rules) -> Optio
 }
 
 /// The old side may have ended its tasks early, after an error.
-fn describe_missing(old: &Estimates, new: &Estimates, rules: &Rules) -> Option<String> {
+fn find_missing<'e>(old: &Estimates, new: &'e Estimates) -> Vec<&'e Subject> {
     let known = old.by_name();
     let is_missing = |one: &&Subject| !known.contains_key(&one.key()) && one.count >= MISSING_COUNT_MIN;
-    let names = new.subjects.iter().filter(|one| one.kind != SubjectKind::Aggregate && !rules.ignores(one));
-    let missing = Vec::from_iter(names.filter(is_missing));
+    new.subjects.iter().filter(|one| one.kind != SubjectKind::Aggregate).filter(is_missing).collect()
+}
+
+fn describe_missing(missing: &[&Subject], rules: &Rules) -> Option<String> {
+    let missing = Vec::from_iter(missing.iter().filter(|one| !rules.ignores(one)));
     let Subject { name, count, .. } = missing.first()?;
     Some(format!("the old side has no values of {name}, and the new one {count}{}", describe_others(missing.len())))
 }
@@ -113,9 +120,12 @@ fn describe_others(names: usize) -> String {
 fn limit_result(figure: &mut FigureChange, broken: &BTreeSet<(SubjectKind, &str)>, is_unequal: bool) {
     let is_of_all = figure.kind == SubjectKind::Aggregate || figure.figure == Figure::Rps;
     let is_distorted = broken.contains(&(figure.kind, &*figure.endpoint)) || (is_of_all && !broken.is_empty());
-    if is_distorted && figure.figure != Figure::FailRatio {
+    if is_distorted && !(figure.figure == Figure::FailRatio && figure.regression) {
         (figure.result, figure.regression, figure.is_decisive, figure.looks_worse) = (None, false, false, false);
     } else if is_unequal && matches!(figure.result, Some(Outcome::Improved | Outcome::Unchanged)) {
         figure.result = Some(Outcome::Inconclusive);
+    } else if !broken.is_empty() && figure.kind == SubjectKind::Request && figure.figure == Figure::P50Us {
+        // Only the aggregate could have ruled out a slow-down that is spread over many names.
+        figure.is_decisive = figure.result == Some(Outcome::Inconclusive);
     }
 }

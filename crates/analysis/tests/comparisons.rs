@@ -172,7 +172,7 @@ fn a_target_that_newly_stops_answering_has_regressed() {
 /// Thirty seconds of two sides, whose medians depend on the second. The old one is first.
 fn pair(median_ms: impl Fn(usize, usize) -> f64, has_failed: impl Fn(usize, usize) -> bool) -> Comparison {
     let [old, new] = [0, 1].map(|side| {
-        synthetic::record(&mut Rng::with_seed(side as u64), [30, 1], 2, 2_000.0, |random, _, second| {
+        synthetic::record(&mut Rng::with_seed(side as u64), [30, 1], 2, 20_000.0, |random, _, second| {
             (median_ms(side, second) * (0.2 * normal(random)).exp(), has_failed(side, second))
         })
     });
@@ -206,4 +206,29 @@ fn a_shared_burst_of_failures_cancels_and_one_on_a_single_side_does_not() {
 fn fast_failures_of_the_old_side_are_no_regression_of_the_new_one() {
     let comparison = pair(|side, _| [2.0, 50.0][side], |side, second| side == 0 && second > 5);
     assert!(comparison.result == Inconclusive && comparison.message.contains("the old side fails"), "{comparison:?}");
+}
+
+#[test]
+fn an_ignored_name_that_the_old_side_lacks_neither_improves_a_run_nor_hides_a_slow_down() {
+    let with_factor = |factor: f64, samples: f64| {
+        let [old, new] = [0, 1].map(|side| {
+            synthetic::record(&mut Rng::with_seed(side as u64), [30, 1], 20, samples, |random, endpoint, _| {
+                (50.0 * [1.0, factor][side] * (0.4 * normal(random)).exp(), side == 0 && endpoint == 0)
+            })
+        });
+        let rules = Rules { ignored: vec!["/0".to_owned()], ..Rules::new(None) };
+        synthetic::compare_sides([&old, &new], &rules).result
+    };
+    assert_eq!([with_factor(1.0, 3_000.0), with_factor(1.15, 15.0)], [Unchanged, Inconclusive]);
+}
+
+#[test]
+fn a_large_change_of_a_metric_that_is_not_judged_is_named() {
+    let [mut base, mut new] = [1, 2].map(|seed| run(seed, 8_000.0, |_| 50.0));
+    for (name, before, now) in [("ok", 1.0, 0.0), ("orders", 100.0, 90.0)] {
+        base.other_metrics.insert(name.to_owned(), ("value".to_owned(), Some(before)));
+        new.other_metrics.insert(name.to_owned(), ("value".to_owned(), Some(now)));
+    }
+    let notes = compare(&base, &new).notes;
+    assert!(notes.iter().any(|note| note.ends_with("only a threshold can judge: ok 1.00 to 0")), "{notes:?}");
 }

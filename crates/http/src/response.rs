@@ -144,6 +144,14 @@ impl ResponseHeaders {
         }
     }
 
+    /// Whether the body is declared as an HTML page.
+    #[must_use]
+    pub fn is_html(&self) -> bool {
+        const HTML: &[u8] = b"text/html";
+        self.values("content-type")
+            .any(|value| value.get(..HTML.len()).is_some_and(|own| own.eq_ignore_ascii_case(HTML)))
+    }
+
     /// The redirect target, if the response has one. A value that is not UTF-8 is percent-encoded, as in browsers.
     pub(super) fn location(&self) -> Option<Cow<'_, str>> {
         let value = self.values(LOCATION.as_str()).next().filter(|value| !value.is_empty())?;

@@ -38,9 +38,12 @@ pub(crate) async fn prepare(new: &Prepared, host: &str, options: &NetworkOptions
             (HttpOptions { kept: new.http.kept, ..http }, None)
         }
     };
-    let mut rules = scenario.classes.iter().map(|class| &class.connection);
-    let is_direct =
-        options.unix_socket.is_none() && rules.all(|rules| rules.proxy.is_none() && rules.unix_socket.is_none());
+    let rules = || scenario.classes.iter().map(|class| &class.connection);
+    ensure!(
+        options.unix_socket.is_none() && rules().all(|rules| rules.unix_socket.is_none()),
+        "--against conflicts with a Unix socket, which would get the requests of both sides; give each build a port"
+    );
+    let is_direct = rules().all(|rules| rules.proxy.is_none());
     let failure = match url.filter(|url| is_direct && TCP_SCHEMES.contains(&url.scheme())) {
         Some(url) => connect(&url, options).await.err(),
         None => None,

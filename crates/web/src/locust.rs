@@ -238,8 +238,10 @@ impl AppState {
             None => self.load_of_scenario(shape.as_deref()).await?,
         };
         let classes = if self.setup.has_class_picker { &form.classes[..] } else { &[] };
+        let options = self.known_options(&form.others).await?;
         let start = StartRun {
             host: form.host.clone(),
+            against: form.against.clone().filter(|_| !options.contains_key("against")),
             classes: classes
                 .iter()
                 .map(|name| ClassRequest { name: name.clone(), ..ClassRequest::default() })
@@ -253,7 +255,7 @@ impl AppState {
                 max_users: self.setup.load.max_users.filter(|most| *most == users),
                 ..self.setup.load.clone()
             },
-            options: self.known_options(&form.others).await?,
+            options,
             shape: shape.clone(),
             ..StartRun::default()
         };

@@ -32,6 +32,8 @@ pub(super) struct SwarmForm {
     /// The number of users and the spawn rate; `None` if the form specifies neither.
     pub(super) load: Option<(u64, SpawnRate)>,
     pub(super) host: Option<String>,
+    /// The old side of a paired run. It is among the others too, since a locustfile may have an option of this name.
+    pub(super) against: Option<String>,
     pub(super) run_time_ms: Option<u64>,
     pub(super) profile: Option<String>,
     /// The user classes that run; all if there are none.
@@ -57,14 +59,14 @@ impl SwarmForm {
         };
         let run_time_ms = field("run_time").map(|span| span_ms(&span)).transpose()?;
         let host = field("host").map(|host| host.replace(['<', '>'], ""));
-        let (profile, shape) = (field("profile"), field("shape_class"));
+        let (profile, shape, against) = (field("profile"), field("shape_class"), field("against"));
         let mut others = Fields::new();
         for (name, value) in fields {
             others.entry(name).or_default().push(value);
         }
         let classes = others.remove("user_classes").unwrap_or_default();
         others.retain(|name, _| !OWN_FIELDS.contains(&name.as_str()));
-        Ok(Self { load, host, run_time_ms, profile, classes, shape, others })
+        Ok(Self { load, host, against, run_time_ms, profile, classes, shape, others })
     }
 }
 

@@ -38,6 +38,7 @@ fn sample(option: &OptionSpec) -> &'static str {
         "html" | "summary-json" | "junit" | "markdown" | "logfile" => "file.out",
         "request-log" => "requests.jsonl",
         "request-log-lines" | "tolerance" | "trace-sampled" => "2.5%",
+        "against" => "http://old.test",
         "trace-url" => "http://traces.test/{trace_id}",
         "loglevel" => "warning",
         "log-format" => "json",

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use akrida_model::assignment::Assignment;
 use akrida_model::ids::UserIndex;
-use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, Distribution, LatePolicy};
+use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, LatePolicy};
 use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::mixed::mixed;
 use akrida_model::plan::slots::SlotSet;
@@ -129,12 +129,10 @@ impl OpenLoad {
     }
 
     /// The same for the old side of a paired run, whose arrivals must not coincide with those of the new side: on a
-    /// shared machine, the side that always came second would be slower. Even ones lie halfway between, and random ones
-    /// are drawn separately.
+    /// shared machine, the side that always came second would be slower. They are the same ones, half a mean gap later.
     #[must_use]
     pub fn staggered(mut self) -> Self {
-        self.random = Rng::with_seed(mixed(self.random.u64(..)));
-        self.is_staggered = self.source.plan().distribution == Distribution::Uniform;
+        self.is_staggered = true;
         self
     }
 

@@ -12,6 +12,7 @@ from locust.exception import StopUser
 from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING, LOCUST_STATE_WAITING, DefaultTaskSet
 
 from .client.link import Connection, Server
+from .client.tally import tally
 from .patching import frames, wrap
 
 # `STAGGER_MAX` and `DESTINATIONS_MAX` in Rust are the same.
@@ -31,6 +32,7 @@ class Pairing:
         if self.is_reported:
             self.destinations.clear()
         self.is_paired, self.is_reported, self.has_arrivals = is_paired, False, False
+        tally.counts_html = is_paired
         if is_paired and not self.is_installed:
             self.is_installed = True
             wrap(Connection, "__init__", self.note_connection)

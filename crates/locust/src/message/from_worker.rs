@@ -119,6 +119,12 @@ pub struct Report {
     /// Their ages, by name and method.
     #[serde(rename = "akrida_unanswered", deserialize_with = "or_default")]
     pub unanswered: Vec<(String, String, TimesUs)>,
+    /// Responses of the native client with another status than 200.
+    #[serde(rename = "akrida_not_200", deserialize_with = "or_default")]
+    pub not_200: u64,
+    /// Its HTML pages, in a paired run.
+    #[serde(rename = "akrida_html", deserialize_with = "or_default")]
+    pub html: u64,
     /// Requests that the generator could not send, by cause.
     #[serde(rename = "akrida_generator_errors", deserialize_with = "or_default")]
     pub generator_errors: BTreeMap<String, u64>,

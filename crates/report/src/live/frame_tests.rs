@@ -332,3 +332,20 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_paired_run_shows_both_sides_on_one_scale_and_their_difference() {
+    let median = serde_json::json!({
+        "endpoint": "Aggregated", "kind": "aggregate", "figure": "p50_us", "base": 20e3, "new": 40e3, "regression": false,
+        "result": null, "is_decisive": false, "change": 1.0, "interval": [0.9, 1.1], "is_relative": true,
+    });
+    let point = serde_json::json!({"unix_ms": 0, "width_s": 1.0, "medians_us": [20_000, 40_000]});
+    let old_side = serde_json::json!({
+        "host": "http://old", "requests": 9, "failures": 0, "errors": [], "median": median, "points": [point, point],
+    });
+    let view = RunView { old_side: serde_json::from_value(old_side).expect("an old side"), ..view() };
+    let text = Vec::from_iter(frame(&view, Moment::default(), (80, 24)).iter().map(Line::text)).join("\n");
+    for line in ["20.0 ms  ▅▅", "40.0 ms  ██", "+100.0 % (+90.0 % to +110.0 %)  against http://old"] {
+        assert!(text.contains(line), "{text}");
+    }
+}

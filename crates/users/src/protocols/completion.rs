@@ -19,6 +19,8 @@ pub(crate) struct Completion {
     pub(crate) content_bytes: u64,
     /// Its HTTP exchanges, redirects included.
     pub(crate) http_exchanges: u32,
+    /// Whether it has an HTTP response with another status.
+    pub(crate) is_not_200: bool,
     /// The class of its failure, should it fail.
     pub(crate) class: FailureClass,
     /// What this machine ran out of. It is then neither a request nor a failure.
@@ -34,7 +36,7 @@ impl Completion {
     #[inline]
     pub(crate) fn new(latency: Duration, ended: Instant) -> Self {
         let (phases, class) = (Phases::default(), FailureClass::Other);
-        Self { latency, ended, phases, content_bytes: 0, http_exchanges: 0, class, fault: None }
+        Self { latency, ended, phases, content_bytes: 0, http_exchanges: 0, is_not_200: false, class, fault: None }
     }
 
     /// The same, ended by an error of its connection if there is one.
@@ -61,6 +63,11 @@ impl Completion {
 /// The result of an exchange in some protocol.
 pub(crate) trait ExchangeResult {
     fn completion(&self) -> Completion;
+
+    /// Whether it is an HTML page. This searches the headers, so only a paired run asks.
+    fn is_html(&self) -> bool {
+        false
+    }
 }
 
 impl ExchangeResult for Completion {
@@ -74,13 +81,21 @@ impl<R: ExchangeResult, T> ExchangeResult for (R, T) {
     fn completion(&self) -> Completion {
         self.0.completion()
     }
+
+    fn is_html(&self) -> bool {
+        self.0.is_html()
+    }
 }
 
 impl ExchangeResult for Outcome<Response> {
     #[inline]
     fn completion(&self) -> Completion {
-        let content_bytes = self.result.as_ref().map_or(0, |response| response.content_bytes);
-        Completion { content_bytes, ..Completion::from_http(self) }
+        let (content_bytes, status) = self.result.as_ref().map_or((0, 200), |one| (one.content_bytes, one.status));
+        Completion { content_bytes, is_not_200: status != 200, ..Completion::from_http(self) }
+    }
+
+    fn is_html(&self) -> bool {
+        self.result.as_ref().is_ok_and(|response| response.headers.is_html())
     }
 }
 

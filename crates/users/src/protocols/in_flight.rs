@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use akrida_http::error::GeneratorFault;
 use akrida_http::meter::Meter;
+use akrida_model::stats::metrics::builtin::{RESPONSES_HTML, RESPONSES_NOT_200};
 use akrida_model::stats::recorder::EndpointId;
 use akrida_model::stats::unanswered::RequestState;
 
@@ -70,7 +71,14 @@ impl InFlight {
     pub(crate) fn end(mut self, result: &impl ExchangeResult) -> Option<GeneratorFault> {
         let completion = result.completion();
         self.has_ended = true;
-        self.context.recorder.borrow_mut().count_exchanges(completion.http_exchanges);
+        let mut recorder = self.context.recorder.borrow_mut();
+        recorder.count_exchanges(completion.http_exchanges);
+        if completion.is_not_200 {
+            recorder.add(&RESPONSES_NOT_200, 1);
+        }
+        if self.context.side.is_some() && result.is_html() {
+            recorder.add(&RESPONSES_HTML, 1);
+        }
         completion.fault
     }
 

@@ -104,3 +104,20 @@ fn different_loads_are_named_before_the_result() {
     await_text(&browser, ".compared h2 + .notice", &compared["caveats"][0]);
     await_text(&browser, ".notice + .result", &compared["result"]);
 }
+
+#[test]
+fn a_paired_run_draws_both_sides_and_leads_to_its_comparison() {
+    let site = start_site();
+    let targets = ["200ms", "20ms"].map(|latency| Target::start(&["--latency", latency]));
+    let [host, against] = targets.each_ref().map(Target::url);
+    let text = json!({"users": {"U": {"wait_time": "20ms", "tasks": {"t": "GET /"}}}}).to_string();
+    let load = json!({"text": text, "host": host, "against": against, "users": 8, "spawn_rate_per_s": 100, "run_time_ms": 6000});
+    site.start_by_api(&load.to_string());
+    let browser = Browser::open(&format!("{}/", site.cluster.url(0)));
+    await_text(&browser, ".overview", &json!(format!("Old: {against}")));
+    await_text(&browser, ".overview", &json!("Difference of the medians"));
+    await_text(&browser, ".headline .baseline-link", &json!("regressed"));
+    assert_usable(&browser, "the overview of a paired run");
+    browser.click(".baseline-link");
+    await_text(&browser, ".compared thead", &json!("Old"));
+}

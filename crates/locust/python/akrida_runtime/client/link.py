@@ -8,6 +8,7 @@ import errno
 import itertools
 import json
 import os
+import re
 import struct
 from time import perf_counter
 from typing import Any, NamedTuple
@@ -16,6 +17,8 @@ from gevent import GreenletExit, get_hub, getcurrent
 from gevent.event import Event
 
 from .tally import tally
+
+HTML_TYPE = re.compile(rb"\ncontent-type:[ \t]*text/html", re.IGNORECASE)
 
 DEFINE, CONNECT, SEND, EXCHANGE, READ, CLOSE, STREAM, CACHE, DESCRIBE = range(9)
 IS_EXCHANGE, IS_UNCONNECTED, HAS_ENDED, WAS_CHUNKED, IS_ENCODED, SETS_COOKIES, KEEPS_ALIVE = (
@@ -245,6 +248,10 @@ class Link:
         self.batch += 1
         for reply in replies:
             tally.exchanges += reply.flags & IS_EXCHANGE
+            if reply.status != 200 and reply.status:
+                tally.not_200 += 1
+            if tally.counts_html and HTML_TYPE.search(reply.head):
+                tally.html += 1
             greenlet = take(reply.connection, None)
             if greenlet is not None:
                 greenlet.switch(reply)

@@ -8,13 +8,16 @@ from typing import Any
 
 class Tally:
     __slots__ = (
+        "counts_html",
         "exchanges",
         "fast",
         "generator_errors",
+        "html",
         "interrupted",
         "is_used",
         "lags_us",
         "listeners",
+        "not_200",
         "paths",
         "pool_waits_us",
         "record",
@@ -25,6 +28,8 @@ class Tally:
     def __init__(self) -> None:
         # Whether this process has sent anything with `self.client`.
         self.is_used = False
+        # In a paired run.
+        self.counts_html = False
         # The listeners of `request` if the file has none, and the function that they record a request with.
         self.listeners: list[Any] | None = None
         self.record: Any = None
@@ -33,7 +38,7 @@ class Tally:
         self.clear()
 
     def clear(self) -> None:
-        self.exchanges = self.interrupted = self.fast = 0
+        self.exchanges = self.interrupted = self.fast = self.not_200 = self.html = 0
         # Requests by the path that they took instead of the fast one, and the reason.
         self.paths: Counter[tuple[str, str]] = Counter()
         self.generator_errors: Counter[str] = Counter()
