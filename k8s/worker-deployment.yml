@@ -93,8 +93,6 @@ spec:
             capabilities:
               drop: ["ALL"]
           volumeMounts:
-            - name: work
-              mountPath: /app
             - name: config
               mountPath: /app/config
               readOnly: true
@@ -103,10 +101,6 @@ spec:
             - name: tmp
               mountPath: /tmp
       volumes:
-        # The working directory, where tests may write.
-        - name: work
-          emptyDir:
-            sizeLimit: 1Gi
         - name: config
           configMap:
             name: worker-config

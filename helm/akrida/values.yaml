@@ -53,7 +53,7 @@ masters:
   encryptionKeyFrom: {}
   # The key or cluster secret that was used before.
   previousEncryptionKeyFrom: {}
-  # As in a pod and its container. A volume named `tmp` or `work` (the working directory, /app) replaces the chart's.
+  # As in a pod and its container. A volume named `tmp` replaces the chart's.
   volumes: []
   volumeMounts: []
   # The text of a locustfile, which the web UI offers instead of `scenario`: --set-file masters.locustfile=locustfile.py. The

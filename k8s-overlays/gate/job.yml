@@ -51,9 +51,10 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: ["ALL"]
+          workingDir: /work
           volumeMounts:
             - name: work
-              mountPath: /app
+              mountPath: /work
             - name: locustfiles
               mountPath: /app/locustfiles
               readOnly: true

@@ -73,11 +73,14 @@ def test_the_manifests_take_encryption_keys(tmp_path):
     assert {"encryption_key", "previous_encryption_key"} <= set(settings["master"]["cluster"])
 
 
-@pytest.mark.parametrize(("overlay", "name"), [("production", "Deployment/locust-worker"), ("gate", "Job/akrida-gate")])
-def test_pods_that_run_tests_keep_the_init_process_and_can_write_a_limited_amount(overlay, name):
+@pytest.mark.parametrize(
+    ("overlay", "name", "volume"),
+    [("production", "Deployment/locust-worker", "tmp"), ("gate", "Job/akrida-gate", "work")],
+)
+def test_pods_that_run_tests_keep_the_init_process_and_can_write_a_limited_amount(overlay, name, volume):
     spec = render_overlay(overlay)[name]["spec"]["template"]["spec"]
     (container,) = spec["containers"]
-    assert not {"command", "workingDir"} & set(container)
-    assert "\nWORKDIR /app\n" in (ROOT / "Dockerfile").read_text()
-    assert {"name": "work", "mountPath": "/app"} in container["volumeMounts"]
-    assert {"name": "work", "emptyDir": {"sizeLimit": "1Gi"}} in spec["volumes"]
+    mounts = {mount["mountPath"]: mount["name"] for mount in container["volumeMounts"]}
+    assert "command" not in container and mounts[container.get("workingDir", "/tmp")] == volume
+    assert "/app" not in mounts, "it would hide the files of a derived image"
+    assert {"name": volume, "emptyDir": {"sizeLimit": "1Gi"}} in spec["volumes"]

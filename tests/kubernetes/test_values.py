@@ -220,10 +220,10 @@ def test_groups_inherit_or_replace_what_the_manual_sets():
     assert objects[f"{WORKERS}-b"] == plain[f"{WORKERS}-b"]
 
 
-def test_a_volume_replaces_the_working_directory():
-    larger = {"name": "work", "emptyDir": {"sizeLimit": "9Gi"}}
+def test_a_volume_replaces_the_temporary_directory():
+    larger = {"name": "tmp", "emptyDir": {"sizeLimit": "9Gi"}}
     volumes = get_spec(render_chart({"workers": {"volumes": [larger]}}), WORKERS)["volumes"]
-    assert [volume for volume in volumes if volume["name"] == "work"] == [larger]
+    assert [volume for volume in volumes if volume["name"] == "tmp"] == [larger]
 
 
 def test_a_worker_that_drains_has_time_for_it():

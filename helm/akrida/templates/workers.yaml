@@ -30,8 +30,6 @@ env:
   - { name: SSL_CERT_FILE, value: /etc/ssl/certs/ca-certificates.crt }
   {{- end }}
 volumeMounts:
-  - name: work
-    mountPath: /app
   - name: config
     mountPath: /app/config
     readOnly: true
@@ -61,10 +59,6 @@ volumes:
     secret:
       secretName: {{ quote . }}
   {{- end }}
-  # The working directory, where tests may write.
-  - name: work
-    emptyDir:
-      sizeLimit: 1Gi
   - name: config
     configMap:
       name: worker-config{{ .suffix }}

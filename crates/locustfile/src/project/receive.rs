@@ -64,9 +64,13 @@ impl Workspace {
     pub(super) fn unpack(bundle: &Bundle, read_large: &ReadLarge, own_directory: &Path) -> anyhow::Result<Self> {
         let root = tempfile::Builder::new().prefix("akrida-project-").permissions(owner_only()).tempdir();
         let root = Arc::new(root.context("cannot create a temporary directory for the locustfile")?);
+        // Pods and services have a read-only one.
+        let is_writable = tempfile::tempfile_in(own_directory).is_ok();
         let Some(manifest) = Manifest::read(bundle, read_large)? else {
             let manifest = Manifest { named: write_locustfiles(bundle, root.path())?, ..Manifest::default() };
-            return Ok(Self { root, manifest, directory: None, environment: None });
+            let directory = (!is_writable).then(|| root.path().to_owned());
+            directory.iter().for_each(|directory| link_missing(own_directory, directory));
+            return Ok(Self { root, manifest, directory, environment: None });
         };
         archive::unpack(bundle, read_large, root.path())?;
         let directory = root.path().join(&manifest.directory);
@@ -78,7 +82,7 @@ impl Workspace {
         };
         let directory = match manifest.project {
             Some(_) => Some(directory),
-            None if manifest.modules.iter().all(is_here) => None,
+            None if is_writable && manifest.modules.iter().all(is_here) => None,
             None => {
                 link_missing(own_directory, &directory);
                 Some(directory)

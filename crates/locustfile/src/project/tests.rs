@@ -264,6 +264,16 @@ fn without_a_project_the_data_files_of_the_worker_stay_visible() {
     assert!(!directory.exists() && worker.path.join("users.csv").exists());
 }
 
+#[test]
+fn a_worker_with_a_read_only_directory_gives_a_single_file_a_writable_one_with_the_same_entries() {
+    let project = Directory::with(&[]);
+    let (bundle, read_large) = sent(&Request { project: None, ..project.importing(&[]) });
+    // Not even root can create a file there.
+    let workspace = Workspace::unpack(&bundle, &read_large, Path::new("/proc/sys")).unwrap();
+    let directory = workspace.directory.clone().unwrap();
+    assert!(fs::write(directory.join("orders.txt"), "1").is_ok() && directory.join("kernel/ostype").is_file());
+}
+
 /// A bundle with an archive that no sender makes: entries with their type, path and link target.
 fn forged(entries: &[(EntryType, &str, &str)]) -> (Bundle, ReadLarge) {
     let mut builder = Builder::new(Vec::new());
