@@ -142,18 +142,33 @@ def test_neither_side_is_always_second_on_a_server_that_takes_one_request_at_a_t
     assert abs(summary["old_side"]["median"]["change"]) < 0.3 and "the same host" in summary["comparison"]["notes"][0]
 
 
-@pytest.mark.parametrize("text", [closed(), LOCUSTFILE], ids=["scenario", "locustfile"])
+AMONG_OTHERS = {
+    "scenario": closed("GET /pay", *(f"GET /{name}" for name in "abcde")),
+    "locustfile": LOCUSTFILE.replace(
+        'user.client.get("/pay")', '[user.client.get(f"/{a}") for a in ["pay", *"abcde"]]'
+    ),
+}
+AMONG_OTHERS["fast"] = AMONG_OTHERS["locustfile"].replace("HttpUser", "FastHttpUser")
+
+
+@pytest.mark.parametrize("kind", AMONG_OTHERS)
 @pytest.mark.parametrize(
     ("head", "cause"),
-    [(b"202 Accepted", "another status than 200"), (b"200 OK\r\nContent-Type: text/html", "HTML pages")],
+    [(b"202 Accepted", "GET /pay have status 202"), (b"200 OK\r\nContent-Type: text/html", "status 200 and HTML")],
     ids=["status", "type"],
 )
-def test_another_answer_of_the_same_size_is_no_improvement(tmp_path, target, old, text, head, cause):
-    for shop, own_head, delay_s in ((target, head, 0.02), (old, b"200 OK", 0.2)):
+def test_another_answer_of_one_name_is_no_improvement(tmp_path, target, old, kind, head, cause):
+    for shop, own_head, delay_s in ((target, head, 0.02), (old, b"200 OK", 0.1)):
         response = b"HTTP/1.1 %b\r\nContent-Length: 2\r\n\r\nok" % own_head
         shop.routes["pay"] = after(delay_s, lambda reply, response=response: reply.connection.sendall(response))
-    comparison = pair(tmp_path, target, old, text, *CLOSED)["comparison"]
-    assert comparison["result"] == "inconclusive" and cause in " ".join(comparison["caveats"])
+    assert_inconclusive(pair(tmp_path, target, old, AMONG_OTHERS[kind], *CLOSED), cause)
+
+
+def test_a_rare_request_that_hangs_at_the_end_is_no_pass(tmp_path, target, old):
+    target.routes["pay"] = lambda reply: (hang if target.received.count("/pay") > 2 else answer)(reply)
+    text = json.dumps({"users": {"U": {"wait_time": "300ms", "tasks": {"t": "GET /pay"}}}})
+    comparison = pair(tmp_path, target, old, text, "-u", "1", "-t", "4s", "--stop-timeout", "0")["comparison"]
+    assert "the new side had not answered GET /pay" in " ".join(comparison["caveats"]), comparison
 
 
 def test_both_sides_get_the_same_random_arrivals(tmp_path, target, old):

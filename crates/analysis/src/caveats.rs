@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use akrida_model::scenario_name::is_same_scenario;
 use akrida_model::stats::metrics::StreamMetric;
-use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, RESPONSES_HTML, RESPONSES_NOT_200};
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, RESPONSES_NOT_200};
 
 use crate::baseline::leaves_out_outliers;
 use crate::comparison::{ListedMetric, Rules};
@@ -91,34 +91,16 @@ pub(crate) fn find_changed_responses(base: &Estimates, new: &Estimates, rules: &
         format!("a request takes {now:.1} HTTP exchanges instead of {before:.1}, as with other redirects or retries")
     });
     // Failures have their own figure.
-    let accepted =
-        |side: &Estimates| Some((count_builtin(side, RESPONSES_NOT_200.name()) - count_failures(side)?).max(0.0));
+    let accepted = |side: &Estimates| {
+        let all = side.other_metrics.get(RESPONSES_NOT_200.name()).and_then(|(_, count)| *count).unwrap_or(0.0);
+        let total = side.find_aggregate()?;
+        Some((all - total.figures.get(&Figure::FailRatio)?.value * total.count as f64).max(0.0))
+    };
     let statuses = find_changed_share([base, new], accepted).filter(|_| redirects.is_none()).map(|shares| {
         let [before, now] = shares.map(|share| Figure::FailRatio.format(share));
         format!("{now} of the requests pass with another status than 200, instead of {before}")
     });
     sizes.into_iter().chain(redirects).chain(statuses).collect()
-}
-
-/// A web server's fallback page in place of an API's answer may have the same size and status.
-pub(crate) fn find_changed_type(old: &Estimates, new: &Estimates) -> Option<String> {
-    let pages = |side: &Estimates| Some(count_builtin(side, RESPONSES_HTML.name()));
-    // Error pages have their own figure.
-    let failed = [old, new].map(|side| Some(count_failures(side)? / side.find_aggregate()?.count as f64));
-    let [before, now] = find_changed_share([old, new], pages)?;
-    ((now - before).abs() - (failed[1]? - failed[0]?).abs() >= CHANGED_SHARE).then(|| {
-        let [before, now] = [before, now].map(|share| Figure::FailRatio.format(share));
-        format!("{now} of the responses are HTML pages, instead of {before}")
-    })
-}
-
-fn count_builtin(side: &Estimates, name: &str) -> f64 {
-    side.other_metrics.get(name).and_then(|(_, count)| *count).unwrap_or(0.0)
-}
-
-fn count_failures(side: &Estimates) -> Option<f64> {
-    let total = side.find_aggregate()?;
-    Some(total.figures.get(&Figure::FailRatio)?.value * total.count as f64)
 }
 
 /// A count per request on both sides, if it differs enough for another kind of answer.

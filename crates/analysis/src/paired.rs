@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use akrida_model::side::Side;
 
-use crate::caveats::{find_changed_responses, find_changed_streams, find_changed_type, find_flaw, find_unknown_names};
+use crate::caveats::{find_changed_responses, find_changed_streams, find_flaw, find_unknown_names};
 use crate::comparison::{Comparison, Rules};
 use crate::estimates::{Estimates, Figure, Subject, SubjectKind};
 use crate::figure_change::{FigureChange, Outcome};
@@ -51,7 +51,6 @@ impl Pair<'_> {
         comparison.caveats.splice(..0, unequal);
         comparison.caveats.extend(find_changed_streams(&old, &new, rules));
         comparison.caveats.extend(find_changed_responses(&old, &new, rules));
-        comparison.caveats.extend(find_changed_type(&old, &new));
         comparison.notes.extend(find_unknown_names(&old, &new, rules));
         comparison.notes.extend(distorted.iter().find(|subject| rules.ignores(subject)).map(|subject| {
             format!("the rates and the aggregate are not judged, since the old side does not serve {}", subject.name)

@@ -11,6 +11,7 @@ use akrida_model::settings::{PAIRED, RunSettings};
 use akrida_model::stats::delta::{Interval, OldSideInterval};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::response_kinds::ResponseKind;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_state::command::{Command, DeltaBatch, RunSpec};
 
@@ -53,5 +54,9 @@ fn they_keep_their_bytes_and_need_version_7() {
     assert_eq!(values.split_sides(), sides);
     let mut samples = Vec::from(commands.map(|(name, command)| sample_of(name, &command)));
     samples.extend([sample_of("interval", &interval), sample_of("values", &values)]);
+    let (mut answered, kind) =
+        (Measurements::default(), ResponseKind { status: 202, is_html: true, is_redirected: false });
+    answered.response_kinds.add(&EndpointKey::request("GET", "/"), kind, 3);
+    samples.push(sample_of("response-kinds", &answered));
     compare("paired", &samples);
 }

@@ -6,9 +6,8 @@ use akrida_model::limits::{LATENCY_DIGITS, OTHER, PHASE_DIGITS};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::measurements::Measurements;
-use akrida_model::stats::metrics::builtin::{
-    HTTP_EXCHANGES, INTERRUPTED, POOL_WAIT, RESPONSES_HTML, RESPONSES_NOT_200, SCHEDULE_LAG,
-};
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, POOL_WAIT, RESPONSES_NOT_200, SCHEDULE_LAG};
+use akrida_model::stats::response_kinds::ResponseKind;
 use akrida_model::stats::unanswered::RequestState;
 
 use crate::limits::{GENERATOR_ERROR_CHARS_MAX, GENERATOR_ERROR_KINDS_MAX};
@@ -19,7 +18,10 @@ pub(crate) fn add(report: &Report, measured: &mut Measurements) {
     measured.add(&HTTP_EXCHANGES, report.http_exchanges.unwrap_or_else(|| measured.requests()));
     measured.add(&INTERRUPTED, report.interrupted);
     measured.add(&RESPONSES_NOT_200, report.not_200);
-    measured.add(&RESPONSES_HTML, report.html);
+    for &(ref name, ref method, status, is_html, is_redirected, count) in &report.response_kinds {
+        let key = EndpointKey::request(method, name).bounded();
+        measured.response_kinds.add(&key, ResponseKind { status, is_html, is_redirected }, count);
+    }
     for (name, method, ages) in &report.unanswered {
         let row = measured.unanswered.row_mut(&EndpointKey::request(method, name).bounded());
         row.ages_mut(RequestState::Pending).merge(&histogram(LATENCY_DIGITS, ages));

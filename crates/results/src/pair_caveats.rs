@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use akrida_model::side::Side;
 use akrida_model::stats::destinations::find_destination;
+use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::unanswered::RequestState;
 use akrida_state::run::Run;
 
 use crate::check::{list, to_s};
@@ -17,13 +19,70 @@ const REPORT_OFFSET_S: f64 = 2.0;
 /// A shorter pause in a side's answers may be one in its reports.
 const PAUSE_MIN_US: u64 = 2_000_000;
 
-/// The caveats of the old side and the new one. `ignored` may name servers.
+/// A name whose kinds of responses differ for this share of its requests answers something else.
+const OTHER_KIND_SHARE: f64 = 0.25;
+
+/// A difference of so many standard errors is no chance, among many names either.
+const STANDARD_ERRORS: f64 = 4.0;
+
+/// An unanswered request hangs once it has waited so many times as long as the other side's slowest, and for a second.
+const HANG_FACTOR: u64 = 5;
+const HANG_MIN_US: u64 = 1_000_000;
+
+/// The caveats of the old side and the new one. `ignored` may name requests and servers.
 pub(crate) fn find(old: &Run, new: &Run, ignored: &[String]) -> Vec<String> {
     let of_servers = [(Side::Old, old, new), (Side::New, new, old)]
         .map(|(side, own, other)| describe_destinations(side, own, other, ignored));
     let of_old_side = [describe_pause(old, new), describe_errors(old, new)];
     let all = of_servers.into_iter().chain(of_old_side).chain([describe_users(old, new), describe_arrivals(old, new)]);
-    all.flatten().collect()
+    let judged = || new.stats().total.endpoints.keys().filter(|key| !ignored.iter().any(|name| is_named(key, name)));
+    let kinds = judged().find_map(|key| describe_kinds(key, old, new));
+    let hang = judged().find_map(|key| describe_hang(key, old, new));
+    all.chain([kinds, hang]).flatten().collect()
+}
+
+fn is_named(key: &EndpointKey, name: &str) -> bool {
+    *key.name == *name || key.to_string() == name
+}
+
+/// A login form or a fallback page in place of an answer may have the same size, and only appears to be faster.
+fn describe_kinds(key: &EndpointKey, old: &Run, new: &Run) -> Option<String> {
+    let [before, now] = [old, new].map(|side| {
+        let (kinds, measured) = (side.stats().total.response_kinds.0.get(key)?, side.stats().total.endpoints.get(key)?);
+        Some((kinds, measured.failures() as f64 / measured.requests().max(1) as f64))
+    });
+    let ((before, failed_before), (now, failed_now)) = before.zip(now)?;
+    let [count_before, count_now] = [before, now].map(|kinds| kinds.values().map(|count| *count as f64).sum::<f64>());
+    let shares = now.iter().map(|(kind, count)| {
+        (kind, before.get(kind).map_or(0.0, |count| *count as f64) / count_before, *count as f64 / count_now)
+    });
+    let (kind, share_before, share_now) =
+        shares.max_by(|one, other| (one.2 - one.1).total_cmp(&(other.2 - other.1)))?;
+    let mean = f64::midpoint(share_before, share_now);
+    let chance = STANDARD_ERRORS * (mean * (1.0 - mean) * (1.0 / count_before + 1.0 / count_now)).sqrt();
+    // Failures have their own figure.
+    let gained = share_now - share_before - (failed_now - failed_before).abs();
+    let is_total = gained >= 1.0 && count_before.min(count_now) >= 3.0;
+    (is_total || gained >= OTHER_KIND_SHARE.max(chance)).then(|| {
+        let [before, now] = [share_before, share_now].map(|share| 100.0 * share);
+        format!("{now:.0} % of the responses of {key} have {kind}, instead of {before:.0} %")
+    })
+}
+
+/// The verdict must be patient with a rare request. Here the other side shows how long it takes.
+fn describe_hang(key: &EndpointKey, old: &Run, new: &Run) -> Option<String> {
+    let [before, now] = [old, new].map(|side| {
+        let total = &side.stats().total;
+        let pending = total.unanswered.0.get(key).map(|row| row.select(|state| state == RequestState::Pending));
+        let slowest_us = total.endpoints.get(key)?.latency().max_us()?;
+        Some((pending.and_then(|ages| ages.max_us()).unwrap_or(0), slowest_us))
+    });
+    let sides = [(Side::New, now?, before?), (Side::Old, before?, now?)];
+    sides.into_iter().find_map(|(side, (waited_us, _), (other_waited_us, other_us))| {
+        (waited_us >= HANG_MIN_US.max(other_waited_us.max(other_us).saturating_mul(HANG_FACTOR))).then(|| {
+            format!("{} had not answered {key} for {:.1} s when the run ended", side.as_str(), to_s(waited_us))
+        })
+    })
 }
 
 /// The servers of both sides, by which `--ignore` may name them.

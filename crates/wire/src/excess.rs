@@ -73,6 +73,7 @@ fn check_measurements(measured: &Measurements) -> Result<(), Excess> {
     let mut names =
         endpoints.keys().chain(unanswered.0.keys()).chain(sources.endpoints.keys()).chain(omissions.0.keys());
     holds(names.all(is_short_name), "the name of a request")?;
+    holds(measured.response_kinds.0.keys().all(is_short_name), "the name of a request")?;
     holds(measured.unfinished_timings.0.keys().all(is_short_name), "the name of a group")?;
     let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
     let mut metrics = measured.metrics.0.keys().chain(sources.metrics.keys());

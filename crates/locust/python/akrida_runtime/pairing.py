@@ -32,7 +32,7 @@ class Pairing:
         if self.is_reported:
             self.destinations.clear()
         self.is_paired, self.is_reported, self.has_arrivals = is_paired, False, False
-        tally.counts_html = is_paired
+        tally.is_paired = is_paired
         if is_paired and not self.is_installed:
             self.is_installed = True
             wrap(Connection, "__init__", self.note_connection)

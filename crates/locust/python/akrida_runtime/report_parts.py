@@ -107,7 +107,7 @@ def take_tally() -> dict[str, Any]:
         "akrida_schedule_lag": count_rounded_us(tally.lags_us),
         "akrida_pool_waits": count_rounded_us(tally.pool_waits_us),
         "akrida_not_200": tally.not_200,
-        "akrida_html": tally.html,
+        "akrida_response_kinds": [[*kind, count] for kind, count in tally.response_kinds.items()],
         "akrida_interrupted": tally.interrupted,
         "akrida_unanswered": [[*key, count_rounded_us(ages_us)] for key, ages_us in tally.unanswered_us.items()],
         "akrida_generator_errors": dict(tally.generator_errors),

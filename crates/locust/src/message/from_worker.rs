@@ -122,9 +122,9 @@ pub struct Report {
     /// Responses of the native client with another status than 200.
     #[serde(rename = "akrida_not_200", deserialize_with = "or_default")]
     pub not_200: u64,
-    /// Its HTML pages, in a paired run.
-    #[serde(rename = "akrida_html", deserialize_with = "or_default")]
-    pub html: u64,
+    /// In a paired run: name, method, status, whether it is HTML, whether a redirect has led to it, and how many.
+    #[serde(rename = "akrida_response_kinds", deserialize_with = "or_default")]
+    pub response_kinds: Vec<(String, String, u16, bool, bool, u64)>,
     /// Requests that the generator could not send, by cause.
     #[serde(rename = "akrida_generator_errors", deserialize_with = "or_default")]
     pub generator_errors: BTreeMap<String, u64>,

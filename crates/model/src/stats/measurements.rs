@@ -14,6 +14,7 @@ use super::metrics::Metrics;
 use super::observed::Observed;
 use super::omissions::Omissions;
 use super::resolution::{NameQuota, Resolution};
+use super::response_kinds::ResponseKinds;
 use super::script::ScriptReport;
 use super::servers::Servers;
 use super::sources::Sources;
@@ -67,6 +68,8 @@ pub struct Measurements {
     pub servers: Servers,
     /// Only in a paired run.
     pub destinations: Destinations,
+    /// Only in a paired run.
+    pub response_kinds: ResponseKinds,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -291,6 +294,7 @@ impl Measurements {
         self.omissions.merge(&other.omissions);
         self.servers.merge(&other.servers);
         self.destinations.merge(&other.destinations);
+        self.response_kinds.merge(&other.response_kinds);
     }
 
     /// Records the worker on which the exceptions occurred.

@@ -23,6 +23,7 @@ pub mod packed_histogram;
 pub mod recorder;
 pub mod recording;
 pub mod resolution;
+pub mod response_kinds;
 pub mod run;
 pub mod script;
 pub mod series;

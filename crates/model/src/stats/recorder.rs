@@ -10,6 +10,7 @@ use super::measurements::{ExceptionKey, Measurements};
 use super::metrics::builtin::{Builtin, INTERRUPTED, SENT_BEFORE_RESET};
 use super::metrics::{Fixed, MetricId, MetricRecorder, StreamMetric};
 use super::recording::{EndpointTimers, Recording};
+use super::response_kinds::ResponseKind;
 use super::servers::ServerId;
 use super::sources::LoadSet;
 use super::text::error_text;
@@ -189,6 +190,11 @@ impl Recorder {
             row.requests += 1;
             row.failures += u64::from(sample.failure.is_some());
         }
+    }
+
+    pub fn count_response(&mut self, endpoint: EndpointId, kind: ResponseKind) {
+        let Some(slot) = self.endpoints.get(endpoint.index()) else { return };
+        self.open.rest.response_kinds.add(&slot.key, kind, 1);
     }
 
     pub fn add_destinations(&mut self, destinations: &Destinations) {

@@ -23,6 +23,7 @@ use super::metrics::builtin::{
 use super::observed::Observed;
 use super::omissions::Omissions;
 use super::resolution::Resolution;
+use super::response_kinds::ResponseKinds;
 use super::script::ScriptReport;
 use super::servers::Servers;
 use super::sources::Sources;
@@ -86,6 +87,8 @@ pub(super) struct StoredMeasurements<'a> {
     servers: Cow<'a, Servers>,
     #[serde(default)]
     destinations: Cow<'a, Destinations>,
+    #[serde(default)]
+    response_kinds: Cow<'a, ResponseKinds>,
 }
 
 crate::layout!(StoredMeasurements<'_> {
@@ -95,7 +98,7 @@ crate::layout!(StoredMeasurements<'_> {
 } since 6 {
     unanswered, builtins, sources, unfinished_timings, observed, script
 } since 7 {
-    omissions, servers, destinations
+    omissions, servers, destinations, response_kinds
 });
 
 /// The schedule lag with the digits that it is recorded with, as the released formats have it. The table keeps each of its
@@ -134,6 +137,7 @@ impl<'a> From<&'a Measurements> for StoredMeasurements<'a> {
             omissions: Cow::Borrowed(&measured.omissions),
             servers: Cow::Borrowed(&measured.servers),
             destinations: Cow::Borrowed(&measured.destinations),
+            response_kinds: Cow::Borrowed(&measured.response_kinds),
         }
     }
 }
@@ -158,6 +162,7 @@ impl From<StoredMeasurements<'_>> for Measurements {
             omissions: stored.omissions.into_owned(),
             servers: stored.servers.into_owned(),
             destinations: stored.destinations.into_owned(),
+            response_kinds: stored.response_kinds.into_owned(),
         };
         stored.schedule_lag.iter().for_each(|lag| measured.add_times(&SCHEDULE_LAG, lag));
         measured

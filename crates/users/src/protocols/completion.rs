@@ -9,6 +9,7 @@ use akrida_http::response::Response;
 use akrida_http::websocket::WebSocket;
 use akrida_model::stats::errors::FailureClass;
 use akrida_model::stats::recorder::Phases;
+use akrida_model::stats::response_kinds::ResponseKind;
 
 /// The end of an exchange, before any check of its response.
 #[derive(Clone, Copy)]
@@ -64,9 +65,9 @@ impl Completion {
 pub(crate) trait ExchangeResult {
     fn completion(&self) -> Completion;
 
-    /// Whether it is an HTML page. This searches the headers, so only a paired run asks.
-    fn is_html(&self) -> bool {
-        false
+    /// That of its HTTP response. This searches the headers, so only a paired run asks.
+    fn find_response_kind(&self) -> Option<ResponseKind> {
+        None
     }
 }
 
@@ -82,8 +83,8 @@ impl<R: ExchangeResult, T> ExchangeResult for (R, T) {
         self.0.completion()
     }
 
-    fn is_html(&self) -> bool {
-        self.0.is_html()
+    fn find_response_kind(&self) -> Option<ResponseKind> {
+        self.0.find_response_kind()
     }
 }
 
@@ -94,8 +95,9 @@ impl ExchangeResult for Outcome<Response> {
         Completion { content_bytes, is_not_200: status != 200, ..Completion::from_http(self) }
     }
 
-    fn is_html(&self) -> bool {
-        self.result.as_ref().is_ok_and(|response| response.headers.is_html())
+    fn find_response_kind(&self) -> Option<ResponseKind> {
+        let (response, is_redirected) = (self.result.as_ref().ok()?, self.last_hop.is_redirected());
+        Some(ResponseKind { status: response.status, is_html: response.headers.is_html(), is_redirected })
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use akrida_http::error::GeneratorFault;
 use akrida_http::meter::Meter;
-use akrida_model::stats::metrics::builtin::{RESPONSES_HTML, RESPONSES_NOT_200};
+use akrida_model::stats::metrics::builtin::RESPONSES_NOT_200;
 use akrida_model::stats::recorder::EndpointId;
 use akrida_model::stats::unanswered::RequestState;
 
@@ -76,8 +76,10 @@ impl InFlight {
         if completion.is_not_200 {
             recorder.add(&RESPONSES_NOT_200, 1);
         }
-        if self.context.side.is_some() && result.is_html() {
-            recorder.add(&RESPONSES_HTML, 1);
+        if self.context.side.is_some()
+            && let Some(kind) = result.find_response_kind()
+        {
+            recorder.count_response(self.endpoint, kind);
         }
         completion.fault
     }

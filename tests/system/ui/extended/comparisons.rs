@@ -7,6 +7,7 @@ use super::drill_down::assert_inert;
 use crate::support::browser::Browser;
 use crate::support::cluster::Options;
 use crate::support::raw_http::{get, send};
+use crate::support::target::Target;
 use crate::system::ui::Site;
 
 const NAME: &str = "<img src=x onerror=document.title='owned'>/a?b=1&run=c#d";

@@ -8,7 +8,6 @@ import errno
 import itertools
 import json
 import os
-import re
 import struct
 from time import perf_counter
 from typing import Any, NamedTuple
@@ -17,8 +16,6 @@ from gevent import GreenletExit, get_hub, getcurrent
 from gevent.event import Event
 
 from .tally import tally
-
-HTML_TYPE = re.compile(rb"\ncontent-type:[ \t]*text/html", re.IGNORECASE)
 
 DEFINE, CONNECT, SEND, EXCHANGE, READ, CLOSE, STREAM, CACHE, DESCRIBE = range(9)
 IS_EXCHANGE, IS_UNCONNECTED, HAS_ENDED, WAS_CHUNKED, IS_ENCODED, SETS_COOKIES, KEEPS_ALIVE = (
@@ -250,8 +247,6 @@ class Link:
             tally.exchanges += reply.flags & IS_EXCHANGE
             if reply.status != 200 and reply.status:
                 tally.not_200 += 1
-            if tally.counts_html and HTML_TYPE.search(reply.head):
-                tally.html += 1
             greenlet = take(reply.connection, None)
             if greenlet is not None:
                 greenlet.switch(reply)

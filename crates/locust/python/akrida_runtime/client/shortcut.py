@@ -73,6 +73,8 @@ def record(response: Any, call: tuple[Any, ...], exchange: Exchange, is_success:
             return False
         response.akrida_failure = failure[0]
     tally.record(method, name, length_of(exchange), exchange, failure)
+    if tally.is_paired:
+        tally.count_response(method, name, response)
     return True
 
 

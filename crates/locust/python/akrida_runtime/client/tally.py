@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections import Counter
 from typing import Any
 
 
 class Tally:
     __slots__ = (
-        "counts_html",
         "exchanges",
         "fast",
         "generator_errors",
-        "html",
         "interrupted",
+        "is_paired",
         "is_used",
         "lags_us",
         "listeners",
@@ -21,6 +21,7 @@ class Tally:
         "paths",
         "pool_waits_us",
         "record",
+        "response_kinds",
         "startup_ends",
         "unanswered_us",
     )
@@ -28,8 +29,7 @@ class Tally:
     def __init__(self) -> None:
         # Whether this process has sent anything with `self.client`.
         self.is_used = False
-        # In a paired run.
-        self.counts_html = False
+        self.is_paired = False
         # The listeners of `request` if the file has none, and the function that they record a request with.
         self.listeners: list[Any] | None = None
         self.record: Any = None
@@ -38,7 +38,7 @@ class Tally:
         self.clear()
 
     def clear(self) -> None:
-        self.exchanges = self.interrupted = self.fast = self.not_200 = self.html = 0
+        self.exchanges = self.interrupted = self.fast = self.not_200 = 0
         # Requests by the path that they took instead of the fast one, and the reason.
         self.paths: Counter[tuple[str, str]] = Counter()
         self.generator_errors: Counter[str] = Counter()
@@ -47,6 +47,17 @@ class Tally:
         self.pool_waits_us: list[int] = []
         # The ages of interrupted requests, by name and method.
         self.unanswered_us: dict[tuple[str, str], list[int]] = {}
+        # In a paired run: by name, method, status, whether it is HTML, and whether a redirect has led to it.
+        self.response_kinds: Counter[tuple[str, str, int, bool, bool]] = Counter()
+
+    def count_response(self, method: object, name: object, response: Any) -> None:
+        # A file's own client may report any object.
+        with contextlib.suppress(Exception):
+            if 0 < (status := int(response.status_code)) < 1000:
+                is_html = (response.headers.get("content-type") or "").lower().startswith("text/html")
+                self.response_kinds[
+                    str(name), str(method), status, is_html, bool(getattr(response, "history", ()))
+                ] += 1
 
     def count_interrupted(self, kill: BaseException) -> None:
         """Counts once, however many layers the exception passes."""

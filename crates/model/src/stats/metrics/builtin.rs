@@ -50,8 +50,6 @@ pub const FULL_HANDSHAKES: Builtin = Builtin::counter("akrida.tls_full_handshake
 pub const RESUMED_HANDSHAKES: Builtin = Builtin::counter("akrida.tls_resumed_handshakes").only_if(has_handshakes);
 /// HTTP responses with another status than 200, failed ones included.
 pub const RESPONSES_NOT_200: Builtin = Builtin::counter("akrida.responses_not_200");
-/// In a paired run, HTTP responses of the type `text/html`.
-pub const RESPONSES_HTML: Builtin = Builtin::counter("akrida.responses_html");
 /// WebSocket replies that were measured from a later message than their own.
 pub const OVERLAPPING_REPLIES: Builtin = Builtin::counter("akrida.overlapping_replies");
 /// Iterations of a script that were cut off.
@@ -74,7 +72,6 @@ const ALL: &[Builtin] = &[
     UNSENT,
     AUTH_RETRIES,
     RESPONSES_NOT_200,
-    RESPONSES_HTML,
     REJECTED_REFRESHES,
     TOKEN_WAIT,
     POOL_WAIT,
