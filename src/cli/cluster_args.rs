@@ -21,6 +21,9 @@ const CA_VARIABLE: &str = "AKRIDA_MASTERS_CA";
 /// The variable with the API token to authenticate with.
 const TOKEN_VARIABLE: &str = "AKRIDA_TOKEN";
 
+/// The variable with a shell command that prints a token, which is run again to renew it.
+const TOKEN_COMMAND_VARIABLE: &str = "AKRIDA_TOKEN_COMMAND";
+
 /// The variable with the user name and password to sign in with; masters read their account from the same one.
 const LOGIN_VARIABLE: &str = "AKRIDA_WEB_AUTH";
 
@@ -30,7 +33,7 @@ pub(crate) struct MastersArgs {
     /// Masters of the cluster, or the URL of their load balancer; any one that responds is used [default: AKRIDA_MASTERS, or this machine]
     #[arg(long, value_name = "HOST[:PORT],...", global = true, help_heading = "Cluster")]
     pub(crate) masters: Option<String>,
-    /// API token to authenticate with [default: AKRIDA_TOKEN, or user and password from AKRIDA_WEB_AUTH]
+    /// API token to authenticate with [default: AKRIDA_TOKEN, the output of AKRIDA_TOKEN_COMMAND, or user and password from AKRIDA_WEB_AUTH]
     #[arg(long, value_name = "TOKEN", global = true, help_heading = "Cluster")]
     pub(crate) token: Option<String>,
     /// CA certificates (PEM) to trust for the masters' HTTPS, in addition to the system's [default: AKRIDA_MASTERS_CA]
@@ -90,6 +93,14 @@ impl MastersArgs {
     /// What to sign in with, here or in the surroundings.
     pub(crate) fn authorization(&self, environment: &Environment) -> Result<Option<Authorization>, String> {
         let variable = |name| Some(without_line_break(&environment.variable(name)?.to_string_lossy()).to_owned());
+        let command = variable(TOKEN_COMMAND_VARIABLE).filter(|_| self.token.is_none());
+        if let Some(command) = command {
+            let authorization = match variable(TOKEN_VARIABLE) {
+                Some(_) => Err(format!("{TOKEN_VARIABLE} is set too; unset one")),
+                None => akrida_client::authorize_by_command(command),
+            };
+            return authorization.map(Some).map_err(|message| format!("{TOKEN_COMMAND_VARIABLE}: {message}"));
+        }
         let (authorization, place) = match (&self.token, variable(TOKEN_VARIABLE), variable(LOGIN_VARIABLE)) {
             (Some(token), ..) => (Authorization::of_token(token), "--token"),
             (None, Some(token), _) => (Authorization::of_token(&token), TOKEN_VARIABLE),

@@ -95,7 +95,8 @@ def cluster(tmp_path_factory):
     api = f"""kube-apiserver --etcd-servers={store} --bind-address=127.0.0.1 --secure-port={port}
         --advertise-address=127.0.0.1 --endpoint-reconciler-type=none --service-cluster-ip-range=10.96.0.0/16
         --tls-cert-file=cert.pem --tls-private-key-file=key.pem --token-auth-file=tokens.csv --authorization-mode=RBAC
-        --service-account-issuer=test --service-account-key-file=key.pem --service-account-signing-key-file=key.pem"""
+        --service-account-issuer=https://kubernetes.test
+        --service-account-key-file=key.pem --service-account-signing-key-file=key.pem"""
     controllers = """kube-controller-manager --kubeconfig=kubeconfig --secure-port=0 --leader-elect=false
         --controllers=deployment,replicaset,statefulset,serviceaccount,job,garbagecollector"""
     client = Client(directory, "locust")

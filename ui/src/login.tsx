@@ -1,91 +1,91 @@
 // The sign-in form: a separate page, so that unauthenticated clients receive nothing else.
 
 import { render } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 
 import { Notice } from "./parts/notice";
+import {
+  beginSso,
+  fetchMethods,
+  finishSso,
+  goTo,
+  hasReturnedFromProvider,
+  type LoginMethods,
+  signIn,
+  wantedPage,
+} from "./sign_in";
 import { chosenTheme, systemTheme } from "./theme";
 import "./style/base.css";
 import "./style/card.css";
 import "./style/forms.css";
 import "./style/login.css";
 
-/** Masters hold a request for 5 s while there is no leader. */
-const ATTEMPT_MS = 8_000;
-
-function LoginForm() {
+function LoginForm({ methods, firstProblem }: { methods: LoginMethods; firstProblem: string | null }) {
   const [isBusy, setBusy] = useState(false);
-  const [problem, setProblem] = useState<string | null>(null);
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget as HTMLFormElement);
+  const [problem, setProblem] = useState(firstProblem);
+  // The Back button at the provider restores this page as it was left.
+  useEffect(() => addEventListener("pageshow", () => setBusy(false)), []);
+  const attempt = async (step: Promise<string | null>) => {
     setBusy(true);
     setProblem(null);
-    const reason = await signIn(String(form.get("user")), String(form.get("password")));
-    if (reason === null) {
-      goOn();
-    } else {
-      setProblem(reason);
-      setBusy(false);
-    }
+    const reason = await step;
+    setProblem(reason);
+    setBusy(reason === null);
   };
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget as HTMLFormElement);
+    return attempt(signIn(String(form.get("user")), String(form.get("password"))));
+  };
+  const ssoUrl = methods.sso_login_url;
   return (
     <main class="login card">
       <h1>
         <img src="./icon.svg" alt="" width="32" height="32" />
         Akrida
       </h1>
-      <form onSubmit={submit}>
-        <label>
-          User
-          <input name="user" autocomplete="username" required autofocus />
-        </label>
-        <label>
-          Password
-          <input name="password" type="password" autocomplete="current-password" required />
-        </label>
-        {problem !== null && <Notice kind="problem">{problem}</Notice>}
-        <button type="submit" class="main" disabled={isBusy}>
-          {isBusy ? "Signing in…" : "Sign in"}
+      {problem !== null && <Notice kind="problem">{problem}</Notice>}
+      {ssoUrl !== null && (
+        <button type="button" class="main sso" disabled={isBusy} onClick={() => attempt(beginSso(ssoUrl))}>
+          Use single sign-on
         </button>
-      </form>
+      )}
+      {(methods.has_passwords || ssoUrl === null) && (
+        <form onSubmit={submit}>
+          <label>
+            User
+            <input name="user" autocomplete="username" required autofocus={ssoUrl === null} />
+          </label>
+          <label>
+            Password
+            <input name="password" type="password" autocomplete="current-password" required />
+          </label>
+          <button type="submit" class={ssoUrl === null ? "main" : undefined} disabled={isBusy}>
+            {isBusy ? "Signing in…" : "Sign in"}
+          </button>
+        </form>
+      )}
     </main>
   );
 }
 
-/** Why it did not work; null if it did. */
-async function signIn(user: string, password: string): Promise<string | null> {
-  try {
-    const answer = await fetch("api/v1/login", {
-      method: "POST",
-      headers: { "Content-Type": "application/json" },
-      body: JSON.stringify({ user, password }),
-      signal: AbortSignal.timeout(ATTEMPT_MS),
-    });
-    if (answer.ok) {
-      return null;
-    }
-    const { reason } = (await answer.json()) as { reason?: string };
-    return reason ?? `unexpected HTTP status ${answer.status}`;
-  } catch {
-    return "no response from the server: retry in a moment";
+async function showForm(firstProblem: string | null) {
+  const root = document.getElementById("login");
+  if (root !== null) {
+    render(<LoginForm methods={await fetchMethods()} firstProblem={firstProblem} />, root);
   }
-}
-
-/** To the page that was wanted, if it is one of this site. What was behind its # is still in the address. */
-function goOn() {
-  const home = new URL("./", document.baseURI);
-  const next = new URL(`./${new URLSearchParams(location.search).get("next") ?? ""}${location.hash}`, home);
-  location.replace(next.href.startsWith(home.href) ? next.href : home.href);
 }
 
 document.documentElement.dataset.theme = chosenTheme() ?? systemTheme();
 
-// A link from another site leads here even if the user is signed in, because browsers then withhold the session cookie.
-const known = await fetch("api/v1/session").catch(() => null);
-const root = document.getElementById("login");
-if (known?.ok) {
-  goOn();
-} else if (root !== null) {
-  render(<LoginForm />, root);
+if (hasReturnedFromProvider()) {
+  const problem = await finishSso();
+  if (problem !== null) {
+    await showForm(problem);
+  }
+} else if ((await fetch("api/v1/session").catch(() => null))?.ok) {
+  // A link from another site leads here even if the user is signed in, because browsers then withhold the session cookie.
+  goTo(wantedPage());
+} else {
+  await showForm(null);
 }

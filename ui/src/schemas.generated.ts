@@ -32,6 +32,10 @@ export type AuditListed = {
   "who": string;
 };
 
+export type BeginSso = {
+  "next"?: string;
+};
+
 export type Chunks = {
   "chunks": Array<string>;
 };
@@ -112,6 +116,12 @@ export type FaultBegins = {
 
 export type FaultKind = "die" | "freeze" | "cut_off" | "restart";
 
+export type FinishSso = {
+  "attempt": string;
+  "code": string;
+  "state": string;
+};
+
 export type Identity = {
   "address"?: string | null;
   "is_read_only"?: boolean;
@@ -148,7 +158,13 @@ export type Login = {
   "user": string;
 };
 
+export type LoginMethods = {
+  "has_passwords": boolean;
+  "sso_login_url"?: string | null;
+};
+
 export type MadeToken = {
+  "days"?: number | null;
   "name": string;
   "token": string;
 };
@@ -380,6 +396,11 @@ export type SessionListed = {
   "since_unix_ms": number;
   "used_unix_ms": number;
   "user": string;
+};
+
+export type SsoBegun = {
+  "attempt": string;
+  "url": string;
 };
 
 export type StartRun = {

@@ -16,10 +16,47 @@ pub struct Login {
     pub password: String,
 }
 
+/// The ways in which people can sign in.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LoginMethods {
+    /// Whether any account has a password.
+    pub has_passwords: bool,
+    /// The login page to which the identity provider returns browsers; null without single sign-on.
+    pub sso_login_url: Option<String>,
+}
+
+/// Begins single sign-on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct BeginSso {
+    /// The page that the browser wants afterwards, relative to the login page.
+    #[serde(default)]
+    pub next: String,
+}
+
+/// An attempt of single sign-on.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SsoBegun {
+    /// Where the browser signs in.
+    pub url: String,
+    /// A secret that the browser keeps until it returns.
+    pub attempt: String,
+}
+
+/// Finishes single sign-on.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FinishSso {
+    /// The secret that the browser has kept.
+    pub attempt: String,
+    /// The parameter `state` of the provider's redirect.
+    pub state: String,
+    /// The parameter `code` of that redirect.
+    pub code: String,
+}
+
 /// Who makes a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Identity {
-    /// The user name, `token:` followed by the name of an API token, or `anonymous` if authentication is disabled.
+    /// The name of an account, or a name after `sso:`, `pipeline:` or `token:`; `anonymous` if authentication is disabled.
     pub name: String,
     /// The role that limits what the caller may do.
     #[schema(schema_with = of_core::role)]
@@ -56,7 +93,7 @@ pub struct MakeToken {
     /// The role of requests that carry the token.
     #[schema(schema_with = of_core::role)]
     pub role: Role,
-    /// How many days the token is valid; it never expires if this is omitted.
+    /// How many days the token is valid; without this it never expires, or after `token_lifetime_days` with single sign-on.
     #[serde(default)]
     pub days: Option<u32>,
 }
@@ -68,6 +105,9 @@ pub struct MadeToken {
     pub name: String,
     /// The secret, to be sent as `Authorization: Bearer`.
     pub token: String,
+    /// How many days it is valid; absent if it never expires.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub days: Option<u32>,
 }
 
 /// Names an API token.

@@ -27,7 +27,8 @@ pub mod trend;
 mod worker_policy;
 
 pub use access::{
-    AuditListed, Identity, Login, MadeToken, MakeToken, NamedToken, NamedUser, SessionListed, TokenListed,
+    AuditListed, BeginSso, FinishSso, Identity, Login, LoginMethods, MadeToken, MakeToken, NamedToken, NamedUser,
+    SessionListed, SsoBegun, TokenListed,
 };
 pub use class_config::ClassConfig;
 pub use cluster::{

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -55,9 +55,18 @@ impl PartialEq for Trust {
 
 impl Eq for Trust {}
 
-/// What a client signs in with: the value of the header `Authorization`. It is not printed by mistake.
-#[derive(Clone, PartialEq, Eq)]
-pub struct Authorization(Arc<str>);
+/// What a client signs in with: the value of the header `Authorization`. It is not printed by mistake, and its clones
+/// share a token that is renewed.
+#[derive(Clone)]
+pub struct Authorization(Arc<RwLock<String>>);
+
+impl PartialEq for Authorization {
+    fn eq(&self, other: &Self) -> bool {
+        self.expose() == other.expose()
+    }
+}
+
+impl Eq for Authorization {}
 
 impl fmt::Debug for Authorization {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -74,7 +83,16 @@ impl Authorization {
         if token.is_empty() || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
             return Err("invalid API token; allowed: visible ASCII characters".to_owned());
         }
-        Ok(Self(format!("Bearer {token}").into()))
+        Ok(Self(Arc::new(format!("Bearer {token}").into())))
+    }
+
+    /// Makes it and all its clones use another token.
+    ///
+    /// # Errors
+    /// When it cannot be one, without the text.
+    pub fn replace_token(&self, token: &str) -> Result<(), String> {
+        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Self::of_token(token)?.expose();
+        Ok(())
     }
 
     /// A name and a password.
@@ -84,7 +102,7 @@ impl Authorization {
     pub fn of_login(text: &str) -> Result<Self, String> {
         match text.split_once(':') {
             Some((user, password)) if !user.is_empty() && !password.is_empty() => {
-                Ok(Self(format!("Basic {}", BASE64_STANDARD.encode(text)).into()))
+                Ok(Self(Arc::new(format!("Basic {}", BASE64_STANDARD.encode(text)).into())))
             }
             _ => Err("invalid credentials, expected `user:password`".to_owned()),
         }
@@ -93,14 +111,14 @@ impl Authorization {
     /// The name and the password; `None` for a token.
     #[must_use]
     pub fn to_login(&self) -> Option<Login> {
-        let text = String::from_utf8(BASE64_STANDARD.decode(self.0.strip_prefix("Basic ")?).ok()?).ok()?;
+        let text = String::from_utf8(BASE64_STANDARD.decode(self.expose().strip_prefix("Basic ")?).ok()?).ok()?;
         text.split_once(':').map(|(user, password)| Login { user: user.to_owned(), password: password.to_owned() })
     }
 
     /// The value of the header.
     #[must_use]
-    pub fn expose(&self) -> &str {
-        &self.0
+    pub fn expose(&self) -> String {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
@@ -270,7 +288,7 @@ mod tests {
         assert_eq!(masters[0].to_string(), "m1:80");
         assert!(!format!("{masters:?}").contains("et"), "{masters:?}");
         let value = masters[0].authorization().map(Authorization::expose);
-        assert_eq!(value, Some(&*format!("Basic {}", BASE64_STANDARD.encode("ann:se:cr@et"))));
+        assert_eq!(value, Some(format!("Basic {}", BASE64_STANDARD.encode("ann:se:cr@et"))));
         let token = Authorization::of_token("akrida_x").expect("a token");
         let both = masters.into_iter().map(|master| master.or_with(Some(&token)));
         let values: Vec<_> = both.map(|master| master.authorization().map(|it| it.expose().len())).collect();

@@ -157,6 +157,15 @@ pub const SESSION: &str = "/api/v1/session";
 /// Signs a user in.
 pub const LOGIN: &str = "/api/v1/login";
 
+/// The ways in which people can sign in.
+pub const LOGIN_METHODS: &str = "/api/v1/login/methods";
+
+/// Begins single sign-on.
+pub const SSO_BEGIN: &str = "/api/v1/login/sso";
+
+/// Finishes it.
+pub const SSO_FINISH: &str = "/api/v1/login/sso/finish";
+
 /// Signs a user out.
 pub const LOGOUT: &str = "/api/v1/logout";
 

@@ -2,9 +2,13 @@
 
 use std::time::Duration;
 
+use actix_http::RequestHeadType;
+use actix_service::Service;
 use akrida_api::limits;
 use akrida_api::masters::{Authorization, Trust};
+use awc::ConnectRequest;
 use awc::http::header::AUTHORIZATION;
+use awc::middleware::Transform;
 
 /// An HTTP client that follows no redirects. `trust` is needed for masters that serve HTTPS. Each request authenticates
 /// with `authorization`, unless it sets its own, and fails after `timeout`, if there is one.
@@ -23,8 +27,37 @@ pub fn http_client(
         Some(timeout) => builder.timeout(timeout),
         None => builder.disable_timeout(),
     };
-    if let Some(authorization) = authorization {
-        builder = builder.add_default_header((AUTHORIZATION, authorization.expose()));
+    builder.wrap(Authenticator { authorization: authorization.cloned(), service: () }).finish()
+}
+
+/// Reads the authorization for each request, since a token may have been renewed.
+struct Authenticator<S> {
+    authorization: Option<Authorization>,
+    service: S,
+}
+
+impl<S: Service<ConnectRequest>> Transform<S, ConnectRequest> for Authenticator<()> {
+    type Transform = Authenticator<S>;
+
+    fn new_transform(self, service: S) -> Self::Transform {
+        Authenticator { authorization: self.authorization, service }
     }
-    builder.finish()
+}
+
+impl<S: Service<ConnectRequest>> Service<ConnectRequest> for Authenticator<S> {
+    type Response = S::Response;
+    type Error = S::Error;
+    type Future = S::Future;
+
+    actix_service::forward_ready!(service);
+
+    fn call(&self, mut request: ConnectRequest) -> Self::Future {
+        if let ConnectRequest::Client(RequestHeadType::Owned(head), ..) | ConnectRequest::Tunnel(head, _) = &mut request
+            && !head.headers.contains_key(AUTHORIZATION)
+            && let Some(value) = self.authorization.as_ref().and_then(|own| own.expose().parse().ok())
+        {
+            head.headers.insert(AUTHORIZATION, value);
+        }
+        self.service.call(request)
+    }
 }

@@ -18,6 +18,7 @@ mod locate;
 mod queue;
 mod retry;
 mod scenarios;
+mod token_command;
 
 pub use cluster_client::{ClusterClient, Detail};
 pub use error::ClientError;
@@ -25,3 +26,4 @@ pub use follow::{FollowedRun, follow};
 pub use host_link::host_link;
 pub use http_client::http_client;
 pub use retry::RetryPolicy;
+pub use token_command::authorize_by_command;

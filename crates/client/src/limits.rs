@@ -47,3 +47,7 @@ pub const HOST_LINK_ROUND_MIN: Duration = Duration::from_millis(200);
 
 /// Requests to a single address that show the masters behind it: a load balancer has other clients in between.
 pub const CLIENT_BALANCER_SAMPLES: usize = 15;
+
+/// The shortest and the longest time between two runs of the command that prints a token.
+pub(crate) const TOKEN_RENEWAL_MIN: Duration = Duration::from_secs(1);
+pub(crate) const TOKEN_RENEWAL_MAX: Duration = Duration::from_secs(60);

@@ -22,6 +22,7 @@ mod sample_formats;
 mod schedule_formats;
 mod search_formats;
 mod series_formats;
+mod sso_formats;
 mod state_formats;
 mod state_variants;
 mod untimed_formats;

@@ -18,7 +18,7 @@ use akrida_results::validity;
 use akrida_results::view::Status;
 use akrida_scenario::model::{TaskOrder, WaitTime};
 use akrida_scenario::native::{NativeClass, NativeTask};
-use akrida_state::access::{AccessChange, RelayKey, Role, SecretHash};
+use akrida_state::access::{AccessChange, RelayKey, Role, SecretHash, SsoGrant};
 use akrida_state::command::{LossPolicy, Refusal, Strategy};
 use akrida_state::intended::IntentStatus;
 use akrida_state::participant::ParticipantState;
@@ -160,6 +160,7 @@ fn of_access() -> Vec<Sample> {
         AccessChange::RevokeToken { name: "ci".into() },
         AccessChange::Expire,
         AccessChange::Refuse,
+        AccessChange::OpenSsoSession { hash, grant: SsoGrant { role: Role::Tester, lives_ms: 1 }, attempt: hash },
     ];
     [samples_of("role", &[Role::Viewer, Role::Tester, Role::Operator]), samples_of("access-change", &changes)].concat()
 }

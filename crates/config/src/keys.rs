@@ -25,12 +25,20 @@ sections! {
     SYNCHRONIZATION = "master_cluster.synchronization" ["enabled" "sync_interval" "conflict_resolution"];
     MASTER = "master" [
         "bind" "web" "workers" "load_distribution" "fault_tolerance" "resources" "data_dir" "cluster" "monitoring"
-        "logging" "drills" "webhooks" "retention"
+        "logging" "drills" "webhooks" "retention" "kubernetes"
     ];
     BIND = "master.bind" ["host" "port"];
-    WEB = "master.web" ["host" "port" "base_path" "auth_credentials" "auth_hash" "auth_users" "trusted_proxies" "tls"];
+    WEB = "master.web" [
+        "host" "port" "base_path" "auth_credentials" "auth_hash" "auth_users" "oidc" "pipelines" "trusted_proxies" "tls"
+    ];
     WEB_TLS = "master.web.tls" ["certificate" "key"];
     WEB_USER = "master.web.auth_users[]" ["name" "password" "hash" "role"];
+    OIDC = "master.web.oidc" [
+        "issuer" "client_id" "client_secret" "redirect_url" "scopes" "name_claim" "roles_claim" "roles"
+        "session_lifetime" "token_lifetime_days" "ca"
+    ];
+    OIDC_ROLES = "master.web.oidc.roles" ["viewer" "tester" "operator"];
+    PIPELINE = "master.web.pipelines[]" ["name" "issuer" "audience" "claims" "role" "keys_url" "token_file" "ca"];
     WORKERS = "master.workers" ["expect_workers" "expect_workers_max_wait" "heartbeat_liveness" "heartbeat_interval"];
     LOAD_DISTRIBUTION = "master.load_distribution" ["strategy" "rebalance_interval"];
     FAULT_TOLERANCE = "master.fault_tolerance" ["worker_timeout" "retry_failed_workers" "max_retries" "on_loss"];
@@ -44,6 +52,7 @@ sections! {
     LOGGING = "master.logging" ["level" "format" "file" "max_size" "backup_count"];
     DRILLS = "master.drills" ["enabled" "supervised"];
     RETENTION = "master.retention" ["max_runs" "max_size" "trend_runs"];
+    KUBERNETES = "master.kubernetes" ["mark_busy_workers" "api_url" "service_account_dir"];
     WEBHOOK = "master.webhooks[]" ["name" "url" "format" "secret" "events" "timeout" "max_attempts" "ca"];
     WORKER = "worker" [
         "master" "identity" "resources" "performance" "data_dir" "monitoring" "logging" "cluster" "drills"
@@ -63,8 +72,8 @@ sections! {
 }
 
 /// The keys of secrets. Their values stay strings after variable expansion, even if they look like another type.
-pub(super) const SECRETS: [&str; 5] =
-    ["secret", "worker_secret", "encryption_key", "previous_encryption_key", "password"];
+pub(super) const SECRETS: [&str; 6] =
+    ["secret", "worker_secret", "encryption_key", "previous_encryption_key", "password", "client_secret"];
 
 /// Every key that has a value of its own and no keys below it, with its whole path, such as `master.bind.port`.
 #[must_use]

@@ -15,6 +15,7 @@ pub mod logging;
 pub mod master;
 pub mod monitoring;
 pub mod network;
+pub mod oidc;
 pub mod quantity;
 pub mod secret;
 mod settings_text;

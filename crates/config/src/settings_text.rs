@@ -1,11 +1,13 @@
 //! Writes all settings that apply as a configuration file, which `akrida check-config` prints. Secrets are masked.
 
 use std::fmt::Display;
+use std::path::Path;
 
 use crate::credentials::{Proof, TlsFiles, WebTlsFiles, WebUser};
 use crate::logging::{LogFormat, LoggingConfig};
 use crate::master::retention::RetentionConfig;
 use crate::monitoring::MonitoringConfig;
+use crate::oidc::{IssuerConfig, OidcConfig, PipelineConfig, ProviderConfig};
 use crate::quantity::{bytes_text, span_text};
 use crate::secret::{MASK, Secret};
 use crate::webhook::WebhookConfig;
@@ -64,6 +66,13 @@ impl MasterConfig {
                 yaml.or("supervised", self.drills.is_supervised, "detected by each master");
             });
             yaml.retention(self.retention);
+            if let Some(kubernetes) = &self.kubernetes {
+                yaml.section("kubernetes", |yaml| {
+                    yaml.plain("mark_busy_workers", true);
+                    yaml.text("api_url", kubernetes.api_url.as_str());
+                    yaml.text("service_account_dir", &kubernetes.service_account_dir.display().to_string());
+                });
+            }
             match &self.webhooks[..] {
                 [] => yaml.comment("webhooks: none"),
                 webhooks => yaml.section("webhooks", |yaml| webhooks.iter().for_each(|webhook| yaml.webhook(webhook))),
@@ -80,8 +89,14 @@ impl MasterConfig {
                 yaml.text("base_path", &self.web.base_path);
             }
             match &self.web.users[..] {
-                [] => yaml.comment("auth_users: none, no authentication"),
+                [] if self.web.list_accounts().is_empty() => yaml.comment("auth_users: none, no authentication"),
+                [] => yaml.comment("auth_users: none"),
                 users => yaml.section("auth_users", |yaml| users.iter().for_each(|user| yaml.user(user))),
+            }
+            let OidcConfig { provider, pipelines } = &self.web.oidc;
+            provider.iter().for_each(|provider| yaml.section("oidc", |yaml| yaml.provider(provider)));
+            if !pipelines.is_empty() {
+                yaml.section("pipelines", |yaml| pipelines.iter().for_each(|pipeline| yaml.pipeline(pipeline)));
             }
             let proxies: Vec<String> = self.web.trusted_proxies.iter().map(ToString::to_string).collect();
             yaml.texts("trusted_proxies", &proxies);
@@ -237,6 +252,42 @@ impl Yaml {
         self.depth -= 1;
     }
 
+    fn provider(&mut self, provider: &ProviderConfig) {
+        self.text("issuer", &provider.issuer);
+        self.text("client_id", &provider.client_id);
+        self.or("client_secret", provider.client_secret.as_ref().map(|_| quoted(MASK)), "none, a public client");
+        self.text("redirect_url", provider.redirect_url.as_str());
+        self.texts("scopes", &provider.scopes);
+        self.text("name_claim", &provider.name_claim);
+        self.text("roles_claim", &provider.roles_claim);
+        self.section("roles", |yaml| {
+            provider.roles.iter().for_each(|(role, values)| yaml.texts(role_word(*role), values))
+        });
+        self.plain("session_lifetime", span_text(provider.session_lifetime));
+        self.plain("token_lifetime_days", provider.token_lifetime_days);
+        self.path_or("ca", provider.ca.as_deref(), "the system's");
+    }
+
+    fn pipeline(&mut self, pipeline: &PipelineConfig) {
+        let IssuerConfig { issuer, keys_url, token_file, ca } = &pipeline.issuer;
+        self.line(&format!("- name: {}", quoted(&pipeline.name)));
+        self.depth += 1;
+        self.text("issuer", issuer);
+        self.text("audience", &pipeline.audience);
+        self.section("claims", |yaml| {
+            pipeline.claims.iter().for_each(|(name, values)| yaml.texts(&quoted(name), values))
+        });
+        self.plain("role", role_word(pipeline.role));
+        self.or("keys_url", keys_url.as_ref().map(|url| quoted(url.as_str())), "by discovery");
+        self.path_or("token_file", token_file.as_deref(), "none");
+        self.path_or("ca", ca.as_deref(), "the system's");
+        self.depth -= 1;
+    }
+
+    fn path_or(&mut self, key: &str, path: Option<&Path>, otherwise: &str) {
+        self.or(key, path.map(|path| quoted(&path.display().to_string())), otherwise);
+    }
+
     fn webhook(&mut self, webhook: &WebhookConfig) {
         self.line(&format!("- name: {}", quoted(&webhook.name)));
         self.depth += 1;
@@ -246,7 +297,7 @@ impl Yaml {
         self.texts("events", &webhook.events.iter().map(|event| event.as_str().to_owned()).collect::<Vec<_>>());
         self.plain("timeout", span_text(webhook.timeout));
         self.plain("max_attempts", webhook.max_attempts);
-        self.or("ca", webhook.ca.as_ref().map(|ca| quoted(&ca.display().to_string())), "the system's");
+        self.path_or("ca", webhook.ca.as_deref(), "the system's");
         self.depth -= 1;
     }
 

@@ -1,4 +1,4 @@
-//! Posts to an HTTP server. No error has the URL or a header in it.
+//! Sends single requests to an HTTP server. No error has the URL or a header in it.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -7,8 +7,8 @@ use akrida_model::url_credentials::basic_authorization;
 use akrida_tls::client::TlsOptions;
 use akrida_tls::fault;
 use awc::error::{ConnectError, PayloadError, SendRequestError};
-use awc::http::StatusCode;
 use awc::http::header::{AUTHORIZATION, HttpDate, RETRY_AFTER, USER_AGENT};
+use awc::http::{Method, StatusCode};
 use bytes::Bytes;
 use rustls::ClientConfig;
 use tokio::time::{Instant, timeout_at};
@@ -59,8 +59,34 @@ impl Destination {
         Self { body_bytes_max, ..self }
     }
 
+    /// Another URL, with the same settings.
+    #[must_use]
+    pub fn at(&self, url: Url) -> Self {
+        Self { url, ..self.clone() }
+    }
+
     /// Posts on a new connection, and follows no redirect. A later header replaces an earlier one of its name.
     pub async fn post(&self, headers: &[(&str, &str)], body: Bytes, timeout: Duration) -> Result<Response, String> {
+        self.send(Method::POST, headers, Some(body), timeout).await
+    }
+
+    /// The same with GET.
+    pub async fn get(&self, headers: &[(&str, &str)], timeout: Duration) -> Result<Response, String> {
+        self.send(Method::GET, headers, None, timeout).await
+    }
+
+    /// The same with PATCH.
+    pub async fn patch(&self, headers: &[(&str, &str)], body: Bytes, timeout: Duration) -> Result<Response, String> {
+        self.send(Method::PATCH, headers, Some(body), timeout).await
+    }
+
+    async fn send(
+        &self,
+        method: Method,
+        headers: &[(&str, &str)],
+        body: Option<Bytes>,
+        timeout: Duration,
+    ) -> Result<Response, String> {
         let deadline = Instant::now() + timeout;
         let mut connector = awc::Connector::new().timeout(timeout).handshake_timeout(timeout);
         if let Some(tls) = &self.tls {
@@ -68,13 +94,17 @@ impl Destination {
         }
         let client = awc::Client::builder().connector(connector).disable_redirects().disable_timeout().finish();
         let url = format!("{}://{}", self.url.scheme(), &self.url[Position::BeforeHost..Position::AfterQuery]);
-        let mut request = client.post(url).force_close().no_decompress();
+        let mut request = client.request(method, url).force_close().no_decompress();
         request = request.insert_header((USER_AGENT, concat!("akrida/", env!("CARGO_PKG_VERSION"))));
         if let Some(authorization) = basic_authorization(&self.url) {
             request = request.insert_header((AUTHORIZATION, authorization));
         }
         let request = headers.iter().fold(request, |request, header| request.insert_header(*header));
-        let sent = timeout_at(deadline, request.send_body(body)).await.unwrap_or(Err(SendRequestError::Timeout));
+        let sending = match body {
+            Some(body) => request.send_body(body),
+            None => request.send(),
+        };
+        let sent = timeout_at(deadline, sending).await.unwrap_or(Err(SendRequestError::Timeout));
         let mut response = sent.map_err(|error| describe(&error))?;
         let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
         let retry_after = retry_after.and_then(|value| parse_retry_after(value, SystemTime::now()));

@@ -3,7 +3,7 @@
 //! Of a secret that a client else keeps, only a hash is here. People and their passwords are in the configuration of
 //! the masters.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use akrida_model::layout;
@@ -16,6 +16,12 @@ use crate::{ClusterState, limits};
 
 /// Precedes the name of a token where that of an account could stand.
 pub const TOKEN_PREFIX: &str = "token:";
+
+/// Precedes the name of a person who has signed in at the identity provider.
+pub const SSO_PREFIX: &str = "sso:";
+
+/// Precedes the name of a pipeline that brings a token of its own issuer.
+pub const PIPELINE_PREFIX: &str = "pipeline:";
 
 /// The name of every caller on a cluster without accounts.
 pub const ANYBODY: &str = "anonymous";
@@ -47,7 +53,7 @@ impl std::fmt::Debug for RelayKey {
 }
 
 /// A user who is signed in with a browser.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Session {
     pub user: Arc<str>,
     pub from: Arc<str>,
@@ -55,6 +61,18 @@ pub struct Session {
     pub since_ms: u64,
     /// When it was last used, to some minutes.
     pub used_ms: u64,
+    /// Present if the user is not in the configuration, but has signed in at the identity provider.
+    #[serde(default)]
+    pub sso: Option<SsoGrant>,
+}
+
+layout!(Session { user, from, since_ms, used_ms } since 7 { sso });
+
+/// What a session of single sign-on allows, and for how long.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SsoGrant {
+    pub role: Role,
+    pub lives_ms: u64,
 }
 
 /// What a program signs in with.
@@ -77,12 +95,17 @@ pub struct ApiToken {
 layout!(ApiToken { role, hash, made_by, made_ms, expires_ms } since 6 { account });
 
 /// Everything about who may do what that is not in the configuration.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct Access {
     relay_key: Option<RelayKey>,
     sessions: BTreeMap<SecretHash, Session>,
     tokens: BTreeMap<Arc<str>, ApiToken>,
+    /// The latest attempts of single sign-on that have opened a session, and when; oldest first.
+    #[serde(default)]
+    finished: VecDeque<(SecretHash, u64)>,
 }
+
+layout!(Access { relay_key, sessions, tokens } since 7 { finished });
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccessChange {
@@ -119,6 +142,8 @@ pub enum AccessChange {
     Expire,
     /// Authentication failed.
     Refuse,
+    /// A person has signed in at the identity provider. Each attempt opens one session. From cluster version 7 on.
+    OpenSsoSession { hash: SecretHash, grant: SsoGrant, attempt: SecretHash },
 }
 
 impl Access {
@@ -154,13 +179,25 @@ impl Access {
     }
 
     /// A token whose account is none of these, unless the cluster has no accounts. A later namesake must not inherit it.
+    /// [`SSO_PREFIX`] stands for all people of the identity provider.
     #[must_use]
     pub fn find_orphaned_token(&self, accounts: &[String]) -> Option<&Arc<str>> {
-        let is_removed = |account: &Arc<str>| !accounts.is_empty() && accounts.iter().all(|name| **name != **account);
+        let is_removed = |account: &Arc<str>| {
+            let listed_as = if account.starts_with(SSO_PREFIX) { SSO_PREFIX } else { account };
+            !accounts.is_empty() && accounts.iter().all(|name| name != listed_as)
+        };
         self.tokens.iter().find(|(_, token)| self.account_of(token).is_some_and(is_removed)).map(|(name, _)| name)
     }
 
-    fn find_by_author(&self, who: &str) -> Option<&ApiToken> {
+    /// Whether an attempt of single sign-on has opened a session already.
+    #[must_use]
+    pub fn is_finished(&self, attempt: &SecretHash) -> bool {
+        self.finished.iter().any(|(finished, _)| finished == attempt)
+    }
+
+    /// The token that a caller of this name has come with.
+    #[must_use]
+    pub fn find_by_author(&self, who: &str) -> Option<&ApiToken> {
         self.tokens.get(who.strip_prefix(TOKEN_PREFIX)?)
     }
 
@@ -187,7 +224,11 @@ impl Access {
             AccessChange::SetRelayKey(key) => {
                 self.relay_key.get_or_insert_with(|| key.clone());
             }
-            AccessChange::OpenSession { hash } => self.open(*hash, author, time_ms),
+            AccessChange::OpenSession { hash } => self.open(*hash, author, time_ms, None),
+            AccessChange::OpenSsoSession { hash, grant, attempt } => {
+                self.finish(*attempt, time_ms)?;
+                self.open(*hash, author, time_ms, Some(*grant));
+            }
             AccessChange::UseSession { hash } => {
                 // One whose time is over stays until `Expire`, and must not begin again until then.
                 if let Some(session) = self.sessions.get_mut(hash).filter(|session| !session.is_over(time_ms)) {
@@ -221,9 +262,21 @@ impl Access {
         Ok(())
     }
 
+    fn finish(&mut self, attempt: SecretHash, time_ms: u64) -> Result<(), Refusal> {
+        if self.is_finished(&attempt) {
+            return Err(Refusal::NotLetIn);
+        }
+        // An attempt is valid for that long on either side of its start, since clocks differ.
+        let kept_ms = 2 * limits::SSO_ATTEMPT_AGE_MAX.as_millis() as u64;
+        self.finished.retain(|(_, at_ms)| time_ms.abs_diff(*at_ms) <= kept_ms);
+        self.finished.push_back((attempt, time_ms));
+        self.finished.drain(..self.finished.len().saturating_sub(limits::SESSIONS_MAX));
+        Ok(())
+    }
+
     /// Evicts the least recently used session to make room, so that abandoned sessions lock no user out. Unless the
     /// table is full, a user who opens too many loses one of their own.
-    fn open(&mut self, hash: SecretHash, author: &Author, time_ms: u64) {
+    fn open(&mut self, hash: SecretHash, author: &Author, time_ms: u64, sso: Option<SsoGrant>) {
         let (user, from) = (Arc::clone(&author.who), Arc::clone(&author.from));
         let own = self.sessions.values().filter(|session| session.user == user).count();
         let is_full = self.sessions.len() >= limits::SESSIONS_MAX;
@@ -232,7 +285,7 @@ impl Access {
             let oldest = of_them.min_by_key(|(_, session)| session.used_ms).map(|(hash, _)| *hash);
             oldest.and_then(|oldest| self.sessions.remove(&oldest));
         }
-        self.sessions.insert(hash, Session { user, from, since_ms: time_ms, used_ms: time_ms });
+        self.sessions.insert(hash, Session { user, from, since_ms: time_ms, used_ms: time_ms, sso });
     }
 }
 
@@ -242,7 +295,8 @@ impl Session {
     #[must_use]
     pub fn is_over(&self, time_ms: u64) -> bool {
         let (unused, open) = (time_ms.abs_diff(self.used_ms), time_ms.abs_diff(self.since_ms));
-        unused > limits::SESSION_IDLE_MAX.as_millis() as u64 || open > limits::SESSION_AGE_MAX.as_millis() as u64
+        let lives_ms = self.sso.map_or(limits::SESSION_AGE_MAX.as_millis() as u64, |grant| grant.lives_ms);
+        unused > limits::SESSION_IDLE_MAX.as_millis() as u64 || open > lives_ms
     }
 
     /// Whether its continued use should be recorded in the state.

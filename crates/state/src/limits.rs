@@ -17,6 +17,9 @@ pub const SESSION_AGE_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// How often the log takes note that a session is used.
 pub const SESSION_NOTED_EVERY: Duration = Duration::from_secs(5 * 60);
 
+/// How long a person may take to sign in at the identity provider.
+pub const SSO_ATTEMPT_AGE_MAX: Duration = Duration::from_secs(15 * 60);
+
 /// API tokens at once.
 pub const API_TOKENS_MAX: usize = 200;
 

@@ -3,6 +3,7 @@
 use akrida_model::layout::Versioned;
 use akrida_model::stop_reason::StopReason;
 
+use crate::access::AccessChange;
 use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4};
 use crate::command::{Command, RunSpec};
 use crate::hooks::HookChange;
@@ -44,6 +45,7 @@ impl Command {
             Self::Webhook(WebhookChange::Subscribe(wanted)) => {
                 wanted.iter().find_map(|one| since(one.event.first_version(), one.event.as_str()))
             }
+            Self::Access { change: AccessChange::OpenSsoSession { .. }, .. } => since(RELEASE_0_4, "single sign-on"),
             Self::RegisterWorker { profile, .. } => profile.find_newer(version),
             Self::LoseWorker { .. }
             | Self::ReadmitWorker { .. }

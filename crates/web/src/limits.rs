@@ -20,6 +20,9 @@ pub const WRONG_PASSWORD_FORGIVEN_EVERY: Duration = Duration::from_secs(10);
 /// Addresses and accounts whose attempts one master counts.
 pub const WRONG_PASSWORDS_COUNTED_MAX: usize = 10_000;
 
+/// How long a master that cannot reach a pipeline's issuer waits for the leader to accept the token.
+pub(crate) const VOUCHING_WAIT: Duration = Duration::from_millis(500);
+
 /// How long a session lasts that was opened without a quorum, unless the outage ends first.
 pub const READ_ONLY_SESSION_AGE_MAX: Duration = Duration::from_secs(3_600);
 

@@ -8,7 +8,7 @@ use actix_web::{HttpResponse, Resource, Route};
 
 use crate::failure::Failure;
 use crate::schedules;
-use crate::security::{login, tokens};
+use crate::security::{login, sso, tokens};
 #[cfg(feature = "ui")]
 use akrida_api::{openapi, paths};
 
@@ -126,6 +126,9 @@ fn of_people(config: &mut ServiceConfig) {
     config
         .service(at(paths::SESSION).route(web::get().to(login::identity)))
         .service(at(paths::LOGIN).route(web::post().to(login::login)))
+        .service(at(paths::LOGIN_METHODS).route(web::get().to(sso::methods)))
+        .service(at(paths::SSO_BEGIN).route(web::post().to(sso::begin)))
+        .service(at(paths::SSO_FINISH).route(web::post().to(sso::finish)))
         .service(at(paths::LOGOUT).route(web::post().to(login::logout)))
         .service(at(paths::TOKENS).route(web::get().to(tokens::list)).route(web::post().to(tokens::make)))
         .service(at(paths::TOKENS_REVOKE).route(web::post().to(tokens::revoke)))

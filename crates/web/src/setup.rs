@@ -150,8 +150,9 @@ pub struct WebSetup {
     pub recent_log: fn() -> Vec<String>,
     /// Returns this master's metrics.
     pub metrics: ReadMetrics,
-    /// The accounts that may sign in; if there are none, authentication is disabled.
+    /// The accounts that have a password. Without these and without issuers, authentication is disabled.
     pub users: Vec<WebUser>,
+    pub oidc: akrida_config::oidc::OidcConfig,
     /// Whose word about a client is believed.
     pub trusted_proxies: Vec<TrustedProxy>,
     /// What it speaks HTTPS with, as all masters do then; HTTP without.

@@ -104,3 +104,9 @@ Kubernetes disables autoscalers whose pods overlap.
 {{- end }}
 {{- toYaml $groups }}
 {{- end }}
+
+{{/* Not empty if the masters mark the pods of workers that are in a run. */}}
+{{- define "akrida.marksBusyWorkers" -}}
+{{- $kubernetes := (include "akrida.masterConfig" . | fromYaml).master.kubernetes | default dict }}
+{{- if $kubernetes.mark_busy_workers }}true{{ end }}
+{{- end }}

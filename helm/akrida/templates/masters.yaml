@@ -212,7 +212,11 @@ spec:
         prometheus.io/port: "9090"
         prometheus.io/path: "/metrics"
     spec:
+      {{- if include "akrida.marksBusyWorkers" . }}
+      serviceAccountName: locust-master
+      {{- else }}
       automountServiceAccountToken: false
+      {{- end }}
       enableServiceLinks: false
       # The lead is handed over first.
       terminationGracePeriodSeconds: 60

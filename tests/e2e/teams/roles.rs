@@ -79,7 +79,7 @@ fn a_tester_starts_runs_and_changes_only_their_own() {
     for (method, path) in described.chain(of_locust.map(|(method, path)| (method.to_owned(), path))) {
         let is_read = method == "GET" && !["/stop", "/stats/reset"].contains(&path) && !path.ends_with("/host");
         let expected = match is_read {
-            _ if lists("/login /logout", path) => continue,
+            _ if lists("/login /login/sso /login/sso/finish /logout", path) => continue,
             true if lists(SECRET_READS, path) => ["role", "role"],
             true => ["", ""],
             false if lists(OPEN_TO_TESTERS, path) => ["", "role"],

@@ -399,7 +399,6 @@ impl Master {
         };
         let (worker, incarnation) = (WorkerId("w".into()), akrida_model::ids::Incarnation(1));
         fake.apply(Command::RegisterWorker { worker, incarnation, profile: WorkerProfile::default() }).unwrap();
-        // As the first leader does.
         fake.change_access_now(AccessChange::SetRelayKey(RelayKey([7; 32])), Author::default());
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let (slow, outline) = (fake.clone(), akrida::compose::web_parts::outline_scenario());
@@ -436,6 +435,7 @@ impl Master {
             recent_log: || vec!["ERROR it burns".to_owned(), "a line".to_owned()],
             metrics: Arc::new(|| Box::pin(async { b"a_metric 1\n".to_vec() })),
             users: users.to_vec(),
+            oidc: akrida_config::oidc::OidcConfig::default(),
             trusted_proxies: Vec::new(),
             https: None,
             base_path: base_path.into(),

@@ -33,6 +33,8 @@ pub struct Options {
     pub login: Option<String>,
     /// More people whom they admitted, as `auth_users` of the configuration lists them.
     pub people: String,
+    /// More keys of `master.web`, in flow style.
+    pub web: String,
     /// A directory with the certificates of [`crate::support::certificates`], if masters speak HTTPS.
     pub https: Option<PathBuf>,
     /// What workers know in place of the secret of the masters.
@@ -54,6 +56,7 @@ impl Default for Options {
             network: None,
             login: None,
             people: String::new(),
+            web: String::new(),
             https: None,
             worker_secret: None,
         }
@@ -79,10 +82,10 @@ pub(super) fn masters_file(options: &Options, link_ports: &[u16], web_ports: &[u
     let _ = writeln!(text, "  election: {{ timeout: {}, heartbeat_interval: 100ms }}", options.election_timeout);
     // A host of its own has no other address that anybody could listen on.
     let listens_on = if options.network.is_some() { "0.0.0.0" } else { "127.0.0.1" };
-    let people = &options.people;
+    let (people, web) = (&options.people, &options.web);
     let _ = writeln!(
         text,
-        "master:\n  bind: {{ host: {listens_on} }}\n  web: {{ host: {listens_on}, auth_users: [{people}] }}"
+        "master:\n  bind: {{ host: {listens_on} }}\n  web: {{ host: {listens_on}, auth_users: [{people}], {web} }}"
     );
     let data_dir = options.data_dir.display();
     let of_workers = options.worker_secret.map(|secret| format!(", worker_secret: {secret}")).unwrap_or_default();

@@ -70,11 +70,17 @@ function Audit() {
   );
 }
 
+interface MadeToken {
+  name: string;
+  token: string;
+  days?: number;
+}
+
 const roleOf = (token: Token) => token.restricted_to ?? token.role;
 
 function Tokens() {
   const hasTesters = supportsSharing(useCluster());
-  const [made, setMade] = useState<{ name: string; token: string } | null>(null);
+  const [made, setMade] = useState<MadeToken | null>(null);
   const [change, setChange] = useState(0);
   const [problem, setProblem] = useState<string | null>(null);
   const tokens = useLook<Token[]>("api/v1/tokens", "until answered", change);
@@ -82,7 +88,7 @@ function Tokens() {
     const days = Number(form.get("days"));
     const body = { name: form.get("name"), role: form.get("role"), days: days > 0 ? days : null };
     try {
-      setMade(await actOnce<{ name: string; token: string }>("api/v1/tokens", body));
+      setMade(await actOnce<MadeToken>("api/v1/tokens", body));
     } finally {
       // The token may exist even if no response arrived; reloading the list lets the user revoke it.
       setChange((before) => before + 1);
@@ -130,6 +136,7 @@ function Tokens() {
       {made !== null && (
         <Notice kind="hint">
           Copy the token {made.name} now. It is shown only once: <code data-token>{made.token}</code>
+          {made.days !== undefined && ` It expires in ${made.days} ${made.days === 1 ? "day" : "days"}.`}
         </Notice>
       )}
       <form class="card line" onSubmit={submit}>
@@ -142,7 +149,7 @@ function Tokens() {
             <option value="viewer">viewer</option>
           </select>
         </label>
-        <Field label="Expires in days (0: never)" name="days" type="number" min={0} value={90} />
+        <Field label="Expires in days (0: never)" name="days" type="number" min={0} value={30} />
         <button type="submit" class="main" disabled={isBusy}>
           Create token
         </button>

@@ -7,10 +7,10 @@ use super::of_core::{anything, bytes, drill_note};
 use super::run_summary;
 use super::writer::Writer;
 use crate::{
-    AddMember, AuditListed, BYTES, Chunks, ClusterStatus, DescribeRun, Done, DrillCheckpoint, DrillVerdict, EditRun,
-    Fault, FaultBegins, Identity, JSON, JudgeDrill, KeepScenario, Login, MSGPACK, MadeToken, MakeToken, NamedMember,
-    NamedToken, NamedUser, NamedWorker, QueueEntry, QueueStatus, RunListed, ScenarioText, SessionListed, StartRun,
-    Started, StateDigest, TokenListed, Transfer, paths,
+    AddMember, AuditListed, BYTES, BeginSso, Chunks, ClusterStatus, DescribeRun, Done, DrillCheckpoint, DrillVerdict,
+    EditRun, Fault, FaultBegins, FinishSso, Identity, JSON, JudgeDrill, KeepScenario, Login, LoginMethods, MSGPACK,
+    MadeToken, MakeToken, NamedMember, NamedToken, NamedUser, NamedWorker, QueueEntry, QueueStatus, RunListed,
+    ScenarioText, SessionListed, SsoBegun, StartRun, Started, StateDigest, TokenListed, Transfer, paths,
 };
 
 /// What holds for all of them.
@@ -155,6 +155,16 @@ fn cluster(api: &mut Writer) {
 fn access(api: &mut Writer) {
     api.get("getSession", paths::SESSION, "The authenticated user.").gives::<Identity>(200);
     api.post("login", paths::LOGIN, "Starts a session.").takes::<Login>().fails(&[429]).gives::<Identity>(200);
+    api.get("getLoginMethods", paths::LOGIN_METHODS, "The ways in which people can sign in.")
+        .gives::<LoginMethods>(200);
+    api.post("beginSso", paths::SSO_BEGIN, "Begins single sign-on.")
+        .takes::<BeginSso>()
+        .fails(&[424])
+        .gives::<SsoBegun>(200);
+    api.post("finishSso", paths::SSO_FINISH, "Finishes single sign-on, and starts a session.")
+        .takes::<FinishSso>()
+        .fails(&[424])
+        .gives::<Identity>(200);
     api.post("logout", paths::LOGOUT, "Ends the session.").gives_nothing(204);
     api.get("listTokens", paths::TOKENS, "Lists the API tokens.").lists::<TokenListed>();
     api.post("makeToken", paths::TOKENS, "Creates an API token, which is returned only once.")

@@ -15,6 +15,7 @@ use crate::credentials::{TlsFiles, WebTlsFiles, WebUser};
 use crate::logging::LoggingConfig;
 use crate::monitoring::MonitoringConfig;
 use crate::network::{SocketBind, TrustedProxy};
+use crate::oidc::{OidcConfig, PipelineConfig};
 use crate::secret::Secret;
 use crate::webhook::WebhookConfig;
 
@@ -67,6 +68,8 @@ pub struct MasterConfig {
     pub retention: RetentionConfig,
     /// Who is notified of runs.
     pub webhooks: Vec<WebhookConfig>,
+    /// Present if it marks the pods of workers that are in a run.
+    pub kubernetes: Option<KubernetesConfig>,
     /// What it logs.
     pub logging: LoggingConfig,
     /// What is allowed but should be known.
@@ -101,6 +104,14 @@ pub struct NodeConfig {
     pub priority: i64,
 }
 
+/// How a master reaches the API server of Kubernetes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KubernetesConfig {
+    pub api_url: url::Url,
+    /// Has the files `token`, `ca.crt` and `namespace`.
+    pub service_account_dir: PathBuf,
+}
+
 /// The web UI of a master.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebConfig {
@@ -116,12 +127,24 @@ pub struct WebConfig {
     pub class_picker: bool,
     /// The directory of a front end that is served in place of the web pages.
     pub build_path: Option<PathBuf>,
-    /// The accounts that may log in; if there are none, authentication is disabled.
+    /// The accounts that have a password.
     pub users: Vec<WebUser>,
+    pub oidc: OidcConfig,
     /// Whose `X-Forwarded-*` headers are believed.
     pub trusted_proxies: Vec<TrustedProxy>,
     /// What it speaks HTTPS with; HTTP without.
     pub tls: Option<WebTlsFiles>,
+}
+
+impl WebConfig {
+    /// The names of all who may sign in, with one for all people of the identity provider. If there are none,
+    /// authentication is disabled.
+    #[must_use]
+    pub fn list_accounts(&self) -> Vec<String> {
+        let users = self.users.iter().map(|user| user.name.clone());
+        let people = self.oidc.provider.iter().map(|_| akrida_state::access::SSO_PREFIX.to_owned());
+        users.chain(people).chain(self.oidc.pipelines.iter().map(PipelineConfig::account)).collect()
+    }
 }
 
 /// How masters elect their leader.

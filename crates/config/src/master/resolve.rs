@@ -162,10 +162,11 @@ impl MasterFile {
             },
             retention: self.retention,
             webhooks: self.webhooks,
+            kubernetes: self.kubernetes,
             logging: self.logging.with_defaults(overrides.logging),
             warnings: Vec::new(),
         };
-        if must_log_in && config.web.users.is_empty() {
+        if must_log_in && config.web.list_accounts().is_empty() {
             return Err(MasterError::NobodyMayLogIn);
         }
         refuse_ports_taken_twice(&config)?;
@@ -199,6 +200,7 @@ impl MasterFile {
             build_path: overrides.build_path.clone(),
             base_path: overrides.web_base_path.as_ref().or(self.web.base_path.as_ref()).cloned().unwrap_or_default(),
             users: overrides.web_auth.clone().map_or_else(|| self.web.users.clone(), |typed| vec![typed.into()]),
+            oidc: self.web.oidc.clone(),
             trusted_proxies: self.web.trusted_proxies.clone(),
             tls: match (&overrides.tls_cert, &overrides.tls_key) {
                 (None, None) => self.web.tls.clone(),

@@ -6,16 +6,18 @@ use akrida_model::document::cursor::Object;
 use akrida_state::command::{LossPolicy, Strategy};
 
 use super::reader::Reader;
-use super::{MasterFile, RawWeb, cluster, web_users, webhooks};
+use super::{MasterFile, RawWeb, cluster, oidc, web_users, webhooks};
 use crate::base_path::base_path;
 use crate::credentials::WebTlsFiles;
 use crate::keys;
 use crate::limits::{
     CONFIGURED_CONNECTIONS_MAX, EXPECTED_WORKERS_MAX, HISTORY_BYTES, RETAINED_RUNS_MAX, TRUSTED_PROXIES_MAX,
 };
+use crate::master::KubernetesConfig;
 use crate::master::defaults;
 use crate::master::retention::RetentionConfig;
 use crate::network::listen_host;
+use crate::oidc::parse_secure_url;
 use crate::quantity::{PERCENT, SIZE, bytes_of, bytes_text, percent_of, span_text};
 
 const STRATEGIES: &[(&str, Strategy)] =
@@ -46,6 +48,7 @@ pub(super) fn decode(reader: &mut Reader<'_>, file: &Object<'_>) -> MasterFile {
     master.monitoring = reader.monitoring(&object, &keys::MONITORING);
     master.logging = reader.logging(&object, &keys::LOGGING);
     master.webhooks = webhooks::decode(reader, &object);
+    master.kubernetes = decode_kubernetes(reader, &object);
     if let Some(drills) = reader.section(&object, "drills", &keys::DRILLS) {
         master.drills_enabled = reader.switch(&drills, "enabled");
         master.drills_supervised = reader.switch(&drills, "supervised");
@@ -60,6 +63,17 @@ pub(super) fn decode(reader: &mut Reader<'_>, file: &Object<'_>) -> MasterFile {
     master
 }
 
+fn decode_kubernetes(reader: &mut Reader<'_>, master: &Object<'_>) -> Option<KubernetesConfig> {
+    let object = reader.section(master, "kubernetes", &keys::KUBERNETES)?;
+    let api_url = reader.parsed(&object, "api_url", "a URL", parse_secure_url);
+    let directory = reader.read_path(&object, "service_account_dir");
+    reader.switch(&object, "mark_busy_workers").filter(|is_on| *is_on)?;
+    Some(KubernetesConfig {
+        api_url: api_url.or_else(|| "https://kubernetes.default.svc".parse().ok())?,
+        service_account_dir: directory.unwrap_or_else(|| "/var/run/secrets/kubernetes.io/serviceaccount".into()),
+    })
+}
+
 fn parse_history_size(text: &str) -> Result<u64, String> {
     let [least, most] = [*HISTORY_BYTES.start(), *HISTORY_BYTES.end()].map(bytes_text);
     let bytes = Some(bytes_of(text)?).filter(|bytes| HISTORY_BYTES.contains(bytes));
@@ -72,6 +86,7 @@ fn decode_web(reader: &mut Reader<'_>, object: &Object<'_>) -> RawWeb {
         port: reader.listen_port(object, "port"),
         base_path: reader.parsed(object, "base_path", "a path such as `/locust`", base_path),
         users: web_users::decode(reader, object),
+        oidc: oidc::decode(reader, object),
         trusted_proxies: reader.list(
             object,
             "trusted_proxies",

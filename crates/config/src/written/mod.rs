@@ -2,6 +2,7 @@
 
 mod cluster;
 mod master;
+mod oidc;
 mod reader;
 mod shared;
 mod web_users;
@@ -19,6 +20,7 @@ use akrida_state::command::{LossPolicy, Strategy};
 use crate::credentials::{TlsFiles, WebTlsFiles, WebUser};
 use crate::logging::{LogFormat, LogLevel};
 use crate::network::{HostAndPort, TrustedProxy};
+use crate::oidc::OidcConfig;
 use crate::secret::Secret;
 use crate::webhook::WebhookConfig;
 use crate::{ConfigContext, ConfigFile, keys};
@@ -80,6 +82,8 @@ pub struct MasterFile {
     pub drills_supervised: Option<bool>,
     /// `master.webhooks`.
     pub webhooks: Vec<WebhookConfig>,
+    /// `master.kubernetes`.
+    pub kubernetes: Option<crate::master::KubernetesConfig>,
 }
 
 /// A file's settings for the cluster of masters.
@@ -121,6 +125,8 @@ pub struct RawWeb {
     pub base_path: Option<String>,
     /// Who may log in: `auth_credentials` or `auth_hash`, and `auth_users`.
     pub users: Vec<WebUser>,
+    /// `oidc` and `pipelines`.
+    pub oidc: OidcConfig,
     /// Whose word about clients is believed.
     pub trusted_proxies: Vec<TrustedProxy>,
     /// `tls`.

@@ -46,8 +46,18 @@ impl Reader<'_> {
 
     /// A time of at least `shortest`.
     pub(super) fn span(&mut self, object: &Object<'_>, key: &str, shortest: Duration) -> Option<Duration> {
+        self.span_within(object, key, shortest, TIMER_MAX)
+    }
+
+    pub(super) fn span_within(
+        &mut self,
+        object: &Object<'_>,
+        key: &str,
+        shortest: Duration,
+        longest: Duration,
+    ) -> Option<Duration> {
         let cursor = object.get(key)?;
-        let span = self.problems.duration(&cursor, SPAN, TIMER_MAX)?;
+        let span = self.problems.duration(&cursor, SPAN, longest)?;
         if span < shortest {
             let least = span_text(shortest);
             self.problems.of_node(&cursor, format!("{} is too short, at least {least} is allowed", span_text(span)));
@@ -143,13 +153,21 @@ impl Reader<'_> {
         &mut self,
         object: &Object<'_>,
         key: &str,
+        expected: (&str, usize),
+        parse: impl Fn(&str) -> Result<T, String>,
+    ) -> Vec<T> {
+        object.get(key).map(|cursor| self.list_at(&cursor, expected, parse)).unwrap_or_default()
+    }
+
+    pub(super) fn list_at<T>(
+        &mut self,
+        cursor: &Cursor<'_>,
         (what, most): (&str, usize),
         parse: impl Fn(&str) -> Result<T, String>,
     ) -> Vec<T> {
-        let Some(cursor) = object.get(key) else { return Vec::new() };
         let items = cursor.items().unwrap_or_else(|| vec![cursor.clone()]);
         if items.len() > most {
-            self.problems.of_node(&cursor, format!("at most {most} are allowed, found {}", items.len()));
+            self.problems.of_node(cursor, format!("at most {most} are allowed, found {}", items.len()));
             return Vec::new();
         }
         items.iter().filter_map(|item| self.parsed_at(item, what, &parse)).collect()
@@ -182,6 +200,6 @@ impl Reader<'_> {
 }
 
 /// A text that is not empty.
-fn non_empty(text: &str) -> Result<String, String> {
+pub(super) fn non_empty(text: &str) -> Result<String, String> {
     if text.trim().is_empty() { Err("the value is missing".to_owned()) } else { Ok(text.to_owned()) }
 }

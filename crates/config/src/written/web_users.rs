@@ -12,7 +12,8 @@ use crate::keys;
 use crate::limits::WEB_USERS_MAX;
 use crate::secret::Secret;
 
-const ROLES: &[(&str, Role)] = &[("viewer", Role::Viewer), ("tester", Role::Tester), ("operator", Role::Operator)];
+pub(super) const ROLES: &[(&str, Role)] =
+    &[("viewer", Role::Viewer), ("tester", Role::Tester), ("operator", Role::Operator)];
 
 /// Reads the keys `auth_credentials`, `auth_hash` and `auth_users` of `master.web`.
 pub(super) fn decode(reader: &mut Reader<'_>, web: &Object<'_>) -> Vec<WebUser> {

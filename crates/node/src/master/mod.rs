@@ -27,6 +27,7 @@ use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_os::transient_error::TransientError;
 use akrida_push::otlp::{Exporter, Otlp};
+use akrida_push::pod_marks::PodMarks;
 use akrida_report::live::LogLines;
 use akrida_run::locust_log;
 use akrida_storage::status::Phase;
@@ -152,6 +153,7 @@ impl Master {
     async fn start(role: &MasterRole, https: Option<Https>, part: &RunMode) -> anyhow::Result<Self> {
         check_front_end(&role.config)?;
         let (webhooks, otlp) = (Webhooks::load(&role.config.webhooks)?, otlp_of_detached_runs(role)?);
+        let pods = role.config.kubernetes.as_ref().map(PodMarks::new).transpose().context("master.kubernetes")?;
         let (home, store) = Placement::open(role)?;
         let (config, chunks) = (&home.config, home.files()?);
         let ports = Ports::open(config, role.optional.web_port)?;
@@ -200,7 +202,7 @@ impl Master {
             Control::new(config, coordinator, raft.clone(), published, peer_status, files, part.brings().cloned());
         control.await_own_worker(part.runs_users());
         let control = Arc::new(control.with_https(https.clone()).with_role(role, keys));
-        let reconciler = Reconciler::start(Arc::clone(&control), own, build_spec(config, &control, part), otlp);
+        let reconciler = Reconciler::start(Arc::clone(&control), own, build_spec(config, &control, part), otlp, pods);
         let files_reconciler = FilesReconciler::start(Arc::clone(&control));
         let webhooks = webhooks.start(Arc::clone(&control));
         let watching = Watching::start(config, Arc::clone(&control));
@@ -357,6 +359,7 @@ fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Wa
         recent_log: akrida_telemetry::logging::recent_lines,
         metrics: web_parts::metrics_of(watched),
         users: config.web.users.clone(),
+        oidc: config.web.oidc.clone(),
         trusted_proxies: config.web.trusted_proxies.clone(),
         https: None,
         base_path: config.web.base_path.as_str().into(),

@@ -1,5 +1,5 @@
 use super::*;
-use crate::access::{AccessChange, RelayKey, Role, SecretHash};
+use crate::access::{AccessChange, RelayKey, Role, SSO_PREFIX, SecretHash, SsoGrant};
 use crate::audit::{Audited, Author};
 use crate::limits::{AUDIT_KEPT_MAX, AUDIT_NOT_LET_IN_MAX, SESSION_IDLE_MAX, SESSIONS_MAX, SESSIONS_OF_ONE_MAX};
 
@@ -202,4 +202,26 @@ fn a_token_is_orphaned_with_the_account_behind_the_token_that_made_it() {
     }
     let orphan = |accounts: &[String]| log.state.access().find_orphaned_token(accounts).map(|name| &**name);
     assert_eq!([orphan(&[]), orphan(&["shop".into()]), orphan(&["search".into()])], [None, None, Some("new")]);
+}
+
+#[test]
+fn an_attempt_of_single_sign_on_opens_one_session_which_has_its_own_lifetime() {
+    let mut log = Log::new();
+    log.apply(Command::RaiseVersion(crate::cluster_version::RELEASE_0_4)).unwrap();
+    let grant = SsoGrant { role: Role::Tester, lives_ms: 60_000 };
+    let open = |number| AccessChange::OpenSsoSession { hash: hash(number), grant, attempt: hash(9) };
+    assert_eq!([1, 2].map(|number| log.access("sso:ann", open(number))), [Ok(()), Err(Refusal::NotLetIn)]);
+    log.wait(std::time::Duration::from_secs(50));
+    assert!(log.is_open(1) && !log.is_open(2));
+    log.wait(std::time::Duration::from_secs(11));
+    assert!(!log.is_open(1));
+}
+
+#[test]
+fn the_token_of_a_person_is_orphaned_only_without_single_sign_on() {
+    let mut log = Log::new();
+    let make = AccessChange::MakeToken { name: "own".into(), role: Role::Viewer, hash: hash(1), lives_ms: None };
+    log.access("sso:ann", make).unwrap();
+    let is_orphaned = |account: &str| log.state.access().find_orphaned_token(&[account.to_owned()]).is_some();
+    assert_eq!([SSO_PREFIX, "ann"].map(is_orphaned), [false, true]);
 }

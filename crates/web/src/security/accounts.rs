@@ -1,4 +1,4 @@
-//! The people whom the configuration names.
+//! The people and pipelines that the configuration admits.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -6,7 +6,8 @@ use std::time::Instant;
 
 use akrida_config::credentials::{Proof, WebUser};
 use akrida_config::limits::WEB_USERS_MAX;
-use akrida_state::access::{RelayKey, Role};
+use akrida_config::oidc::OidcConfig;
+use akrida_state::access::{RelayKey, Role, SSO_PREFIX};
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit, Mac};
@@ -24,6 +25,9 @@ pub(crate) struct UnusableHash(String);
 /// People, and whose password was right recently.
 pub(super) struct Accounts {
     by_name: BTreeMap<String, Account>,
+    pipelines: BTreeMap<String, Role>,
+    /// The settings that decide who the people of the identity provider are. They seal sessions as a password does.
+    sso_settings: Option<String>,
     /// For programs that send name and password with each request: what was right, hashed with a key that only this process
     /// knows, and when.
     right: Mutex<BTreeMap<[u8; 32], Instant>>,
@@ -46,11 +50,37 @@ impl Accounts {
             }
             by_name.insert(name.clone(), Account { role: *role, proof: proof.clone() });
         }
-        Ok(Self { by_name, right: Mutex::default(), key: random_bytes() })
+        Ok(Self {
+            by_name,
+            pipelines: BTreeMap::new(),
+            sso_settings: None,
+            right: Mutex::default(),
+            key: random_bytes(),
+        })
+    }
+
+    pub(super) fn with_issuers(self, oidc: &OidcConfig) -> Self {
+        let pipelines = oidc.pipelines.iter().map(|pipeline| (pipeline.account(), pipeline.role)).collect();
+        let sso_settings = oidc.provider.as_ref().map(|one| {
+            serde_json::json!([one.issuer, one.client_id, one.name_claim, one.roles_claim, one.roles]).to_string()
+        });
+        Self { pipelines, sso_settings, ..self }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.by_name.is_empty()
+        !self.has_passwords() && self.pipelines.is_empty() && self.sso_settings.is_none()
+    }
+
+    pub(super) fn has_passwords(&self) -> bool {
+        !self.by_name.is_empty()
+    }
+
+    /// The most that a token of this account may do. Only the provider knows a person's role now, so their tokens expire.
+    pub(super) fn limit_of(&self, account: &str) -> Option<Role> {
+        if account.starts_with(SSO_PREFIX) {
+            return self.sso_settings.as_ref().map(|_| Role::Operator);
+        }
+        self.role_of(account).or_else(|| self.pipelines.get(account).copied())
     }
 
     pub(super) fn role_of(&self, name: &str) -> Option<Role> {
@@ -77,10 +107,13 @@ impl Accounts {
     }
 
     fn seal(&self, name: &str, secret: &str, key: &RelayKey) -> Option<String> {
-        let (Proof::Password(proof) | Proof::Hash(proof)) = &self.by_name.get(name)?.proof;
+        let proof = match self.by_name.get(name).map(|account| &account.proof) {
+            Some(Proof::Password(proof) | Proof::Hash(proof)) => proof.expose(),
+            None => self.sso_settings.as_deref().filter(|_| name.starts_with(SSO_PREFIX))?,
+        };
         let mut mac = Hmac::<Sha256>::new_from_slice(&key.0).expect("HMAC takes keys of any length");
         // No secret has a colon.
-        [secret, ":", proof.expose()].iter().for_each(|part| mac.update(part.as_bytes()));
+        [secret, ":", proof].iter().for_each(|part| mac.update(part.as_bytes()));
         Some(BASE64_URL_SAFE_NO_PAD.encode(mac.finalize().into_bytes()))
     }
 

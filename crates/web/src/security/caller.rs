@@ -18,7 +18,7 @@ const WHAT_CHARS_MAX: usize = 200;
 /// Who makes a request, and what they may do.
 #[derive(Clone, Debug)]
 pub(crate) struct Caller {
-    /// The name of a person, or `token:` and that of an API token.
+    /// The name of an account, or a name after `sso:`, `pipeline:` or `token:`.
     pub(crate) who: Arc<str>,
     pub(crate) role: Role,
     pub(crate) client: Client,

@@ -8,9 +8,11 @@ use actix_web::web::Data;
 use actix_web::{Error, HttpMessage as _, HttpRequest, HttpResponse, ResponseError as _};
 use akrida_api::{FORWARDED_BY, Identity, paths};
 use akrida_config::limits;
+use akrida_oidc::{Pipelines, Principal, Rejection};
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::access::{AccessChange, Role, SecretHash, TOKEN_PREFIX};
 use akrida_state::audit::Author;
+use tokio::time::timeout;
 
 use super::client_address::Client;
 use super::credential::{Credential, hash_of};
@@ -19,6 +21,7 @@ use super::{Caller, login, read_only};
 use crate::app_state::AppState;
 use crate::cluster_handle::Role as MasterRole;
 use crate::failure::Failure;
+use crate::limits::VOUCHING_WAIT;
 use crate::relayed::Relayed;
 
 /// Identifies the caller, or rejects the request: programs get an error, and browsers are sent to the login form.
@@ -108,6 +111,12 @@ impl AppState {
                 let role = self.security.check(user, password, &client).await?;
                 Some(Identity::new(user, role))
             }
+            Credential::Token(token) if Pipelines::is_jwt(token) => {
+                return match self.security.oidc.pipelines.verify(token).await {
+                    Ok(Principal { name, role }) => Ok(Identity::new(&name, role)),
+                    Err(rejection) => self.reject_at_leader(credential, &rejection, client, was_forwarded).await,
+                };
+            }
             Credential::Session(secret) | Credential::Token(secret) => {
                 let hash = hash_of(secret);
                 match self.known(credential, hash) {
@@ -136,8 +145,9 @@ impl AppState {
         let is_right = !self.cluster().has_clock_jumped();
         let Credential::Session(secret) = credential else {
             let (name, token) = access.token(&hash).filter(|(_, token)| !(is_right && token.is_over(now_ms)))?;
-            let role_max =
-                access.account_of(token).map_or(Some(token.role), |account| self.security.role_of(account))?;
+            let role_max = access
+                .account_of(token)
+                .map_or(Some(token.role), |account| self.security.accounts.limit_of(account))?;
             return Some(Identity::new(&format!("{TOKEN_PREFIX}{name}"), token.role.min(role_max)));
         };
         if credential.is_read_only() {
@@ -150,7 +160,7 @@ impl AppState {
         if is_over && is_right {
             return None;
         }
-        let role = self.security.role_in(secret, &session.user, access.relay_key())?;
+        let role = self.security.role_in(secret, session, access.relay_key())?;
         let leads = matches!(self.cluster().leadership().role, MasterRole::Leading { is_ready: true });
         if leads && !is_over && session.should_be_noted_at(now_ms) {
             let cluster = self.cluster().clone();
@@ -170,8 +180,7 @@ impl AppState {
         client: Client,
         was_forwarded: bool,
     ) -> Result<Option<Identity>, Failure> {
-        let caller = Caller { who: "".into(), role: Role::Viewer, client, credential: Some(credential.clone()) };
-        let relayed = Relayed { was_forwarded, ..Relayed::asking(paths::SESSION, caller) };
+        let relayed = ask_who(credential, client, was_forwarded);
         let local = async || {
             self.cluster().read_barrier().await?;
             let known = self.known(credential, hash);
@@ -185,13 +194,36 @@ impl AppState {
         }
     }
 
+    /// Has the leader audit a pipeline's token that this master rejects. The leader may know a newer key, and accept it.
+    async fn reject_at_leader(
+        &self,
+        credential: &Credential,
+        rejection: &Rejection,
+        client: Client,
+        was_forwarded: bool,
+    ) -> Result<Identity, Failure> {
+        let relayed = ask_who(credential, client, was_forwarded);
+        let local = async || Err(self.reject(&relayed.caller, "authenticate as a pipeline", rejection).await.into());
+        // Asking the issuer has used up the time that balancers allow.
+        let wait = if matches!(rejection, Rejection::Unavailable(_)) { VOUCHING_WAIT } else { limits::WEB_HOLD };
+        let answer = timeout(wait, self.at_leader(&relayed, wait, local)).await.ok().and_then(Result::ok);
+        answer.filter(|answer| answer.status() == StatusCode::OK).and_then(login::read).ok_or_else(|| rejection.into())
+    }
+
     /// Whether a user who was admitted before still may be here.
     pub(crate) fn still_welcomes(&self, caller: &Caller) -> bool {
         match &caller.credential {
+            Some(Credential::Token(token)) if Pipelines::is_jwt(token) => self.security.oidc.pipelines.is_valid(token),
             Some(credential @ (Credential::Session(secret) | Credential::Token(secret))) => {
                 self.known(credential, hash_of(secret)).is_some()
             }
             Some(Credential::Password { .. }) | None => true,
         }
     }
+}
+
+/// The request by which a master asks the leader whose credential this is.
+fn ask_who(credential: &Credential, client: Client, was_forwarded: bool) -> Relayed {
+    let caller = Caller { who: "".into(), role: Role::Viewer, client, credential: Some(credential.clone()) };
+    Relayed { was_forwarded, ..Relayed::asking(paths::SESSION, caller) }
 }

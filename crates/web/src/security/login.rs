@@ -25,9 +25,9 @@ type Answer = Result<HttpResponse, Failure>;
 /// The leader's response to the master that forwarded a login: that master knows how the browser connected, and sets
 /// the cookie.
 #[derive(Serialize, Deserialize)]
-struct Opened {
-    secret: String,
-    identity: Identity,
+pub(super) struct Opened {
+    pub(super) secret: String,
+    pub(super) identity: Identity,
 }
 
 /// Who makes the request.
@@ -48,6 +48,11 @@ pub(crate) async fn login(request: HttpRequest, payload: Payload, app: Data<AppS
         }
         answer => answer?,
     };
+    set_cookie(&relayed, answer)
+}
+
+/// Turns the leader's response to a login into the one for the browser.
+pub(super) fn set_cookie(relayed: &Relayed, answer: HttpResponse) -> Answer {
     if relayed.was_forwarded || answer.status() != StatusCode::OK {
         return Ok(answer);
     }

@@ -12,6 +12,7 @@
 //! - `attempts`: how often a client may be wrong
 //! - `origin`: from which page of a browser a request comes; `client_address`: from which machine
 //! - `login`: signs people in and out; `tokens`: makes and ends API tokens
+//! - `sso`: signs people in at the identity provider; `rejection`: when an issuer does not vouch for a caller
 //! - `read_only`: sessions that are opened without a quorum
 
 mod accounts;
@@ -27,17 +28,21 @@ pub(super) mod origin;
 mod owner;
 pub(super) mod password;
 mod read_only;
+mod rejection;
 pub(super) mod rules;
+pub(super) mod sso;
 pub(super) mod tokens;
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use accounts::{Accounts, UnusableHash};
+use accounts::Accounts;
 use akrida_config::credentials::WebUser;
 use akrida_config::limits::WEB_HOLD;
 use akrida_config::network::TrustedProxy;
-use akrida_state::access::{RelayKey, Role};
+use akrida_config::oidc::OidcConfig;
+use akrida_oidc::Oidc;
+use akrida_state::access::{RelayKey, Role, Session};
 use akrida_wire::refused::RefusedCallers;
 use attempts::Attempts;
 pub(super) use caller::Caller;
@@ -54,7 +59,10 @@ use crate::{limits, metrics};
 pub(super) struct Security {
     accounts: Arc<Accounts>,
     proxies: Vec<TrustedProxy>,
+    pub(super) oidc: Arc<Oidc>,
     attempts: Mutex<Attempts>,
+    /// Those for which no issuer has vouched, and that were audited.
+    rejections: Mutex<Attempts>,
     /// Those that were rejected, for the log.
     refused: Mutex<RefusedCallers>,
     started: Instant,
@@ -83,11 +91,13 @@ pub fn new_relay_key() -> RelayKey {
 
 impl Security {
     /// # Errors
-    /// When the hash of a password is none.
-    pub(super) fn new(users: &[WebUser], proxies: Vec<TrustedProxy>) -> Result<Self, UnusableHash> {
+    /// When the hash of a password is none, or an issuer's certificates cannot be used.
+    pub(super) fn new(users: &[WebUser], oidc: &OidcConfig, proxies: Vec<TrustedProxy>) -> Result<Self, String> {
         Ok(Self {
-            accounts: Arc::new(Accounts::new(users)?),
+            accounts: Arc::new(Accounts::new(users).map_err(|error| error.to_string())?.with_issuers(oidc)),
             proxies,
+            oidc: Arc::new(Oidc::new(oidc)?),
+            rejections: Mutex::default(),
             attempts: Mutex::default(),
             refused: Mutex::default(),
             started: Instant::now(),
@@ -101,22 +111,18 @@ impl Security {
         !self.accounts.is_empty()
     }
 
-    /// What a user may do whom the configuration names.
-    fn role_of(&self, user: &str) -> Option<Role> {
-        self.accounts.role_of(user)
-    }
-
     /// The name that is safe to log for a rejected user. The input may be anything, even a password.
     fn name_to_log<'t>(&self, typed: &'t str) -> &'t str {
-        if self.role_of(typed).is_some() { typed } else { "(unknown)" }
+        if self.accounts.role_of(typed).is_some() { typed } else { "(unknown)" }
     }
 
-    /// What a user may do who has this session; nothing if it was opened with another password than they have now.
-    fn role_in(&self, session: &str, user: &str, key: Option<&RelayKey>) -> Option<Role> {
-        if key.is_some_and(|key| self.accounts.opened(user, session, key)) { self.accounts.role_of(user) } else { None }
+    /// What a user may do who has this session; nothing if their password, or the provider's settings, have changed since.
+    fn role_in(&self, secret: &str, session: &Session, key: Option<&RelayKey>) -> Option<Role> {
+        let role = session.sso.map(|grant| grant.role).or_else(|| self.accounts.role_of(&session.user));
+        role.filter(|_| key.is_some_and(|key| self.accounts.opened(&session.user, secret, key)))
     }
 
-    /// The secret of a new session of a user whom the configuration names.
+    /// The secret of a new session of a user whom the configuration admits.
     fn new_session(&self, user: &str, key: &RelayKey) -> Option<String> {
         self.accounts.new_session(user, key)
     }

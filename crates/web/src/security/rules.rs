@@ -18,7 +18,7 @@ const CHANGED_BY_GET: [&str; 2] = ["/stop", "/stats/reset"];
 
 /// Paths that need no authentication: health checks for load balancers, and what a browser needs to show the login
 /// form.
-const OPEN: [&str; 9] = [
+const OPEN: [&str; 10] = [
     "/health",
     "/health/live",
     "/ready",
@@ -28,7 +28,11 @@ const OPEN: [&str; 9] = [
     "/icon.svg",
     "/login",
     "/favicon.ico",
+    paths::LOGIN_METHODS,
 ];
+
+/// The changes by which people sign in.
+const LOGINS: [&str; 3] = [paths::LOGIN, paths::SSO_BEGIN, paths::SSO_FINISH];
 
 /// The path prefix of the web UI's assets.
 const FILES: &str = "/assets/";
@@ -84,7 +88,8 @@ pub(crate) fn is_open(method: &Method, path: &str) -> bool {
 /// What a request needs. What is not known here needs a login: a new path is closed until it is named.
 pub(super) fn need(method: &Method, path: &str) -> Need {
     let looks = !changes(method, path);
-    if looks && (OPEN.contains(&path) || path.starts_with(FILES)) || (method == Method::POST && path == paths::LOGIN) {
+    if looks && (OPEN.contains(&path) || path.starts_with(FILES)) || (method == Method::POST && LOGINS.contains(&path))
+    {
         return Need::Nothing;
     }
     let is_own = method == Method::POST && path == paths::LOGOUT;

@@ -1,11 +1,12 @@
 //! Makes, lists and ends API tokens, which programs sign in with, and lists sessions.
 
+use actix_web::http::StatusCode;
 use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{Done, MadeToken, MakeToken, NamedToken, NamedUser, SessionListed, TokenListed};
 use akrida_config::credentials::user_name;
 use akrida_config::limits;
-use akrida_state::access::{AccessChange, Role};
+use akrida_state::access::{AccessChange, Role, SSO_PREFIX};
 use akrida_state::request::RequestKey;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -76,15 +77,32 @@ impl AppState {
     }
 
     async fn token_made(&self, relayed: &Relayed, wanted: &MakeToken) -> Local {
-        let token = new_token();
+        let (token, days) = (new_token(), self.limit_days(&relayed.caller.who, wanted.days)?);
         let change = AccessChange::MakeToken {
             name: wanted.name.as_str().into(),
             role: wanted.role,
             hash: hash_of(&token),
-            lives_ms: wanted.days.map(|days| u64::from(days) * DAY_MS),
+            lives_ms: days.map(|days| u64::from(days) * DAY_MS),
         };
         self.cluster().change_access(change, relayed.caller.author("make token"), None).await?;
-        Ok(HttpResponse::Created().json(MadeToken { name: wanted.name.clone(), token }))
+        Ok(HttpResponse::Created().json(MadeToken { name: wanted.name.clone(), token, days }))
+    }
+
+    /// The provider does not say when a person has left, so nothing that they make may outlast `token_lifetime_days`.
+    fn limit_days(&self, who: &str, wanted: Option<u32>) -> Result<Option<u32>, Failure> {
+        let access = self.cluster().access();
+        let account = access.find_by_author(who).and_then(|token| access.account_of(token));
+        if account.is_some_and(|account| account.starts_with(SSO_PREFIX)) {
+            let reason = "a token of a person with single sign-on cannot create tokens; sign in to create one";
+            return Err(Failure::new(StatusCode::FORBIDDEN, "role", reason));
+        }
+        let provider = self.security.oidc.provider.as_ref().filter(|_| who.starts_with(SSO_PREFIX));
+        match (provider.map(|provider| provider.config.token_lifetime_days), wanted) {
+            (Some(most), Some(days)) if days > most => {
+                Err(Failure::bad_request(format!("with single sign-on, a token is valid for at most {most} days")))
+            }
+            (most, wanted) => Ok(wanted.or(most)),
+        }
     }
 
     async fn access_changed<T: DeserializeOwned>(

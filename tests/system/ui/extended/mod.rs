@@ -16,5 +16,6 @@ mod scenario;
 mod schedules;
 mod sessions;
 mod sharing;
+mod sso;
 mod troubles;
 pub(super) mod true_figures;

@@ -169,7 +169,7 @@ impl Control {
             retention: config.retention,
             keeps_data: false,
             is_standalone: false,
-            accounts: config.web.users.iter().map(|user| user.name.clone()).collect(),
+            accounts: config.web.list_accounts(),
             certificates: Certificates::read(config.tls.as_ref()),
             is_draining: AtomicBool::new(false),
             awaits_own_worker: AtomicBool::new(false),

@@ -7,6 +7,7 @@ pub(crate) mod event_log;
 pub(crate) mod files_reconciler;
 pub(crate) mod history;
 mod otlp;
+mod pod_marks;
 pub(crate) mod reconciler;
 mod schedules;
 pub(crate) mod watched;

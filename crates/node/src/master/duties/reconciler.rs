@@ -6,6 +6,7 @@ use std::time::Duration;
 use akrida_model::ids::RaftId;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_push::otlp::Otlp;
+use akrida_push::pod_marks::PodMarks;
 use akrida_web::BuildSpec;
 use akrida_wire::handshake::PeerHello;
 use tokio::sync::watch;
@@ -13,7 +14,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::event_log::EventLog;
-use super::{clocks, history, otlp, schedules};
+use super::{clocks, history, otlp, pod_marks, schedules};
 use crate::master::control::Control;
 
 /// How often the reconciler runs when nothing changes.
@@ -21,11 +22,17 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Runs a master's periodic tasks until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Reconciler([JoinHandle<()>; 7]);
+pub(crate) struct Reconciler([JoinHandle<()>; 8]);
 
 impl Reconciler {
     /// Starts on the calling thread's runtime.
-    pub(crate) fn start(control: Arc<Control>, own: watch::Sender<PeerHello>, build: BuildSpec, otlp: Otlp) -> Self {
+    pub(crate) fn start(
+        control: Arc<Control>,
+        own: watch::Sender<PeerHello>,
+        build: BuildSpec,
+        otlp: Otlp,
+        pods: Option<PodMarks>,
+    ) -> Self {
         let watched = Arc::clone(&control);
         let watching = actix_rt::spawn(async move { watched.data_in_place().watch().await });
         let scheduling = actix_rt::spawn(schedules::follow(build, Arc::clone(&control)));
@@ -33,6 +40,7 @@ impl Reconciler {
         let encrypting = actix_rt::spawn(Arc::clone(&control).keep_encrypted());
         let comparing = actix_rt::spawn(clocks::exchange(Arc::clone(&control)));
         let recording = actix_rt::spawn(history::maintain(Arc::clone(&control)));
+        let marking = actix_rt::spawn(pod_marks::follow(pods, Arc::clone(&control)));
         Self([
             actix_rt::spawn(reconcile(control, own)),
             watching,
@@ -41,6 +49,7 @@ impl Reconciler {
             encrypting,
             comparing,
             recording,
+            marking,
         ])
     }
 }

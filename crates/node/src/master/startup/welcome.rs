@@ -13,7 +13,7 @@ pub(crate) fn welcome(web: &WebConfig, port: u16, mode: StartMode) -> String {
         StartMode::WebUi => format!("Open {url} in a browser to start a run"),
         StartMode::Headless | StartMode::Autostart { .. } => format!("Open {url} in a browser to watch the run"),
     };
-    let warning = if is_every_address(&web.host) && web.users.is_empty() {
+    let warning = if is_every_address(&web.host) && web.list_accounts().is_empty() {
         "Others on the network can do so, too; --web-host 127.0.0.1 prevents that, and --web-auth asks for a password.\n"
     } else {
         ""
@@ -48,6 +48,7 @@ mod tests {
             class_picker: false,
             build_path: Some("pages".into()),
             users: Vec::new(),
+            oidc: akrida_config::oidc::OidcConfig::default(),
             trusted_proxies: Vec::new(),
             tls: None,
         }

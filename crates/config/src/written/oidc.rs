@@ -1,0 +1,148 @@
+//! Reads `master.web.oidc` and `master.web.pipelines`.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use akrida_model::document::cursor::{Cursor, Object};
+use akrida_model::receiver::parse_url;
+use akrida_state::access::Role;
+use akrida_state::limits::SESSION_AGE_MAX;
+use url::Url;
+
+use super::reader::{Reader, non_empty};
+use super::web_users::ROLES;
+use crate::credentials::user_name;
+use crate::keys;
+use crate::oidc::{IssuerConfig, OidcConfig, PipelineConfig, ProviderConfig, parse_secure_url};
+use crate::secret::Secret;
+
+const PIPELINES_MAX: usize = 200;
+
+const VALUES: (&str, usize) = ("a value or a list of values", 200);
+
+const DEFAULT_SCOPES: [&str; 2] = ["email", "profile"];
+
+const DEFAULT_SESSION_LIFETIME: Duration = Duration::from_secs(12 * 3_600);
+
+const DEFAULT_TOKEN_LIFETIME_DAYS: u32 = 30;
+
+pub(super) fn decode(reader: &mut Reader<'_>, web: &Object<'_>) -> OidcConfig {
+    OidcConfig { provider: decode_provider(reader, web), pipelines: decode_pipelines(reader, web) }
+}
+
+fn decode_provider(reader: &mut Reader<'_>, web: &Object<'_>) -> Option<ProviderConfig> {
+    let object = reader.section(web, "oidc", &keys::OIDC)?;
+    require(reader, &object, &["issuer", "client_id", "redirect_url", "roles"]);
+    let issuer = reader.parsed(&object, "issuer", "a URL", |text| parse_secure_url(text).map(|_| text.to_owned()));
+    let client_id = reader.parsed(&object, "client_id", "a client id", non_empty);
+    let client_secret =
+        reader.parsed_secret(&object, "client_secret", "a secret", |text| non_empty(text).map(Secret::new));
+    let redirect_url = reader.parsed(&object, "redirect_url", "a URL", parse_redirect_url);
+    let scopes = match object.get("scopes") {
+        Some(_) => reader.list(&object, "scopes", VALUES, non_empty),
+        None => DEFAULT_SCOPES.map(str::to_owned).into(),
+    };
+    let [name_claim, roles_claim] = [("name_claim", "email"), ("roles_claim", "groups")].map(|(key, default)| {
+        reader.parsed(&object, key, "the name of a claim", non_empty).unwrap_or(default.to_owned())
+    });
+    let roles = decode_roles(reader, &object);
+    let session_lifetime = reader.span_within(&object, "session_lifetime", Duration::from_secs(1), SESSION_AGE_MAX);
+    let token_lifetime_days = reader.whole_u32(&object, "token_lifetime_days", 1, 3_650);
+    let ca = reader.read_path(&object, "ca");
+    Some(ProviderConfig {
+        issuer: issuer?,
+        client_id: client_id?,
+        client_secret,
+        redirect_url: redirect_url?,
+        scopes,
+        name_claim,
+        roles_claim,
+        roles: roles?,
+        session_lifetime: session_lifetime.unwrap_or(DEFAULT_SESSION_LIFETIME),
+        token_lifetime_days: token_lifetime_days.unwrap_or(DEFAULT_TOKEN_LIFETIME_DAYS),
+        ca,
+    })
+}
+
+fn parse_redirect_url(text: &str) -> Result<Url, String> {
+    let url = Some(parse_url(text)?)
+        .filter(|url| url.as_str().ends_with("/login") && url.query().or(url.fragment()).is_none());
+    url.ok_or_else(|| "expected the login page as browsers reach it, such as https://HOST/login".to_owned())
+}
+
+fn decode_roles(reader: &mut Reader<'_>, provider: &Object<'_>) -> Option<BTreeMap<Role, Vec<String>>> {
+    let object = reader.section(provider, "roles", &keys::OIDC_ROLES)?;
+    let all = ROLES.iter().map(|(word, role)| (*role, reader.list(&object, word, VALUES, non_empty)));
+    let roles = BTreeMap::from_iter(all.filter(|(_, patterns)| !patterns.is_empty()));
+    if roles.is_empty() {
+        reader
+            .problems
+            .of_node(&object.cursor, "nobody has a role; list values under `viewer`, `tester` or `operator`");
+    }
+    Some(roles)
+}
+
+fn decode_pipelines(reader: &mut Reader<'_>, web: &Object<'_>) -> Vec<PipelineConfig> {
+    let Some(cursor) = web.get("pipelines") else { return Vec::new() };
+    let Some(items) = cursor.items().filter(|items| items.len() <= PIPELINES_MAX) else {
+        reader.problems.of_node(&cursor, format!("expected a list of at most {PIPELINES_MAX} pipelines"));
+        return Vec::new();
+    };
+    let mut pipelines: Vec<PipelineConfig> = Vec::new();
+    for item in &items {
+        let Some(pipeline) = decode_pipeline(reader, item) else { continue };
+        let mut issuers = pipelines.iter().map(|earlier| &earlier.issuer);
+        if issuers.any(|earlier| earlier.issuer == pipeline.issuer.issuer && *earlier != pipeline.issuer) {
+            reader.problems.of_node(item, "pipelines of one issuer need the same `keys_url`, `token_file` and `ca`");
+        }
+        if pipelines.iter().any(|earlier| earlier.name == pipeline.name) {
+            reader.problems.of_node(item, format!("duplicate pipeline name {:?}", pipeline.name));
+        }
+        pipelines.push(pipeline);
+    }
+    pipelines
+}
+
+fn decode_pipeline(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> Option<PipelineConfig> {
+    let object = reader.problems.object(cursor, keys::PIPELINE.keys)?;
+    require(reader, &object, &["name", "issuer", "audience", "claims", "role"]);
+    let name = reader.parsed(&object, "name", "a name", user_name);
+    let keys_url = reader.parsed(&object, "keys_url", "a URL", parse_secure_url);
+    // Without discovery, it is only compared.
+    let issuer = reader.parsed(&object, "issuer", "a URL", |text| match object.get("keys_url") {
+        Some(_) => non_empty(text),
+        None => parse_secure_url(text).map(|_| text.to_owned()),
+    });
+    let (token_file, ca) = (reader.read_path(&object, "token_file"), reader.read_path(&object, "ca"));
+    let audience = reader.parsed(&object, "audience", "an audience", non_empty);
+    let claims = object.get("claims").and_then(|claims| decode_claims(reader, &claims));
+    let role = reader.word(&object, "role", ROLES);
+    let issuer = IssuerConfig { issuer: issuer?, keys_url, token_file, ca };
+    Some(PipelineConfig { name: name?, issuer, audience: audience?, claims: claims?, role: role? })
+}
+
+fn decode_claims(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> Option<BTreeMap<String, Vec<String>>> {
+    let entries = reader.problems.entries(cursor, "an object of claims and their values")?;
+    let claims = entries.iter().map(|entry| {
+        let values = cursor.entry(entry);
+        if values.items().is_some_and(|items| items.is_empty()) {
+            reader.problems.of_node(&values, "the list is empty, so no token would fit");
+        }
+        (entry.key.to_string(), reader.list_at(&values, VALUES, non_empty))
+    });
+    let claims = BTreeMap::from_iter(claims);
+    // A public issuer such as GitHub gives anybody a token, for any audience.
+    let restricts = |(name, patterns): (&String, &Vec<String>)| {
+        !matches!(&**name, "iss" | "aud") && patterns.iter().all(|pattern| pattern.contains(char::is_alphanumeric))
+    };
+    if !claims.iter().any(restricts) {
+        reader.problems.of_node(cursor, "any token of this issuer would fit; restrict a claim such as `sub`");
+    }
+    Some(claims)
+}
+
+fn require(reader: &mut Reader<'_>, object: &Object<'_>, keys: &[&str]) {
+    for key in keys.iter().filter(|key| object.get(key).is_none()) {
+        reader.problems.of_node(&object.cursor, format!("`{key}` is missing"));
+    }
+}

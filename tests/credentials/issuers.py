@@ -1,0 +1,57 @@
+"""An issuer whose tokens PyJWT signs, and which misbehaves on request."""
+
+import json
+import secrets
+import threading
+import time
+from urllib.parse import parse_qsl, urlsplit
+
+import jwt
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
+
+NEW_KEYS = {
+    "RS256": lambda: rsa.generate_private_key(65537, 2048),
+    "PS384": lambda: rsa.generate_private_key(65537, 2048),
+    "ES256": lambda: ec.generate_private_key(ec.SECP256R1()),
+    "EdDSA": ed25519.Ed25519PrivateKey.generate,
+}
+
+
+class Issuer:
+    def __init__(self, serve):
+        self.id_tokens, self.issued, self.key_fetches = {}, [], 0
+        # While it is cleared, requests hang.
+        self.is_responsive = threading.Event()
+        self.is_responsive.set()
+        self.rotate()
+        self.url = serve(self.answer)
+
+    def rotate(self, algorithm="RS256"):
+        self.algorithm, self.key, self.key_id = algorithm, NEW_KEYS[algorithm](), secrets.token_hex(4)
+
+    def answer(self, request):
+        self.is_responsive.wait(60)
+        if request.path == "/keys":
+            self.key_fetches += 1
+            public = jwt.get_algorithm_by_name(self.algorithm).to_jwk(self.key.public_key())
+            return 200, {"keys": [{"kty": "unknown"}, {**json.loads(public), "kid": self.key_id}]}
+        if request.path == "/token":
+            # A code works again and again, so that only Akrida can refuse a repetition.
+            id_token = self.id_tokens[dict(parse_qsl(request.body.decode()))["code"]]
+            return 200, {"id_token": id_token, "access_token": "a", "token_type": "Bearer"}
+        endpoints = {"jwks_uri": "keys", "token_endpoint": "token", "authorization_endpoint": "authorize"}
+        return 200, {"issuer": self.url, **{name: f"{self.url}/{path}" for name, path in endpoints.items()}}
+
+    def sign(self, key=None, algorithm=None, **claims):
+        """A claim that is None is left out."""
+        claims = {"iss": self.url, "aud": "akrida", "sub": "someone", "exp": int(time.time()) + 600, **claims}
+        claims = {name: value for name, value in claims.items() if value is not None}
+        key = self.key if key is None else key
+        self.issued.append(jwt.encode(claims, key, algorithm or self.algorithm, {"kid": self.key_id}))
+        return self.issued[-1]
+
+    def authorize(self, url, **claims):
+        """What a browser returns with from this URL."""
+        asked, code = dict(parse_qsl(urlsplit(url).query)), secrets.token_hex()
+        self.id_tokens[code] = self.sign(**{"nonce": asked["nonce"], "email": "ann@shop.test", **claims})
+        return {"state": asked["state"], "code": code}

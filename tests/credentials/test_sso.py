@@ -1,0 +1,247 @@
+"""People who sign in at a provider, and pipelines that bring a token of their issuer."""
+
+import contextlib
+import http.client
+import json
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from clusters import AKRIDA, Cluster, request, wait_for
+from issuers import NEW_KEYS, Issuer
+from servers import Recorder
+
+ROLES = ["viewer", "tester", "operator"]
+# For so long after its expiry a token is accepted, since clocks differ.
+LEEWAY_S = 60
+
+
+@pytest.fixture
+def issuer(serve):
+    issuer = Issuer(serve)
+    yield issuer
+    issuer.is_responsive.set()
+
+
+@pytest.fixture
+def cluster(tmp_path, issuer):
+    """Not started yet."""
+    with contextlib.closing(Recorder()) as target, contextlib.closing(Cluster(tmp_path, target)) as cluster:
+        cluster.accounts = {"admin": "operator", **{role: role for role in ROLES}}
+        yield cluster
+    logs = "".join(log.read_text() for log in tmp_path.glob("*.log"))
+    assert "panicked" not in logs and not [token for token in issuer.issued if token.split(".")[1] in logs]
+
+
+def start(cluster, issuer, masters=1, **oidc):
+    provider = {"issuer": issuer.url, "client_id": "akrida", "redirect_url": "https://akrida.test/ui/login"}
+    trusted = {"issuer": issuer.url, "audience": "akrida"}
+    pipelines = [{**trusted, "name": role, "role": role, "claims": {"repository": f"{role}/*"}} for role in ROLES]
+    web = {"oidc": {**provider, "roles": {role: role for role in ROLES}, **oidc}, "pipelines": pipelines}
+    cluster.start(masters, web=web)
+    wait_for("version 7", lambda: cluster.api("cluster")["cluster_version"] >= 7)
+
+
+def ports(cluster):
+    """Those of the living masters, the leader's last."""
+    names = sorted(filter(cluster.is_alive, cluster.nodes), key=cluster.leader().__eq__)
+    return [cluster.nodes[name]["web_port"] for name in names]
+
+
+def bearer(token):
+    return {"Authorization": f"Bearer {token}"}
+
+
+def identify(port, headers):
+    """The status, and the name or the reason."""
+    status, text = request(port, "/api/v1/session", headers=headers)
+    return status, json.loads(text).get("name") or json.loads(text)["reason"]
+
+
+def begin(cluster, issuer, **claims):
+    status, text = request(ports(cluster)[0], "/api/v1/login/sso", {"next": "#runs"})
+    assert status == 200, text
+    begun = json.loads(text)
+    return {"attempt": begun["attempt"], **issuer.authorize(begun["url"], **{"groups": ["operator"], **claims})}
+
+
+def finish(cluster, returned):
+    """The headers of the session, or why there is none."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", ports(cluster)[0])) as connection:
+        connection.request("POST", "/api/v1/login/sso/finish", json.dumps(returned))
+        reply = connection.getresponse()
+        cookie = reply.getheader("Set-Cookie")
+        return {"Cookie": cookie.partition(";")[0]} if cookie else json.loads(reply.read())["reason"]
+
+
+def refusals(cluster):
+    return "\n".join(f"{one['who']}: {one['what']}" for one in cluster.api("audit") if one["refusal"])
+
+
+def test_a_bad_token_of_a_pipeline_is_refused_and_audited(cluster, issuer):
+    start(cluster, issuer, masters=3)
+    now, good = int(time.time()), {"repository": "tester/shop"}
+    assert identify(ports(cluster)[0], bearer(issuer.sign(**good))) == (200, "pipeline:tester")
+    for cause, changes in [
+        ("has expired", {"exp": now - LEEWAY_S - 5}),
+        ("no valid claim `exp`", {"exp": None}),
+        ("not valid yet", {"nbf": now + 600}),
+        ("another audience", {"aud": "other"}),
+        ("issuer is not in", {"iss": f"{issuer.url}/"}),
+        ("not signed", {"key": "", "algorithm": "none"}),
+        ("not signed", {"key": "k" * 32, "algorithm": "HS256"}),
+        ("not signed", {"key": NEW_KEYS["RS256"]()}),
+        ("fit no entry", {"repository": "evil/tester/shop"}),
+    ]:
+        audited = refusals(cluster).count(cause)
+        status, reason = identify(ports(cluster)[0], bearer(issuer.sign(**good | changes)))
+        assert status == 401 and cause in reason, changes
+        assert refusals(cluster).count(cause) == audited + 1, changes
+
+
+def test_keys_are_cached_and_follow_a_rotation(cluster, issuer):
+    start(cluster, issuer)
+    [port], earlier = ports(cluster), []
+    for algorithm in NEW_KEYS:
+        issuer.rotate(algorithm)
+        token = bearer(issuer.sign(repository="viewer/x"))
+        assert identify(port, token)[0] == 200
+        fetches = issuer.key_fetches
+        assert [identify(port, token)[0] for _ in range(20)] == [200] * 20 and issuer.key_fetches == fetches
+        earlier.append(token)
+    assert identify(port, earlier[0])[0] == 401
+
+
+def test_a_provider_that_hangs_holds_up_no_other_request(cluster, issuer):
+    start(cluster, issuer)
+    [port], session = ports(cluster), finish(cluster, begin(cluster, issuer))
+    known = bearer(issuer.sign(repository="viewer/x"))
+    assert identify(port, known)[0] == 200
+    issuer.is_responsive.clear()
+    issuer.rotate()
+    with ThreadPoolExecutor(40) as pool:
+        waiting = [pool.submit(request, port, "/api/v1/login/sso", {}) for _ in range(20)]
+        unknown = bearer(issuer.sign(repository="viewer/x"))
+        waiting += [pool.submit(request, port, "/api/v1/session", headers=unknown) for _ in range(20)]
+        assert [identify(port, known)[0], identify(port, session)[0], cluster.request("/api/v1/runs")[0]] == [200] * 3
+        assert not any(one.done() for one in waiting)
+    # Balancers take a master out for a status from 502 on.
+    assert {one.result()[0] for one in waiting} == {424}
+
+
+def test_a_bad_sign_in_is_refused_and_audited(cluster, issuer):
+    start(cluster, issuer, masters=3)
+    for cause, claims in [
+        ("has expired", {"exp": int(time.time()) - LEEWAY_S - 5}),
+        ("another audience", {"aud": "other"}),
+        ("another issuer", {"iss": "https://other.test"}),
+        ("not signed", {"key": "", "algorithm": "none"}),
+        ("of another sign-in", {"nonce": "other"}),
+        ("no value of the claim `groups`", {"groups": ["sales"]}),
+    ]:
+        assert cause in finish(cluster, begin(cluster, issuer, **claims)) and cause in refusals(cluster)
+    own, other = begin(cluster, issuer), begin(cluster, issuer)
+    assert "not begun in this browser" in finish(cluster, {**other, "attempt": own["attempt"]})
+    for elsewhere in ("https://evil.test/", "//evil.test", "\\\\evil.test", "../other"):
+        status, text = request(ports(cluster)[0], "/api/v1/login/sso", {"next": elsewhere})
+        assert status == 401 and "on another site" in text
+    assert "on another site" in refusals(cluster) and not cluster.api("sessions")
+
+
+def test_a_state_works_once_also_after_a_logout_and_a_failover(cluster, issuer):
+    start(cluster, issuer, masters=3)
+    returned = begin(cluster, issuer)
+    with ThreadPoolExecutor(4) as pool:
+        [session] = [one for one in pool.map(finish, [cluster] * 4, [returned] * 4) if isinstance(one, dict)]
+    assert request(ports(cluster)[0], "/api/v1/logout", {}, session)[0] == 204
+    cluster.kill(cluster.leader())
+    assert "finished already" in finish(cluster, returned) and "finished already" in refusals(cluster)
+
+
+def test_both_ways_in_allow_on_each_route_what_a_password_of_that_role_does(cluster, issuer):
+    start(cluster, issuer)
+    [port], paths = ports(cluster), cluster.api("openapi.json")["paths"]
+    routes = [(path, method) for path in paths for method in paths[path] if "/log" not in path and method != "put"]
+    routes += [("/swarm", "post"), ("/stop", "get"), ("/stats/reset", "get"), ("/stats/requests", "get")]
+
+    def table(ask):
+        # A list is the body of no change, so nothing is changed.
+        statuses = {
+            route: ask(route[0].replace("{", "").replace("}", ""), [] if route[1] == "post" else None)[0]
+            for route in routes
+        }
+        assert 401 not in statuses.values()
+        return {route for route, status in statuses.items() if status == 403}
+
+    forbidden = []
+    for role in ROLES:
+        forbidden.append(table(lambda path, body, role=role: cluster.request(path, body, user=role)))
+        session = finish(cluster, begin(cluster, issuer, groups=[role, "viewer"]))
+        for headers in (session, bearer(issuer.sign(repository=f"{role}/x"))):
+            assert table(lambda path, body, headers=headers: request(port, path, body, headers)) == forbidden[-1]
+    assert forbidden[0] > forbidden[1] > forbidden[2]
+
+
+def test_a_person_loses_access_with_time_and_with_the_settings(cluster, issuer):
+    start(cluster, issuer, session_lifetime="1h", token_lifetime_days=7)
+    [port], session = ports(cluster), finish(cluster, begin(cluster, issuer))
+
+    def make(headers, **token):
+        status, text = request(port, "/api/v1/tokens", {"name": "own", "role": "operator", **token}, headers)
+        return status, json.loads(text)
+
+    assert make(session, days=8)[0] == 400
+    token = bearer(make(session)[1]["token"])
+    [listed] = cluster.api("tokens")
+    assert (listed["made_by"], listed["expires_unix_ms"] - listed["made_unix_ms"]) == ("sso:ann@shop.test", 7 * 864e5)
+    assert make(token, name="successor")[0] == 403
+
+    cluster.settings["web"]["oidc"]["session_lifetime"] = "3s"
+    cluster.restart_masters()
+    assert [identify(port, one)[0] for one in (session, token)] == [200, 200]
+    short = finish(cluster, begin(cluster, issuer))
+    wait_for("the end of the session", lambda: identify(port, short)[0] == 401)
+
+    cluster.settings["web"]["oidc"]["roles"] = {"operator": "others"}
+    cluster.restart_masters()
+    assert identify(port, session)[0] == 401
+    del cluster.settings["web"]["oidc"]
+    cluster.restart_masters()
+    assert identify(port, token)[0] == 401
+
+
+@pytest.mark.parametrize("file", ["scenario.yml", "locustfile.py"])
+def test_a_run_outlasts_its_first_token_only_with_a_command(cluster, issuer, serve, file):
+    start(cluster, issuer)
+    cluster.add_worker("a", *(("-f", "-") if file.endswith(".py") else ()))
+    tokens = serve(lambda _: (200, issuer.sign(repository="tester/x", exp=int(time.time()) - LEEWAY_S + 10)))
+
+    def run(path, **variables):
+        command = [AKRIDA, "run", *cluster.options_of(path, file), "-u", "2", "-t", "15s", "--summary-json", "s.json"]
+        options = {"cwd": cluster.directory, "stdin": subprocess.DEVNULL, "timeout": 180}
+        return subprocess.run(command, env=cluster.environment | variables, capture_output=True, text=True, **options)
+
+    renewed = run("/renewed", AKRIDA_TOKEN_COMMAND=f"curl -fsS {tokens}")
+    assert renewed.returncode == 0, renewed.stderr
+    cluster.assert_exact(json.loads((cluster.directory / "s.json").read_text()), "/renewed")
+    assert cluster.api("runs")[0]["owner"] == "pipeline:tester"
+    fixed = run("/fixed", AKRIDA_TOKEN=subprocess.check_output(["curl", "-fsS", tokens], text=True))
+    assert fixed.returncode != 0 and "the token has expired" in fixed.stderr
+    assert "AKRIDA_TOKEN_COMMAND: the command has failed" in run("/failed", AKRIDA_TOKEN_COMMAND="false").stderr
+
+
+@pytest.mark.parametrize(
+    ("changes", "cause"),
+    [
+        ({"claims": {}}, "any token of this issuer would fit"),
+        ({"claims": {"sub": ["repo:shop/*", "*:*"], "aud": "akrida"}}, "any token of this issuer would fit"),
+        ({"issuer": "http://ci.test"}, "expected https://"),
+        ({"role": "admin"}, "`operator`"),
+    ],
+)
+def test_an_unsafe_pipeline_is_refused_with_its_line(tmp_path, akrida, changes, cause):
+    pipeline = {"name": "ci", "issuer": "https://ci.test", "audience": "a", "claims": {"sub": "x"}, "role": "tester"}
+    (tmp_path / "m.yml").write_text(f"master:\n  web:\n    pipelines:\n      - {json.dumps(pipeline | changes)}\n")
+    done = akrida("check-config", "m.yml")
+    assert done.returncode == 2 and cause in done.stdout and "m.yml:4" in done.stdout
