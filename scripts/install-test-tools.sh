@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-test-tools.sh [--full | --wheel PLATFORM | --release PLATFORM...]
 #
-# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda actionlint, OpenSearch and a Kubernetes control plane
+# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, oidc-provider, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda actionlint, OpenSearch and Kubernetes
 # --wheel, --release  only what scripts/package-wheel.sh or scripts/release.sh needs for these platforms
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -37,12 +37,18 @@ readonly RUFF_VERSION=0.17.8
 readonly MYPY_VERSION=2.5.0
 readonly SCHEMATHESIS_VERSION=4.32.5
 readonly NEWMAN_VERSION=6.2.1
+# The last major version that runs on Node 20.
+readonly OIDC_PROVIDER_VERSION=8.8.1
 readonly GRPCIO_VERSION=1.86.0
 readonly OTLP_PROTO_VERSION=1.46.2
 readonly STANDARD_WEBHOOKS_VERSION=1.4.2
 readonly MATURIN_VERSION=1.17.0
 readonly ZIG_VERSION=0.17.1
 readonly CONTROL_PLANE_PACKAGES=(etcd==3.4.16 kubernetes-helm==4.2.0 kubernetes-server==1.34.3)
+readonly COREDNS_VERSION=1.8.4
+# Of the oldest Kubernetes that the manual allows.
+readonly OLDEST_KUBECTL_VERSION=1.25.3
+readonly CONTAINER_PACKAGES=(buildah containerd containernetworking-plugins debootstrap runc tini)
 readonly KUBERNETES_TEST_PACKAGES=(pytest==9.2.0 pyyaml==6.0.5)
 readonly TOOLS="$PWD/target/tools"
 
@@ -76,7 +82,10 @@ readonly FULL_PACKAGES=(
   unzip:unzip
   valgrind:valgrind
   vde_switch:vde-switch
+  wget:wget
   wirefilter:vde-wirefilter
+  "/usr/lib/$(uname -m)-linux-gnu/libdevmapper.so.1.02.1:libdevmapper1.02.1"
+  "/usr/lib/$(uname -m)-linux-gnu/libgpgme.so.11:libgpgme11"
 )
 
 # install_packages COMMAND:PACKAGE...: a file may stand for the command.
@@ -157,12 +166,13 @@ install_schemathesis() {
   "$python/bin/pip" install --quiet --disable-pip-version-check "schemathesis==$SCHEMATHESIS_VERSION"
 }
 
-# Postman's own runner, with which imported collections are compared.
-install_newman() {
-  local prefix="$TOOLS/newman"
-  if [[ "$("$prefix/node_modules/.bin/newman" --version 2>/dev/null)" == "$NEWMAN_VERSION" ]]; then return; fi
+# install_npm PACKAGE VERSION: under target/tools.
+install_npm() {
+  local prefix="$TOOLS/$1"
+  if [[ "$(cat "$prefix/installed" 2>/dev/null)" == "$2" ]]; then return; fi
   mkdir -p "$prefix"
-  npm install --prefix "$prefix" --silent --ignore-scripts --no-audit --no-fund --save-exact "newman@$NEWMAN_VERSION"
+  npm install --prefix "$prefix" --silent --ignore-scripts --no-audit --no-fund --save-exact "$1@$2"
+  echo "$2" >"$prefix/installed"
 }
 
 # install_conda NAME PACKAGE...: programs that Debian lacks, from conda-forge, under target/tools.
@@ -176,6 +186,23 @@ install_conda() {
   fi
   rm -rf "$prefix"
   "$installer" create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@"
+  echo "$*" >"$prefix/installed"
+}
+
+# unpack_packages NAME PACKAGE...: Debian packages under target/tools. Installing them would start their services.
+unpack_packages() {
+  local prefix="$TOOLS/$1" package
+  shift
+  if [[ "$(cat "$prefix/installed" 2>/dev/null)" == "$*" ]]; then return; fi
+  if ! command -v apt-get >/dev/null; then
+    echo "without apt-get, the tests that need these are skipped: $*"
+    return
+  fi
+  rm -rf "$prefix"
+  mkdir -p "$prefix"
+  (cd "$prefix" && apt-get download -qq -o APT::Sandbox::User="$(id -un)" "$@")
+  for package in "$prefix"/*.deb; do dpkg --extract "$package" "$prefix"; done
+  rm "$prefix"/*.deb
   echo "$*" >"$prefix/installed"
 }
 
@@ -244,7 +271,8 @@ install_python lint "ruff==$RUFF_VERSION" "mypy==$MYPY_VERSION"
 if "$is_full"; then
   install_release_tools "$HOST_PLATFORM"
   install_schemathesis
-  install_newman
+  install_npm newman "$NEWMAN_VERSION"
+  install_npm oidc-provider "$OIDC_PROVIDER_VERSION"
   # Unpinned on purpose: it shows what the next release of Locust and its libraries does to the native client.
   install_python locust-latest locust
   "$TOOLS/locust-latest/bin/pip" install --quiet --disable-pip-version-check --upgrade --upgrade-strategy eager locust
@@ -254,6 +282,9 @@ if "$is_full"; then
     "opentelemetry-proto==$OTLP_PROTO_VERSION"
   install_python kubernetes-tests "${KUBERNETES_TEST_PACKAGES[@]}"
   install_conda kubernetes "${CONTROL_PLANE_PACKAGES[@]}"
+  install_conda coredns "coredns==$COREDNS_VERSION"
+  install_conda kubectl-oldest "kubernetes-client==$OLDEST_KUBECTL_VERSION"
+  unpack_packages containers "${CONTAINER_PACKAGES[@]}"
   install_conda k6 "k6==$K6_VERSION"
   install_conda opensearch "opensearch==$OPENSEARCH_VERSION"
   install_conda actionlint "actionlint==$ACTIONLINT_VERSION"
