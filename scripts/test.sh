@@ -170,6 +170,7 @@ full_steps() {
   # Bounded, as are all tests: without a second argument it takes much longer.
   check api bash scripts/check-api.sh target/ci/akrida 3
   tests kubernetes env AKRIDA=target/ci/akrida target/tools/kubernetes-tests/bin/pytest tests/kubernetes --quiet
+  tests pods env AKRIDA=target/ci/akrida target/tools/kubernetes-tests/bin/pytest tests/pods --quiet
   tests credentials env AKRIDA=target/ci/akrida target/tools/credentials/bin/pytest tests/credentials --quiet
   tests networks env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/networks --quiet
   tests k6 env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/k6 --quiet
@@ -202,7 +203,7 @@ complete_selection() {
       exit 2
     fi
     case "$name" in
-      tests | differential | verdicts | unattended | comparisons | api | kubernetes | credentials | networks | k6 | manual)
+      tests | differential | verdicts | unattended | comparisons | api | kubernetes | pods | credentials | networks | k6 | manual)
         needed+=(build)
         ;;
       instructions) needed+=(release-build) ;;

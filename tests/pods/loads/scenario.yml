@@ -1,0 +1,5 @@
+users:
+  Visitor:
+    wait_time: 500ms
+    tasks:
+      home: [{ get: / }]
