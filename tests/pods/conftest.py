@@ -30,14 +30,14 @@ def installed():
 
 
 @pytest.fixture
-def install(request, cluster, installed, tmp_path):
+def install(request, cluster, installed, tmp_path_factory):
     """Calls a function to deploy a new installation, unless the current one is that function's."""
 
     def install(deploy):
         if deploy not in installed:
             if installed:
                 installed.popitem()[1].remove()
-            installed[deploy] = Installation(cluster, tmp_path)
+            installed[deploy] = Installation(cluster, tmp_path_factory.mktemp("installation"))
             deploy(installed[deploy])
         installed[deploy].wait_until_healthy()
         return installed[deploy]
