@@ -5,6 +5,8 @@ import re
 import socket
 import threading
 from collections import Counter
+from urllib.parse import urlencode
+from urllib.request import urlopen
 
 import pytest
 from broken_target import answer, hang, refuse
@@ -169,6 +171,19 @@ def test_a_rare_request_that_hangs_at_the_end_is_no_pass(tmp_path, target, old):
     text = json.dumps({"users": {"U": {"wait_time": "300ms", "tasks": {"t": "GET /pay"}}}})
     comparison = pair(tmp_path, target, old, text, "-u", "1", "-t", "4s", "--stop-timeout", "0")["comparison"]
     assert "the new side had not answered GET /pay" in " ".join(comparison["caveats"]), comparison
+
+
+def test_swarm_starts_a_paired_run_and_refuses_to_change_its_old_side(cluster, target, old):
+    def swarm(against):
+        form = urlencode({"user_count": 2, "spawn_rate": 10, "host": target.url, "against": against}).encode()
+        with urlopen(f"http://{cluster.web_addresses()[0]}/swarm", form) as reply:
+            return json.load(reply)
+
+    cluster.start(arguments=["-f", cluster.write("s.yml", closed())])
+    cluster.add_worker("a")
+    assert swarm(old.url)["success"] and swarm(f"{old.url}/")["success"]
+    wait_for("load on the old side", lambda: old.received)
+    assert "cannot be changed" in swarm(target.url)["message"]
 
 
 def test_both_sides_get_the_same_random_arrivals(tmp_path, target, old):

@@ -9,6 +9,7 @@ mod accounts;
 pub mod baseline;
 pub mod check;
 mod pair_caveats;
+mod pair_responses;
 #[cfg(test)]
 mod tests;
 pub mod validity;

@@ -9,6 +9,7 @@ use akrida_model::stats::unanswered::RequestState;
 use akrida_state::run::Run;
 
 use crate::check::{list, to_s};
+use crate::pair_responses;
 
 /// The sides may differ by this share of their load, or of their requests.
 const SHARE_MAX: f64 = 0.02;
@@ -18,12 +19,6 @@ const REPORT_OFFSET_S: f64 = 2.0;
 
 /// A shorter pause in a side's answers may be one in its reports.
 const PAUSE_MIN_US: u64 = 2_000_000;
-
-/// A name whose kinds of responses differ for this share of its requests answers something else.
-const OTHER_KIND_SHARE: f64 = 0.25;
-
-/// A difference of so many standard errors is no chance, among many names either.
-const STANDARD_ERRORS: f64 = 4.0;
 
 /// An unanswered request hangs once it has waited so many times as long as the other side's slowest, and for a second.
 const HANG_FACTOR: u64 = 5;
@@ -35,38 +30,15 @@ pub(crate) fn find(old: &Run, new: &Run, ignored: &[String]) -> Vec<String> {
         .map(|(side, own, other)| describe_destinations(side, own, other, ignored));
     let of_old_side = [describe_pause(old, new), describe_errors(old, new)];
     let all = of_servers.into_iter().chain(of_old_side).chain([describe_users(old, new), describe_arrivals(old, new)]);
-    let judged = || new.stats().total.endpoints.keys().filter(|key| !ignored.iter().any(|name| is_named(key, name)));
-    let kinds = judged().find_map(|key| describe_kinds(key, old, new));
-    let hang = judged().find_map(|key| describe_hang(key, old, new));
-    all.chain([kinds, hang]).flatten().collect()
+    let names = new.stats().total.endpoints.keys();
+    let judged = Vec::from_iter(names.filter(|key| !ignored.iter().any(|name| is_named(key, name))));
+    let responses = pair_responses::describe_change([old, new].map(|side| &side.stats().total), &judged);
+    let hang = judged.iter().find_map(|key| describe_hang(key, old, new));
+    all.chain([responses, hang]).flatten().collect()
 }
 
 fn is_named(key: &EndpointKey, name: &str) -> bool {
     *key.name == *name || key.to_string() == name
-}
-
-/// A login form or a fallback page in place of an answer may have the same size, and only appears to be faster.
-fn describe_kinds(key: &EndpointKey, old: &Run, new: &Run) -> Option<String> {
-    let [before, now] = [old, new].map(|side| {
-        let (kinds, measured) = (side.stats().total.response_kinds.0.get(key)?, side.stats().total.endpoints.get(key)?);
-        Some((kinds, measured.failures() as f64 / measured.requests().max(1) as f64))
-    });
-    let ((before, failed_before), (now, failed_now)) = before.zip(now)?;
-    let [count_before, count_now] = [before, now].map(|kinds| kinds.values().map(|count| *count as f64).sum::<f64>());
-    let shares = now.iter().map(|(kind, count)| {
-        (kind, before.get(kind).map_or(0.0, |count| *count as f64) / count_before, *count as f64 / count_now)
-    });
-    let (kind, share_before, share_now) =
-        shares.max_by(|one, other| (one.2 - one.1).total_cmp(&(other.2 - other.1)))?;
-    let mean = f64::midpoint(share_before, share_now);
-    let chance = STANDARD_ERRORS * (mean * (1.0 - mean) * (1.0 / count_before + 1.0 / count_now)).sqrt();
-    // Failures have their own figure.
-    let gained = share_now - share_before - (failed_now - failed_before).abs();
-    let is_total = gained >= 1.0 && count_before.min(count_now) >= 3.0;
-    (is_total || gained >= OTHER_KIND_SHARE.max(chance)).then(|| {
-        let [before, now] = [share_before, share_now].map(|share| 100.0 * share);
-        format!("{now:.0} % of the responses of {key} have {kind}, instead of {before:.0} %")
-    })
 }
 
 /// The verdict must be patient with a rare request. Here the other side shows how long it takes.

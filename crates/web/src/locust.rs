@@ -16,7 +16,7 @@ use akrida_model::bundle::{Bundle, NO_SHAPE};
 use akrida_model::ids::RunId;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::url_credentials::without_login;
-use akrida_results::view::Status;
+use akrida_results::view::{RunView, Status};
 use akrida_state::command::Refusal;
 use akrida_state::request::Reply;
 use serde_json::{Value, json};
@@ -225,6 +225,7 @@ impl AppState {
             if shape.is_some() {
                 return Ok((Reply::Done, shape));
             }
+            self.refuse_other_old_side(form, &view).await?;
             if let Some((users, rate)) = form.load {
                 let edit = address(OperatorCommand::Edit { users, rate }, Some(view.run.id));
                 return Ok((self.cluster().order(edit, relayed.request_key()).await?, None));
@@ -260,6 +261,20 @@ impl AppState {
             ..StartRun::default()
         };
         Ok((Reply::Run(self.started(relayed, start).await?), shape))
+    }
+
+    /// An edit would leave the old side as it is.
+    async fn refuse_other_old_side(&self, form: &SwarmForm, view: &RunView) -> Result<(), LeaderFailure> {
+        let current = view.old_side.as_ref().map(|old| &*old.host);
+        let is_other = |against: &&str| Some(without_login(against).trim_end_matches('/')) != current;
+        if form.against.as_deref().filter(is_other).is_none() {
+            return Ok(());
+        }
+        let options = self.options_of(self.cluster().scenario_of(view.run.id).await?).await?;
+        if options.iter().any(|option| option["name"] == "against") {
+            return Ok(());
+        }
+        Err(Failure::bad_request("the old side of an active run cannot be changed; stop the run first").into())
     }
 
     /// The load shape that a run of this form follows. As in Locust, a form can choose it with the class picker alone, and
