@@ -196,19 +196,19 @@ def test_a_person_loses_access_with_time_and_with_the_settings(cluster, issuer):
     [listed] = cluster.api("tokens")
     assert (listed["made_by"], listed["expires_unix_ms"] - listed["made_unix_ms"]) == ("sso:ann@shop.test", 7 * 864e5)
     assert make(token, name="successor")[0] == 403
+    assert make(bearer(issuer.sign(repository="operator/x")), name="successor")[0] == 403
 
-    cluster.settings["web"]["oidc"]["session_lifetime"] = "3s"
-    cluster.restart_masters()
-    assert [identify(port, one)[0] for one in (session, token)] == [200, 200]
+    def restart(**oidc):
+        cluster.settings["web"]["oidc"] |= oidc
+        cluster.restart_masters()
+        return [identify(port, one)[0] for one in (session, token)]
+
+    assert restart() == [200, 200]
+    assert restart(session_lifetime="3s") == [401, 200]
     short = finish(cluster, begin(cluster, issuer))
     wait_for("the end of the session", lambda: identify(port, short)[0] == 401)
-
-    cluster.settings["web"]["oidc"]["roles"] = {"operator": "others"}
-    cluster.restart_masters()
-    assert identify(port, session)[0] == 401
-    del cluster.settings["web"]["oidc"]
-    cluster.restart_masters()
-    assert identify(port, token)[0] == 401
+    assert restart(session_lifetime="1h", roles={"operator": "operator"}) == [401, 200]
+    assert restart(roles={"viewer": "operator"}) == [401, 401]
 
 
 @pytest.mark.parametrize("file", ["scenario.yml", "locustfile.py"])
@@ -234,8 +234,9 @@ def test_a_run_outlasts_its_first_token_only_with_a_command(cluster, issuer, ser
 @pytest.mark.parametrize(
     ("changes", "cause"),
     [
-        ({"claims": {}}, "any token of this issuer would fit"),
-        ({"claims": {"sub": ["repo:shop/*", "*:*"], "aud": "akrida"}}, "any token of this issuer would fit"),
+        ({"claims": {}}, "other projects would fit"),
+        ({"claims": {"sub": ["repo:shop/*", "*:*"], "aud": "akrida"}}, "other projects would fit"),
+        ({"claims": {"ref": "refs/heads/main"}}, "other projects would fit"),
         ({"issuer": "http://ci.test"}, "expected https://"),
         ({"role": "admin"}, "`operator`"),
     ],

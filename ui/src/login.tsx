@@ -50,7 +50,10 @@ function LoginForm({ methods, firstProblem }: { methods: LoginMethods; firstProb
           Use single sign-on
         </button>
       )}
-      {(methods.has_passwords || ssoUrl === null) && (
+      {!methods.has_passwords && ssoUrl === null && (
+        <Notice kind="hint">Only pipelines can authenticate here: the masters have no accounts for people.</Notice>
+      )}
+      {methods.has_passwords && (
         <form onSubmit={submit}>
           <label>
             User

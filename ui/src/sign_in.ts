@@ -6,6 +6,9 @@ const ATTEMPT_MS = 8_000;
 /** Not in the tab's own storage: a provider may continue in another tab, as from a link in an email. */
 const STORAGE_KEY = "akrida-sso";
 
+/** Each tab has an attempt of its own. */
+const PENDING_MAX = 10;
+
 export interface LoginMethods {
   has_passwords: boolean;
   sso_login_url: string | null;
@@ -13,6 +16,7 @@ export interface LoginMethods {
 
 /** What the browser keeps while it is at the provider. */
 interface Pending {
+  state: string;
   attempt: string;
   next: string;
 }
@@ -72,7 +76,8 @@ export async function beginSso(loginUrl: string): Promise<string | null> {
     return outcome.problem;
   }
   try {
-    localStorage.setItem(STORAGE_KEY, JSON.stringify({ attempt: outcome.answer.attempt, next } satisfies Pending));
+    const state = new URL(outcome.answer.url).searchParams.get("state") ?? "";
+    storePending([...loadPending(), { state, attempt: outcome.answer.attempt, next }].slice(-PENDING_MAX));
   } catch {
     return "single sign-on needs the browser's storage, which is blocked for this site";
   }
@@ -86,7 +91,7 @@ export function hasReturnedFromProvider(): boolean {
 
 export async function finishSso(): Promise<string | null> {
   const returned = new URLSearchParams(location.search);
-  const { attempt, next } = takePending();
+  const { attempt, next } = takePending(returned.get("state"));
   // The code must not stay in the history, and another attempt leads to the same page.
   history.replaceState(null, "", next === "" ? location.pathname : `?${new URLSearchParams({ next })}`);
   const error = returned.get("error");
@@ -103,12 +108,20 @@ export async function finishSso(): Promise<string | null> {
   return null;
 }
 
-function takePending(): Pending {
-  const none = { attempt: "", next: "" };
+function loadPending(): Pending[] {
+  return JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "[]") as Pending[];
+}
+
+function storePending(all: Pending[]): void {
+  localStorage.setItem(STORAGE_KEY, JSON.stringify(all));
+}
+
+function takePending(state: string | null): Pending {
+  const none = { state: "", attempt: "", next: "" };
   try {
-    const stored = localStorage.getItem(STORAGE_KEY);
-    localStorage.removeItem(STORAGE_KEY);
-    return stored === null ? none : (JSON.parse(stored) as Pending);
+    const all = loadPending();
+    storePending(all.filter((one) => one.state !== state));
+    return all.find((one) => one.state === state) ?? none;
   } catch {
     return none;
   }

@@ -37,10 +37,13 @@ fn run(command: &str) -> Result<String, String> {
     let output = Command::new("/bin/sh").args(["-c", command]).stdin(Stdio::null()).stderr(Stdio::inherit()).output();
     let output = output.map_err(|error| format!("cannot run the command: {error}"))?;
     let token = String::from_utf8_lossy(&output.stdout).trim().to_owned();
-    match (output.status.success(), token.is_empty()) {
-        (false, _) => Err(format!("the command has failed ({})", output.status)),
-        (true, true) => Err("the command has printed no token".to_owned()),
-        (true, false) => Ok(token),
+    match output.status {
+        status if !status.success() => Err(format!("the command has failed ({status})")),
+        _ if token.is_empty() => Err("the command has printed no token".to_owned()),
+        _ if token.starts_with('{') || token.contains('\n') => {
+            Err("the command must print the token alone, and has printed JSON or several lines".to_owned())
+        }
+        _ => Ok(token),
     }
 }
 

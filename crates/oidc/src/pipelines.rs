@@ -1,5 +1,7 @@
 //! Admits pipelines by a token of their own issuer, such as GitHub Actions or Kubernetes.
 
+use std::collections::BTreeSet;
+
 use akrida_config::oidc::PipelineConfig;
 use akrida_model::document::problem::cut_text;
 use jsonwebtoken::dangerous::insecure_decode_claims;
@@ -75,13 +77,20 @@ impl TrustedIssuer {
     }
 
     fn identify(&self, claims: &Claims) -> Result<Principal, Rejection> {
-        let fits = |pipeline: &&PipelineConfig| {
-            claims.values("aud").contains(&pipeline.audience)
-                && pipeline.claims.iter().all(|(name, patterns)| claims.matches(name, patterns))
+        let candidates = || self.pipelines.iter().filter(|pipeline| claims.values("aud").contains(&pipeline.audience));
+        let find_misfit = |pipeline: &PipelineConfig| {
+            pipeline
+                .claims
+                .iter()
+                .find(|(name, patterns)| !claims.matches(name, patterns))
+                .map(|(name, _)| format!("`{name}`"))
         };
-        let pipeline = self.pipelines.iter().find(fits).ok_or_else(|| Rejection::NoRole {
-            name: cut_text(claims.text("sub").unwrap_or_default(), NAME_CHARS_MAX).replace(char::is_control, "?"),
-            reason: "its claims fit no entry of `master.web.pipelines`".to_owned(),
+        let pipeline = candidates().find(|pipeline| find_misfit(pipeline).is_none()).ok_or_else(|| {
+            let misfits = Vec::from_iter(BTreeSet::from_iter(candidates().filter_map(find_misfit))).join(" or ");
+            Rejection::NoRole {
+                name: cut_text(claims.text("sub").unwrap_or_default(), NAME_CHARS_MAX).replace(char::is_control, "?"),
+                reason: format!("its claims fit no entry of `master.web.pipelines`, because of {misfits}"),
+            }
         })?;
         Ok(Principal { name: pipeline.account(), role: pipeline.role })
     }

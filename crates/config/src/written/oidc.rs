@@ -20,6 +20,11 @@ const PIPELINES_MAX: usize = 200;
 
 const VALUES: (&str, usize) = ("a value or a list of values", 200);
 
+/// Claims whose values any project at GitHub or GitLab can have.
+const CLAIMS_OF_ANYBODY: &str = "iss aud ref ref_type ref_path ref_protected head_ref base_ref environment \
+    environment_protected deployment_tier event_name pipeline_source workflow runner_environment repository_visibility \
+    project_visibility";
+
 const DEFAULT_SCOPES: [&str; 2] = ["email", "profile"];
 
 const DEFAULT_SESSION_LIFETIME: Duration = Duration::from_secs(12 * 3_600);
@@ -39,7 +44,7 @@ fn decode_provider(reader: &mut Reader<'_>, web: &Object<'_>) -> Option<Provider
         reader.parsed_secret(&object, "client_secret", "a secret", |text| non_empty(text).map(Secret::new));
     let redirect_url = reader.parsed(&object, "redirect_url", "a URL", parse_redirect_url);
     let scopes = match object.get("scopes") {
-        Some(_) => reader.list(&object, "scopes", VALUES, non_empty),
+        Some(_) => reader.list(&object, "scopes", VALUES, parse_scope),
         None => DEFAULT_SCOPES.map(str::to_owned).into(),
     };
     let [name_claim, roles_claim] = [("name_claim", "email"), ("roles_claim", "groups")].map(|(key, default)| {
@@ -70,9 +75,30 @@ fn parse_redirect_url(text: &str) -> Result<Url, String> {
     url.ok_or_else(|| "expected the login page as browsers reach it, such as https://HOST/login".to_owned())
 }
 
+fn parse_scope(text: &str) -> Result<String, String> {
+    if text.contains(',') {
+        Err("expected one scope; write several as a list in brackets".to_owned())
+    } else {
+        non_empty(text)
+    }
+}
+
+fn parse_role_value(text: &str) -> Result<String, String> {
+    if !text.contains(char::is_alphanumeric) {
+        return Err(
+            "anybody whom the provider knows would fit; name a group, or a domain as `*@company.example`".to_owned()
+        );
+    }
+    // The name of a group in LDAP has commas too.
+    if text.contains(',') && !text.contains('=') {
+        return Err("expected one value; write several as a list in brackets, or a comma in a name as `*`".to_owned());
+    }
+    Ok(text.to_owned())
+}
+
 fn decode_roles(reader: &mut Reader<'_>, provider: &Object<'_>) -> Option<BTreeMap<Role, Vec<String>>> {
     let object = reader.section(provider, "roles", &keys::OIDC_ROLES)?;
-    let all = ROLES.iter().map(|(word, role)| (*role, reader.list(&object, word, VALUES, non_empty)));
+    let all = ROLES.iter().map(|(word, role)| (*role, reader.list(&object, word, VALUES, parse_role_value)));
     let roles = BTreeMap::from_iter(all.filter(|(_, patterns)| !patterns.is_empty()));
     if roles.is_empty() {
         reader
@@ -133,10 +159,13 @@ fn decode_claims(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> Option<BTreeMa
     let claims = BTreeMap::from_iter(claims);
     // A public issuer such as GitHub gives anybody a token, for any audience.
     let restricts = |(name, patterns): (&String, &Vec<String>)| {
-        !matches!(&**name, "iss" | "aud") && patterns.iter().all(|pattern| pattern.contains(char::is_alphanumeric))
+        !CLAIMS_OF_ANYBODY.split(' ').any(|claim| claim == name)
+            && patterns.iter().all(|pattern| pattern.contains(char::is_alphanumeric))
     };
     if !claims.iter().any(restricts) {
-        reader.problems.of_node(cursor, "any token of this issuer would fit; restrict a claim such as `sub`");
+        reader
+            .problems
+            .of_node(cursor, "the tokens of other projects would fit; restrict `sub`, `repository` or `project_path`");
     }
     Some(claims)
 }

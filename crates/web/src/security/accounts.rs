@@ -11,6 +11,7 @@ use akrida_state::access::{RelayKey, Role, SSO_PREFIX};
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit, Mac};
+use serde_json::json;
 use sha2::Sha256;
 
 use super::credential::{new_secret, random_bytes, same};
@@ -25,13 +26,19 @@ pub(crate) struct UnusableHash(String);
 /// People, and whose password was right recently.
 pub(super) struct Accounts {
     by_name: BTreeMap<String, Account>,
-    pipelines: BTreeMap<String, Role>,
-    /// The settings that decide who the people of the identity provider are. They seal sessions as a password does.
-    sso_settings: Option<String>,
+    has_pipelines: bool,
+    sso: Option<SsoSettings>,
     /// For programs that send name and password with each request: what was right, hashed with a key that only this process
     /// knows, and when.
     right: Mutex<BTreeMap<[u8; 32], Instant>>,
     key: [u8; 32],
+}
+
+/// The settings that decide who the people of the identity provider are. They seal what such a person gets, as a password
+/// does. Tokens last longer and only operators make them, so theirs are fewer.
+struct SsoSettings {
+    of_sessions: String,
+    of_tokens: String,
 }
 
 struct Account {
@@ -50,37 +57,40 @@ impl Accounts {
             }
             by_name.insert(name.clone(), Account { role: *role, proof: proof.clone() });
         }
-        Ok(Self {
-            by_name,
-            pipelines: BTreeMap::new(),
-            sso_settings: None,
-            right: Mutex::default(),
-            key: random_bytes(),
-        })
+        Ok(Self { by_name, has_pipelines: false, sso: None, right: Mutex::default(), key: random_bytes() })
     }
 
     pub(super) fn with_issuers(self, oidc: &OidcConfig) -> Self {
-        let pipelines = oidc.pipelines.iter().map(|pipeline| (pipeline.account(), pipeline.role)).collect();
-        let sso_settings = oidc.provider.as_ref().map(|one| {
-            serde_json::json!([one.issuer, one.client_id, one.name_claim, one.roles_claim, one.roles]).to_string()
+        let sso = oidc.provider.as_ref().map(|one| {
+            let provider = json!([one.issuer, one.client_id, one.name_claim, one.roles_claim]);
+            SsoSettings {
+                of_sessions: json!([provider, one.roles, one.session_lifetime.as_secs()]).to_string(),
+                of_tokens: json!([provider, one.roles.get(&Role::Operator)]).to_string(),
+            }
         });
-        Self { pipelines, sso_settings, ..self }
+        Self { has_pipelines: !oidc.pipelines.is_empty(), sso, ..self }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        !self.has_passwords() && self.pipelines.is_empty() && self.sso_settings.is_none()
+        !self.has_passwords() && !self.has_pipelines && self.sso.is_none()
     }
 
     pub(super) fn has_passwords(&self) -> bool {
         !self.by_name.is_empty()
     }
 
-    /// The most that a token of this account may do. Only the provider knows a person's role now, so their tokens expire.
-    pub(super) fn limit_of(&self, account: &str) -> Option<Role> {
-        if account.starts_with(SSO_PREFIX) {
-            return self.sso_settings.as_ref().map(|_| Role::Operator);
+    /// The most that a token of this account may do.
+    pub(super) fn limit_token(&self, account: &str, token: &str, key: Option<&RelayKey>) -> Option<Role> {
+        if !account.starts_with(SSO_PREFIX) {
+            return self.role_of(account);
         }
-        self.role_of(account).or_else(|| self.pipelines.get(account).copied())
+        let sealed = self.seal_sso_token(token.split_once('.')?.0, key?)?;
+        same(sealed.as_bytes(), token.as_bytes()).then_some(Role::Operator)
+    }
+
+    /// A token of a person of the identity provider: it is worth nothing once others are operators.
+    pub(super) fn seal_sso_token(&self, secret: &str, key: &RelayKey) -> Option<String> {
+        Some(format!("{secret}.{}", compute_seal(secret, &self.sso.as_ref()?.of_tokens, key)))
     }
 
     pub(super) fn role_of(&self, name: &str) -> Option<Role> {
@@ -109,12 +119,9 @@ impl Accounts {
     fn seal(&self, name: &str, secret: &str, key: &RelayKey) -> Option<String> {
         let proof = match self.by_name.get(name).map(|account| &account.proof) {
             Some(Proof::Password(proof) | Proof::Hash(proof)) => proof.expose(),
-            None => self.sso_settings.as_deref().filter(|_| name.starts_with(SSO_PREFIX))?,
+            None => &self.sso.as_ref().filter(|_| name.starts_with(SSO_PREFIX))?.of_sessions,
         };
-        let mut mac = Hmac::<Sha256>::new_from_slice(&key.0).expect("HMAC takes keys of any length");
-        // No secret has a colon.
-        [secret, ":", proof].iter().for_each(|part| mac.update(part.as_bytes()));
-        Some(BASE64_URL_SAFE_NO_PAD.encode(mac.finalize().into_bytes()))
+        Some(compute_seal(secret, proof, key))
     }
 
     /// The user's role, if the password is correct. The check is slow, and takes equally long for unknown names.
@@ -150,6 +157,13 @@ impl Accounts {
         [name, ":", given].iter().for_each(|part| mac.update(part.as_bytes()));
         mac.finalize().into_bytes().into()
     }
+}
+
+fn compute_seal(secret: &str, proof: &str, key: &RelayKey) -> String {
+    let mut mac = Hmac::<Sha256>::new_from_slice(&key.0).expect("HMAC takes keys of any length");
+    // No secret has a colon.
+    [secret, ":", proof].iter().for_each(|part| mac.update(part.as_bytes()));
+    BASE64_URL_SAFE_NO_PAD.encode(mac.finalize().into_bytes())
 }
 
 #[cfg(test)]

@@ -143,13 +143,14 @@ impl AppState {
         let (access, now_ms) = (self.cluster().access(), now_unix_ms());
         // Asked after the time was read, so that no jump lies between them.
         let is_right = !self.cluster().has_clock_jumped();
-        let Credential::Session(secret) = credential else {
+        let (Credential::Session(secret) | Credential::Token(secret)) = credential else { return None };
+        if matches!(credential, Credential::Token(_)) {
             let (name, token) = access.token(&hash).filter(|(_, token)| !(is_right && token.is_over(now_ms)))?;
-            let role_max = access
-                .account_of(token)
-                .map_or(Some(token.role), |account| self.security.accounts.limit_of(account))?;
+            let role_max = access.account_of(token).map_or(Some(token.role), |account| {
+                self.security.accounts.limit_token(account, secret, access.relay_key())
+            })?;
             return Some(Identity::new(&format!("{TOKEN_PREFIX}{name}"), token.role.min(role_max)));
-        };
+        }
         if credential.is_read_only() {
             let key = access.relay_key().unwrap_or(&self.security.local_key);
             let user = read_only::verify(&self.security.accounts, key, secret, now_ms, self.cluster().outage()?)?;

@@ -57,7 +57,7 @@ impl AppState {
     }
 
     /// There is none until the first leader has generated it, which it does immediately.
-    fn relay_key(&self) -> Result<RelayKey, ControlError> {
+    pub(super) fn relay_key(&self) -> Result<RelayKey, ControlError> {
         self.cluster().access().relay_key().cloned().ok_or(ControlError::Unavailable)
     }
 

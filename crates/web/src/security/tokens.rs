@@ -6,13 +6,14 @@ use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{Done, MadeToken, MakeToken, NamedToken, NamedUser, SessionListed, TokenListed};
 use akrida_config::credentials::user_name;
 use akrida_config::limits;
-use akrida_state::access::{AccessChange, Role, SSO_PREFIX};
+use akrida_state::access::{AccessChange, PIPELINE_PREFIX, Role, SSO_PREFIX};
 use akrida_state::request::RequestKey;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::credential::{hash_of, new_token};
 use crate::app_state::AppState;
+use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
 use crate::limits::WEB_BODY_BYTES_MAX;
 use crate::relayed::Relayed;
@@ -77,7 +78,11 @@ impl AppState {
     }
 
     async fn token_made(&self, relayed: &Relayed, wanted: &MakeToken) -> Local {
-        let (token, days) = (new_token(), self.limit_days(&relayed.caller.who, wanted.days)?);
+        let (mut token, days) = (new_token(), self.limit_days(&relayed.caller.who, wanted.days)?);
+        if relayed.caller.who.starts_with(SSO_PREFIX) {
+            token =
+                self.security.accounts.seal_sso_token(&token, &self.relay_key()?).ok_or(ControlError::Unavailable)?;
+        }
         let change = AccessChange::MakeToken {
             name: wanted.name.as_str().into(),
             role: wanted.role,
@@ -88,12 +93,12 @@ impl AppState {
         Ok(HttpResponse::Created().json(MadeToken { name: wanted.name.clone(), token, days }))
     }
 
-    /// The provider does not say when a person has left, so nothing that they make may outlast `token_lifetime_days`.
+    /// An issuer does not say when a caller has left, so nothing that they make may last without end.
     fn limit_days(&self, who: &str, wanted: Option<u32>) -> Result<Option<u32>, Failure> {
         let access = self.cluster().access();
         let account = access.find_by_author(who).and_then(|token| access.account_of(token));
-        if account.is_some_and(|account| account.starts_with(SSO_PREFIX)) {
-            let reason = "a token of a person with single sign-on cannot create tokens; sign in to create one";
+        if who.starts_with(PIPELINE_PREFIX) || account.is_some_and(|account| account.starts_with(SSO_PREFIX)) {
+            let reason = "neither a pipeline nor a token of single sign-on can create tokens; sign in to create one";
             return Err(Failure::new(StatusCode::FORBIDDEN, "role", reason));
         }
         let provider = self.security.oidc.provider.as_ref().filter(|_| who.starts_with(SSO_PREFIX));

@@ -77,6 +77,12 @@ fn a_person_without_a_role_is_told_why_and_a_password_works_without_the_provider
     let browser = Browser::open(&format!("{}/#workers", balancer.tls_url()));
     let shows = |text: &str| format!("document.querySelector('[role=alert]')?.innerText.includes('{text}') === true");
     go_to_provider(&browser, "eve");
+    // A later attempt, as in another tab, leaves this one valid.
+    let first = browser.value("location.href");
+    browser.go_to(&balancer.tls_url());
+    go_to_provider(&browser, "ann");
+    browser.go_to(first.as_str().expect("an address"));
+    browser.fill("[name=person]", "eve");
     browser.press("Continue");
     browser.await_that(&shows("sso:eve@shop.test has no role here"));
     assert_eq!(browser.value("location.search.includes('code')"), false);
