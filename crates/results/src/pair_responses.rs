@@ -8,7 +8,7 @@ use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_model::stats::response_kinds::ResponseKind;
 
-/// A share has changed if it has risen by the first of these and has doubled, or by the second.
+/// A share has changed if it is higher on one side by the first of these and twice as high, or by the second.
 const RISES: [f64; 2] = [0.02, 0.25];
 
 /// A difference of so many standard errors is no chance, among many names either.
@@ -55,8 +55,8 @@ fn describe_kinds(subject: &str, sides: &[Responses; 2]) -> Option<String> {
     let shares_of = |kind| sides.each_ref().map(|side| side.by_kind.get(kind).unwrap_or(&0.0) / side.count);
     // Failures have their own figure.
     let failed = (sides[1].failures / counts[1] - sides[0].failures / counts[0]).abs();
-    let mut all = sides[1].by_kind.keys().map(|kind| (kind, shares_of(kind)));
-    let (kind, shares) = all.find(|(_, [before, now])| has_risen([*before, now - failed], counts))?;
+    let mut all = sides.iter().rev().flat_map(|side| side.by_kind.keys()).map(|kind| (kind, shares_of(kind)));
+    let (kind, shares) = all.find(|(_, shares)| has_changed(*shares, failed, counts))?;
     let [before, now] = shares.map(|share| 100.0 * share);
     Some(format!("{now:.0} % of the responses of {subject} have {kind}, instead of {before:.0} %"))
 }
@@ -71,14 +71,16 @@ fn describe_retries(sides: [&Measurements; 2]) -> Option<String> {
         let failures: f64 = side.endpoints.values().map(|measured| measured.failures() as f64).sum();
         ((side.count(&HTTP_EXCHANGES) as f64 - responses - redirects - failures).max(0.0), responses)
     });
-    has_risen([(before / count_before).min(1.0), (now / count_now).min(1.0)], [count_before, count_now])
+    has_changed([(before / count_before).min(1.0), (now / count_now).min(1.0)], 0.0, [count_before, count_now])
         .then(|| format!("the new side needed {now} further HTTP exchanges, as for retries, and the old one {before}"))
 }
 
-fn has_risen([before, now]: [f64; 2], counts: [f64; 2]) -> bool {
-    let (rise, mean) = (now - before, f64::midpoint(before, now));
+/// Whether two shares differ, in either direction, by more than is `explained`.
+fn has_changed([one, other]: [f64; 2], explained: f64, counts: [f64; 2]) -> bool {
+    let (lower, higher) = (one.min(other), one.max(other) - explained);
+    let (rise, mean) = (higher - lower, f64::midpoint(lower, higher));
     let chance = STANDARD_ERRORS * (mean * (1.0 - mean) * (1.0 / counts[0] + 1.0 / counts[1])).sqrt();
-    let is_large = rise >= RISES[0].max(before).min(RISES[1]);
+    let is_large = rise >= RISES[0].max(lower).min(RISES[1]);
     counts.iter().all(|count| *count >= RESPONSES_MIN) && (rise >= 1.0 || (is_large && rise >= chance))
 }
 
@@ -106,6 +108,11 @@ mod tests {
     fn a_change_beyond_chance_is_named() {
         for (old, new, text) in [
             (side(1, 500, 0, 0), side(1, 500, 25, 0), "5 % of the responses of GET /0 have status 429, instead of 0 %"),
+            (
+                side(1, 500, 90, 0),
+                side(1, 500, 0, 0),
+                "0 % of the responses of GET /0 have status 429, instead of 18 %",
+            ),
             (side(2, 3, 0, 0), side(2, 3, 3, 0), "(the first of 2 names)"),
             (side(50, 10, 0, 0), side(50, 10, 1, 0), "10 % of the responses of all names"),
             (side(5, 100, 0, 0), side(5, 100, 0, 36), "needed 36 further HTTP exchanges"),

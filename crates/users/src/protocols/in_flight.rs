@@ -71,17 +71,23 @@ impl InFlight {
     pub(crate) fn end(mut self, result: &impl ExchangeResult) -> Option<GeneratorFault> {
         let completion = result.completion();
         self.has_ended = true;
-        let mut recorder = self.context.recorder.borrow_mut();
-        recorder.count_exchanges(completion.http_exchanges);
-        if completion.is_not_200 {
-            recorder.add(&RESPONSES_NOT_200, 1);
-        }
-        if self.context.side.is_some()
-            && let Some(kind) = result.find_response_kind()
-        {
-            recorder.count_response(self.endpoint, kind);
+        self.context.recorder.borrow_mut().count_exchanges(completion.http_exchanges);
+        if completion.is_not_200 || self.context.side.is_some() {
+            self.count_response(result, completion.is_not_200);
         }
         completion.fault
+    }
+
+    /// Apart, so that [`Self::end`] stays small enough to be inlined.
+    #[inline(never)]
+    fn count_response(&self, result: &impl ExchangeResult, is_not_200: bool) {
+        let mut recorder = self.context.recorder.borrow_mut();
+        if is_not_200 {
+            recorder.add(&RESPONSES_NOT_200, 1);
+        }
+        if let Some(kind) = self.context.side.and_then(|_| result.find_response_kind()) {
+            recorder.count_response(self.endpoint, kind);
+        }
     }
 
     #[cold]
