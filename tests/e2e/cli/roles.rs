@@ -206,7 +206,7 @@ fn problems_of_the_file_come_with_those_of_the_options() {
             "LOCUST_EXPECT_WORKERS: 0 is out of range; allowed: 1 to 100000",
             "--web-port: 70000 is out of range; allowed: 0 to 65535",
             "--master-host: invalid host name or address \"a b\"",
-            "c.yml:2:10: master.web.prot: unknown key `prot`, did you mean `port`? (allowed: host, port, base_path, auth_credentials, auth_hash, auth_users, trusted_proxies, tls)",
+            "c.yml:2:10: master.web.prot: unknown key `prot`, did you mean `port`? (allowed: host, port, base_path, auth_credentials, auth_hash, auth_users, oidc, pipelines, trusted_proxies, tls)",
             "c.yml:3:13: master.data_dir: the value is missing",
         ]
     );

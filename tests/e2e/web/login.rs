@@ -60,7 +60,8 @@ fn paths() -> BTreeSet<String> {
 }
 
 /// What everybody may see.
-const OPEN: [&str; 9] = [
+const OPEN: [&str; 10] = [
+    "/api/v1/login/methods",
     "/health",
     "/health/live",
     "/ready",
@@ -72,6 +73,8 @@ const OPEN: [&str; 9] = [
     "/assets/x.js",
 ];
 
+const LOGINS: [&str; 3] = ["/api/v1/login", "/api/v1/login/sso", "/api/v1/login/sso/finish"];
+
 #[test]
 fn without_a_login_every_path_is_closed() {
     let leader = leader();
@@ -80,7 +83,7 @@ fn without_a_login_every_path_is_closed() {
     for path in &paths {
         for method in ["GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"] {
             let is_open = OPEN.contains(&path.as_str()) && ["GET", "OPTIONS"].contains(&method);
-            if is_open || (path == "/api/v1/login" && method == "POST") {
+            if is_open || (LOGINS.contains(&path.as_str()) && method == "POST") {
                 continue;
             }
             let reply = send(&leader.url, method, path, &[], b"").unwrap();
@@ -136,7 +139,7 @@ fn a_viewer_changes_nothing() {
     let viewer = cookie(&leader, "bob");
     let viewer = [("cookie", viewer.as_str())];
     for path in &paths() {
-        let own = ["/api/v1/login", "/api/v1/logout"].contains(&path.as_str());
+        let own = LOGINS.contains(&path.as_str()) || path == "/api/v1/logout";
         for method in ["POST", "PUT", "PATCH", "DELETE"].into_iter().filter(|method| !(own && *method == "POST")) {
             let reply = send(&leader.url, method, path, &viewer, b"").unwrap();
             assert_eq!((reply.status, &reply.json()["error"]), (403, &"role".into()), "{method} {path}");
