@@ -155,7 +155,9 @@ pub(crate) fn find_changed_metrics(metrics: &[ListedMetric], rules: &Rules) -> O
     let custom = metrics.iter().filter(|one| !one.name.starts_with("akrida.") && !rules.ignored.contains(&one.name));
     let changed = Vec::from_iter(custom.filter_map(|metric| {
         let [before, now] = [metric.base, metric.new].map(Option::unwrap_or_default);
-        let is_large = (now - before).abs() >= CHANGED_SHARE.max(before.abs().max(now.abs()) / 2.0);
+        // Values up to 1 may be shares.
+        let half = Some(before.abs().max(now.abs())).filter(|larger| *larger > 1.0).map_or(0.0, |larger| larger / 2.0);
+        let is_large = (now - before).abs() >= CHANGED_SHARE.max(half);
         is_large.then(|| format!("{} {} to {}", metric.name, Figure::Mean.format(before), Figure::Mean.format(now)))
     }));
     let shown = changed[..changed.len().min(METRICS_SHOWN_MAX)].join(", ");

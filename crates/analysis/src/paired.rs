@@ -17,6 +17,9 @@ const BROKEN_RATIO: f64 = 0.5;
 /// A name with so many values is missing on the other side for a reason.
 const MISSING_COUNT_MIN: u64 = 20;
 
+/// Counts or rates that differ by this factor are of another mix of requests.
+const MIX_FACTOR: f64 = 1.25;
+
 /// The sides of a paired run.
 #[derive(Debug)]
 pub struct Pair<'a> {
@@ -43,9 +46,9 @@ impl Pair<'_> {
             sides.iter().filter_map(|(side, facts)| Some(format!("{} {}", side.as_str(), find_flaw(facts)?)));
         let missing = find_missing(&old, &new);
         let of_names = describe_broken(&broken, &new, rules).into_iter().chain(describe_missing(&missing, rules));
+        let of_names = of_names.chain(describe_repeated(&comparison.figures));
         let unequal = Vec::from_iter(of_sides.chain(of_names).chain(self.caveats.iter().cloned()));
-        let added = missing.iter().filter(|one| one.kind == SubjectKind::Request && rules.ignores(one));
-        let distorted = Vec::from_iter(broken.iter().chain(added));
+        let distorted = Vec::from_iter(broken.iter().copied().chain(find_uneven_ignored(&old, &new, rules)));
         let names: BTreeSet<_> = distorted.iter().map(|subject| subject.key()).collect();
         comparison.figures.iter_mut().for_each(|figure| limit_result(figure, &names, !unequal.is_empty()));
         comparison.caveats.splice(..0, unequal);
@@ -53,7 +56,7 @@ impl Pair<'_> {
         comparison.caveats.extend(find_changed_responses(&old, &new, rules));
         comparison.notes.extend(find_unknown_names(&old, &new, rules));
         comparison.notes.extend(distorted.iter().find(|subject| rules.ignores(subject)).map(|subject| {
-            format!("the rates and the aggregate are not judged, since the old side does not serve {}", subject.name)
+            format!("the rates and the aggregate are not judged, since the sides differ in {}", subject.name)
         }));
         comparison.conclude(&old, &new);
         comparison
@@ -109,6 +112,30 @@ fn describe_missing(missing: &[&Subject], rules: &Rules) -> Option<String> {
     let missing = Vec::from_iter(missing.iter().filter(|one| !rules.ignores(one)));
     let Subject { name, count, .. } = missing.first()?;
     Some(format!("the old side has no values of {name}, and the new one {count}{}", describe_others(missing.len())))
+}
+
+/// Ignored names of which the sides have sent different numbers. They move the aggregate, whatever the others do.
+fn find_uneven_ignored<'e>(old: &Estimates, new: &'e Estimates, rules: &Rules) -> Vec<&'e Subject> {
+    let known = old.by_name();
+    let is_uneven = |one: &&Subject| {
+        let before = known.get(&one.key()).map_or(0, |before| before.count);
+        let (fewer, more) = (before.min(one.count), before.max(one.count));
+        more - fewer >= MISSING_COUNT_MIN && more as f64 >= MIX_FACTOR * fewer as f64
+    };
+    new.subjects.iter().filter(|one| one.kind == SubjectKind::Request && rules.ignores(one)).filter(is_uneven).collect()
+}
+
+/// A rate can rise only as far as some request has become faster. Beyond that, users poll or retry more, which is no gain.
+fn describe_repeated(figures: &[FigureChange]) -> Option<String> {
+    let of = |figure| figures.iter().filter(move |one| (one.kind, one.figure) == (SubjectKind::Request, figure));
+    let faster = of(Figure::Mean).filter(|one| one.result == Some(Outcome::Improved));
+    let speed_up = faster.filter_map(|one| Some(one.base? / one.new?)).fold(1.0, f64::max);
+    let mut higher = of(Figure::Rps).filter(|one| one.result == Some(Outcome::Improved));
+    let repeated = higher.find(|one| one.change.is_some_and(|change| 1.0 + change >= MIX_FACTOR * speed_up))?;
+    Some(format!(
+        "{}, which no faster request explains; if users poll or retry it, time that in a group and add --ignore for it",
+        repeated.describe()
+    ))
 }
 
 fn describe_others(names: usize) -> String {

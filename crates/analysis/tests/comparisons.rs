@@ -225,10 +225,22 @@ fn an_ignored_name_that_the_old_side_lacks_neither_improves_a_run_nor_hides_a_sl
 #[test]
 fn a_large_change_of_a_metric_that_is_not_judged_is_named() {
     let [mut base, mut new] = [1, 2].map(|seed| run(seed, 8_000.0, |_| 50.0));
-    for (name, before, now) in [("ok", 1.0, 0.0), ("orders", 100.0, 90.0)] {
+    for (name, before, now) in [("ok", 1.0, 0.58), ("orders", 100.0, 90.0)] {
         base.other_metrics.insert(name.to_owned(), ("value".to_owned(), Some(before)));
         new.other_metrics.insert(name.to_owned(), ("value".to_owned(), Some(now)));
     }
     let notes = compare(&base, &new).notes;
-    assert!(notes.iter().any(|note| note.ends_with("only a threshold can judge: ok 1.00 to 0")), "{notes:?}");
+    assert!(notes.iter().any(|note| note.ends_with("only a threshold can judge: ok 1.00 to 0.580")), "{notes:?}");
+}
+
+#[test]
+fn more_requests_that_are_no_faster_are_no_improvement() {
+    let [few, many] = [2_000.0, 8_000.0].map(|samples| {
+        let request = |random: &mut Rng, _, _| (50.0 * (0.2 * normal(random)).exp(), false);
+        synthetic::record(&mut Rng::with_seed(1), [30, 1], 2, samples, request)
+    });
+    let polled = synthetic::compare_sides([&few, &many], &Rules::new(None));
+    assert!(polled.result == Inconclusive && polled.message.contains("poll or retry"), "{}", polled.message);
+    let rules = Rules { ignored: vec!["/0".to_owned()], ..Rules::new(None) };
+    assert_eq!(synthetic::compare_sides([&many, &few], &rules).result, Unchanged);
 }
