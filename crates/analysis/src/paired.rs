@@ -20,6 +20,9 @@ const MISSING_COUNT_MIN: u64 = 20;
 /// Counts or rates that differ by this factor are of another mix of requests.
 const MIX_FACTOR: f64 = 1.25;
 
+/// A count that is lower by so many standard errors is not so by chance.
+const SHARE_STANDARD_ERRORS: f64 = 3.5;
+
 /// The sides of a paired run.
 #[derive(Debug)]
 pub struct Pair<'a> {
@@ -52,6 +55,7 @@ impl Pair<'_> {
         let names: BTreeSet<_> = distorted.iter().map(|subject| subject.key()).collect();
         comparison.figures.iter_mut().for_each(|figure| limit_result(figure, &names, !unequal.is_empty()));
         comparison.caveats.splice(..0, unequal);
+        comparison.caveats.extend(describe_lost_share(&old, &new, &names, rules));
         comparison.caveats.extend(find_changed_streams(&old, &new, rules));
         comparison.caveats.extend(find_changed_responses(&old, &new, rules));
         comparison.notes.extend(find_unknown_names(&old, &new, rules));
@@ -136,6 +140,26 @@ fn describe_repeated(figures: &[FigureChange]) -> Option<String> {
         "{}, which no faster request explains; if users poll or retry it, time that in a group and add --ignore for it",
         repeated.describe()
     ))
+}
+
+/// While rates are not judged, a name that the new side sends less often shows only in its share of the others.
+fn describe_lost_share(
+    old: &Estimates,
+    new: &Estimates,
+    distorted: &BTreeSet<(SubjectKind, &str)>,
+    rules: &Rules,
+) -> Option<String> {
+    let is_judged =
+        |one: &&Subject| one.kind == SubjectKind::Request && !distorted.contains(&one.key()) && !rules.ignores(one);
+    let [all_before, all_now] =
+        [old, new].map(|side| side.subjects.iter().filter(is_judged).map(|one| one.count as f64).sum::<f64>());
+    let named = new.by_name();
+    old.subjects.iter().filter(is_judged).filter(|_| !distorted.is_empty()).find_map(|one| {
+        let (before, now) = (one.count as f64, named.get(&one.key()).map_or(0, |now| now.count) as f64);
+        let expected = before / all_before * all_now;
+        let is_lost = expected >= MIX_FACTOR * now && expected - now >= SHARE_STANDARD_ERRORS * (expected + now).sqrt();
+        is_lost.then(|| format!("the new side has sent {} only {now} times, and the old one {before}", one.name))
+    })
 }
 
 fn describe_others(names: usize) -> String {

@@ -244,3 +244,19 @@ fn more_requests_that_are_no_faster_are_no_improvement() {
     let rules = Rules { ignored: vec!["/0".to_owned()], ..Rules::new(None) };
     assert_eq!(synthetic::compare_sides([&many, &few], &rules).result, Unchanged);
 }
+
+#[test]
+fn an_ignored_name_does_not_hide_that_another_has_gone() {
+    let [old, new] = [(3, true), (2, false)].map(|(endpoints, is_old)| {
+        synthetic::record(&mut Rng::with_seed(1), [30, 1], endpoints, 2_000.0, |random, endpoint, _| {
+            (50.0 * (0.2 * normal(random)).exp(), is_old && endpoint == 0)
+        })
+    });
+    let rules = Rules { ignored: vec!["/0".to_owned()], ..Rules::new(None) };
+    let comparison = synthetic::compare_sides([&old, &new], &rules);
+    assert!(
+        comparison.result == Inconclusive && comparison.message.contains("/2 only 0 times"),
+        "{}",
+        comparison.message
+    );
+}
