@@ -11,10 +11,10 @@ def line(second, path, status=200, method="GET"):
     return f'192.0.2.7 - - [{time}] "{method} {path} HTTP/1.1" {status} 512 "-" "Mozilla/5.0"\n'
 
 
-def orders(seconds, per_s, from_s=0):
+def orders(seconds, per_s):
     """The text of a log, and its paths."""
     paths = [f"/orders/{at}" for at in range(seconds * per_s)]
-    return "".join(line(from_s + at // per_s, path) for at, path in enumerate(paths)), paths
+    return "".join(line(at // per_s, path) for at, path in enumerate(paths)), paths
 
 
 def akrida(directory, *arguments, **options):

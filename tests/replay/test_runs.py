@@ -11,9 +11,6 @@ from clusters import GRACEFUL, QUEUED, wait_for
 from logs import akrida, line, orders, run
 from servers import Recorder, RecorderHandler, Server
 
-# A worker that learns of the launch late misses what was due by then, so logs for a cluster begin with a pause.
-FIRST_LINE, PAUSE_S = line(0, "/first"), 3
-
 
 def write_scenario(directory, **keys):
     (directory / "scenario.yml").write_text(json.dumps(keys))
@@ -107,24 +104,23 @@ def test_each_line_is_sent_once_through_the_loss_of_the_leader(cluster, target):
     cluster.start(3)
     for suffix in "ab":
         cluster.add_worker(suffix, processes=2)
-    text, paths = orders(12, 50, PAUSE_S)
-    log = cluster.write("a.log", FIRST_LINE + text)
+    text, paths = orders(12, 50)
     masters = ("--masters", cluster.environment["AKRIDA_MASTERS"])
-    run_id = cluster.command("replay", log, "-H", target.url, *masters, *GRACEFUL, "--detach")
+    run_id = cluster.command("replay", cluster.write("a.log", text), "-H", target.url, *masters, *GRACEFUL, "--detach")
     wait_for("load", lambda: len(target.counts) > 50)
     status, reason = cluster.request(f"/api/v1/runs/{run_id}/edit", {"users": 5, "spawn_rate_per_s": 5})
     assert status == 409 and "a replay" in reason
     cluster.kill(cluster.leader())
     summary = cluster.ended(run_id)
-    assert summary["totals"]["requests"] == target.counts.total()
-    assert target.counts.pop("/first", 0) + summary["arrivals"]["missed"] == 1 and target.counts == Counter(paths)
+    assert target.counts == Counter(paths) and summary["totals"]["requests"] == len(paths)
+    assert summary["arrivals"]["missed"] == 0
 
 
 def test_a_named_scenario_keeps_a_large_log_without_its_file(cluster, target):
     cluster.start(cluster={"encryption_key": "a key for tests, which is long enough"})
     cluster.add_worker("a")
     paths = [f"/orders/{at}?{'x' * 15_000}" for at in range(700)]
-    cluster.write("a.log", FIRST_LINE + "".join(line(PAUSE_S + at // 200, path) for at, path in enumerate(paths)))
+    cluster.write("a.log", "".join(line(at // 200, path) for at, path in enumerate(paths)))
     # A large file with a secret column makes the client encrypt the log too.
     cluster.write("users.csv", "password\n" + "a-password\n" * 120_000)
     keys = {"data": {"users": "users.csv"}, "headers": {"X-Password": "{{ users.Password }}"}}
@@ -132,8 +128,7 @@ def test_a_named_scenario_keeps_a_large_log_without_its_file(cluster, target):
     cluster.command("scenarios", "save", "peak", *file, *GRACEFUL)
     (cluster.directory / "a.log").unlink()
     summary = cluster.ended(cluster.command("scenarios", "start", "peak", "--detach", *QUEUED))
-    assert target.counts.pop("/first", 0) + summary["arrivals"]["missed"] == 1 and target.counts == Counter(paths)
-    assert sorted(name["requests"] for name in summary["replay"]["names"]) == [1, len(paths)]
+    assert target.counts == Counter(paths) and summary["replay"]["names"][0]["requests"] == len(paths)
 
 
 def test_an_imported_log_has_its_mix_and_rate(tmp_path, target):

@@ -150,9 +150,8 @@ def test_the_arrival_at_the_end_of_the_warm_up_counts(cluster, tmp_path, warm_up
         summary = cluster.run(
             tmp_path, target, f"{LENIENT}{load}\nusers: {{ U: {{ tasks: {{ t: [ get: / ] }} }} }}", "-t", "5s"
         )
-    # A worker that learns of the launch late skips the first arrivals of the warm-up.
     totals = summary["totals"]
-    assert summary["arrivals"]["due"] == due <= totals["requests"] < len(target.received) <= 10
+    assert summary["arrivals"]["due"] == due <= totals["requests"] < len(target.received) == 10
     # Only an arrival that is late by the gap between two can move out of the warm-up.
     assert totals["requests"] == due or totals["latency_us"]["max"] >= 500_000
 

@@ -259,8 +259,8 @@ impl WorkerActor {
     fn execute_on_users(&mut self, output: Output, context: &mut Context<Self>) {
         let Some(load) = &mut self.load else { return };
         match output {
-            Output::Launch { anchor_us, slots } => {
-                let launched = load.launch(self.origin, anchor_us, slots);
+            Output::Launch { anchor_us, slots, epoch } => {
+                let launched = load.launch(self.origin, anchor_us, slots, epoch);
                 Self::wait(launched, context);
             }
             Output::Start(starts) => Self::wait(load.start(&starts), context),

@@ -49,9 +49,9 @@ impl Load {
     }
 
     /// Starts its clock: plan time is 0 so long after the origin.
-    pub(super) fn launch(&mut self, origin: Instant, anchor_us: i64, slots: SlotSet) -> Completion {
+    pub(super) fn launch(&mut self, origin: Instant, anchor_us: i64, slots: SlotSet, epoch: u64) -> Completion {
         self.clock = PlanClock::anchored_after(origin, anchor_us);
-        self.users.launch(self.clock, slots, served_from_us(self.clock.now_us()))
+        self.users.launch(self.clock, slots, served_from_us(self.clock.now_us(), epoch))
     }
 
     pub(super) fn start(&self, starts: &[UserStart]) -> Completion {

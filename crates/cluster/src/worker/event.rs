@@ -119,6 +119,8 @@ pub enum Output {
         anchor_us: i64,
         /// The worker's slots by now.
         slots: SlotSet,
+        /// The number of their distribution.
+        epoch: u64,
     },
     Start(Vec<UserStart>),
     /// Stop users, in this order, with the run's stop timeout.

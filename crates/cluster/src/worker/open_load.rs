@@ -22,11 +22,15 @@ const STAGGER_MAX_US: u64 = 1_000_000;
 /// Consecutive arrivals for which the same side is the later one.
 const STAGGER_TURN: u64 = 4;
 
-/// From when on a worker that launches at an instant of plan time serves arrivals. What was due a moment ago is late;
-/// of what was due before, others had the time to serve it.
+/// How late the first owner of slots may launch and still serve all their arrivals. More would hit the target as a burst.
+const CATCH_UP_MAX_US: u64 = 1_000_000;
+
+/// From when on a worker serves arrivals, if it launches at plan time `now_us` with the slots of this epoch. In any epoch
+/// but the first, another worker may have served what was due more than a moment ago.
 #[must_use]
-pub fn served_from_us(now_us: u64) -> u64 {
-    if now_us > HANDOVER_US { handover_us(now_us) } else { 0 }
+pub fn served_from_us(now_us: u64, epoch: u64) -> u64 {
+    let late_max_us = if epoch <= 1 { CATCH_UP_MAX_US } else { HANDOVER_US };
+    if now_us > late_max_us { handover_us(now_us) } else { 0 }
 }
 
 /// When the arrivals of moved slots are handed over, if the worker learns of the move at plan time `now_us`.

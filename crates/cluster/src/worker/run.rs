@@ -192,7 +192,8 @@ impl ActiveRun {
         // The engine was prepared with an earlier plan. An edit decides which arbiter serves an arrival, so all
         // arbiters receive it before any arrival is served.
         let edited = self.change_arrivals(0);
-        edited.into_iter().chain([Output::Launch { anchor_us, slots: self.users.slots().clone() }]).collect()
+        let launch = Output::Launch { anchor_us, slots: self.users.slots().clone(), epoch: self.epoch };
+        edited.into_iter().chain([launch]).collect()
     }
 
     /// The plan or the statistics segment is this one from now on. Other arrivals are passed on at once, also before

@@ -23,8 +23,8 @@ impl World {
         Some((load.run, done))
     }
 
-    pub(super) fn launch_arrivals(&mut self, at: usize, anchor_us: i64, slots: &SlotSet) {
-        let launched = self.with_open_model(at, |open, mono_us| open.launch(anchor_us, slots, mono_us));
+    pub(super) fn launch_arrivals(&mut self, at: usize, anchor_us: i64, slots: &SlotSet, epoch: u64) {
+        let launched = self.with_open_model(at, |open, mono_us| open.launch(anchor_us, slots, epoch, mono_us));
         self.arrivals_change_hands(at, launched);
     }
 

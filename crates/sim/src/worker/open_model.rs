@@ -106,9 +106,9 @@ impl OpenModel {
     }
 
     /// Starts the run; returns the plan time from which arrivals are served.
-    pub(crate) fn launch(&mut self, anchor_us: i64, slots: &SlotSet, mono_us: u64) -> u64 {
+    pub(crate) fn launch(&mut self, anchor_us: i64, slots: &SlotSet, epoch: u64, mono_us: u64) -> u64 {
         self.anchor_us = Some(anchor_us);
-        let from_us = served_from_us(self.plan_us(mono_us));
+        let from_us = served_from_us(self.plan_us(mono_us), epoch);
         self.change_slots(slots, from_us);
         from_us
     }

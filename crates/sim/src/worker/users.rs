@@ -29,11 +29,11 @@ impl World {
     pub(super) fn execute_on_users(&mut self, at: usize, output: Output) {
         match output {
             Output::Prepare(assignment) => self.prepare(at, &assignment),
-            Output::Launch { anchor_us, slots } => {
+            Output::Launch { anchor_us, slots, epoch } => {
                 if let Some(load) = self.load_at(at) {
                     (load.anchor_us, load.slots) = (Some(anchor_us), slots.len());
                 }
-                self.launch_arrivals(at, anchor_us, &slots);
+                self.launch_arrivals(at, anchor_us, &slots, epoch);
             }
             Output::Hook(action) => self.execute_hook(at, action),
             Output::Resume => self.resume_arrivals(at),

@@ -197,8 +197,10 @@ fn what_was_due_during_a_break_is_left_out() {
 
 #[test]
 fn who_launches_with_the_run_serves_all_and_who_joins_leaves_what_is_due_to_others() {
-    assert_eq!([0, HANDOVER_US].map(served_from_us), [0, 0]);
-    assert_eq!(served_from_us(HANDOVER_US + 1), 2 * HANDOVER_US + 1);
+    for (epoch, late_max_us) in [(1, 1_000_000), (2, HANDOVER_US)] {
+        let served = [0, late_max_us, late_max_us + 1].map(|now_us| served_from_us(now_us, epoch));
+        assert_eq!(served, [0, 0, late_max_us + 1 + HANDOVER_US]);
+    }
 }
 
 fn list_staggered_us(assignment: &Assignment, side: Side) -> Vec<u64> {

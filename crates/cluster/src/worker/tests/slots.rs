@@ -73,7 +73,7 @@ fn slots_that_change_before_the_launch_are_released_at_once() {
     rig.hear(begin(Plan::new(4, rate(100.0), None)));
     assert_eq!(rig.hear(moved(2, slots_of(1))), [Output::Send(released(2))]);
     let launched = rig.hear(launch(0));
-    assert!(matches!(&launched[..], [Output::Launch { slots, .. }] if *slots == slots_of(1)));
+    assert!(matches!(&launched[..], [Output::Launch { slots, epoch: 2, .. }] if *slots == slots_of(1)));
     rig.pass(SECOND, true);
     assert_eq!(rig.users(), [1, 3]);
 }
