@@ -350,7 +350,7 @@ def test_too_many_metrics_are_warned_of_before_the_load(shared):
 def test_an_option_of_k6_that_cannot_be_passed_on_is_refused_by_name(shared):
     for arguments in ["--paused"], ["--", "--paused"]:
         done = shared.run("local", shared.script(LOOP), *arguments)
-        assert (done.returncode, done.counts, "--paused" in done.stderr) == (2, {}, True)
+        assert (done.returncode, done.counts, "--paused is no option of k6" in done.stderr) == (2, {}, True)
 
 
 def test_vus_by_itself_has_the_effect_that_it_has_in_k6(shared):
@@ -358,6 +358,18 @@ def test_vus_by_itself_has_the_effect_that_it_has_in_k6(shared):
     file = shared.script("export default () => { get('/load'); }", vus=5, scenarios=scenarios)
     theirs, ours = (shared.run(way, file) for way in ("k6", "cluster"))
     assert (ours.returncode, ours.counts, "vus=5" in ours.stderr) == (0, theirs.counts, "vus=5" in theirs.stderr)
+
+
+def test_options_that_replace_the_scenarios_are_warned_of_as_in_k6(shared):
+    file = shared.script("export default () => { get('/load'); }", scenarios={"own": {"executor": "shared-iterations"}})
+    theirs, ours = (shared.run(way, file, "--iterations", "3") for way in ("k6", "cluster"))
+    assert (ours.counts, "overrode" in ours.stderr) == (theirs.counts, "overrode" in theirs.stderr)
+
+
+@pytest.mark.parametrize("way", ["k6", "local", "cluster"])
+def test_the_warnings_of_k6_and_of_the_init_code_are_shown(shared, way):
+    log = shared.run(way, shared.script("console.warn('no URL given'); export default () => {}", threshold={})).stderr
+    assert "unknown field" in log and "no URL given" in log
 
 
 def test_an_infinite_value_never_passes_a_threshold(shared):

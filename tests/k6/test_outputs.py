@@ -1,6 +1,7 @@
 """Outputs that `--out` names, beside those of the real k6."""
 
 import contextlib
+import json
 import time
 
 import pytest
@@ -18,12 +19,49 @@ class SlowDatabase(RecorderHandler):
         self.answer(204)
 
 
+def abort_unless(condition):
+    return {"http_reqs": [{"threshold": condition, "abortOnFail": True}]}
+
+
 @pytest.mark.parametrize("way", ["k6", "local", "cluster"])
 def test_the_last_flush_lowers_no_rate(shared, way):
-    file = shared.script(ONE_REQUEST, thresholds={"http_reqs": [f"rate>{1 / FLUSH_S}"]})
+    file = shared.script(ONE_REQUEST, thresholds=abort_unless(f"rate>{2 / FLUSH_S}"))
     with contextlib.closing(Server(("127.0.0.1", 0), SlowDatabase)) as database:
         done = shared.run(way, file, "--out", f"influxdb=http://127.0.0.1:{database.server_address[1]}/db")
     assert done.returncode == 0 and "may lack samples" not in done.stderr
+
+
+@pytest.mark.parametrize("way", ["k6", "cluster"])
+def test_a_falling_rate_aborts_the_run_after_idle_segments_have_ended(shared, way):
+    text = "export default () => { get('/load'); get('/load'); sleep(30); get('/late'); }"
+    done = shared.run(way, shared.script(text, thresholds=abort_unless("rate>0.4")), "--out", "json=/dev/null")
+    assert (done.returncode, done.counts) == (99, {"/load": 2})
+
+
+def test_each_worker_has_series_of_its_own(shared):
+    shared.target.posts.clear()
+    file = shared.script(ONE_REQUEST, scenarios={"once": {"executor": "per-vu-iterations", "vus": 2}})
+    shared.run("cluster", file, "--out", f"influxdb={shared.target.url}/db", "--tag", "test=a")
+    lines = [line for _, body in shared.target.posts for line in body.splitlines()]
+    series = {line.split()[0] for line in lines if line.startswith(b"http_reqs,")}
+    assert len(series) == 2 and all(b",test=a" in one for one in series)
+
+
+def test_options_of_the_console_are_warned_of(shared):
+    done = shared.run("cluster", shared.script(ONE_REQUEST), "--no-color", "--summary-mode", "full", "--http-debug")
+    assert (done.returncode, done.counts) == (0, {"/load": 1})
+    for text in "--no-color has no effect", "--summary-mode has no effect", "--http-debug writes to the log":
+        assert text in done.stderr
+
+
+@pytest.mark.parametrize("way", ["k6", "local"])
+def test_what_the_summary_adds_to_its_data_is_exported(shared, way):
+    file = shared.write(
+        "adds.js",
+        f"export default () => {{}}; export function handleSummary(data) {{ data.way = '{way}'; return {{}}; }}",
+    )
+    shared.run(way, file, "--summary-export", "added.json")
+    assert json.loads((shared.directory / "added.json").read_text())["way"] == way
 
 
 def test_the_client_is_told_of_an_output_that_fails_on_a_worker(shared):

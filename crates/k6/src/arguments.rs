@@ -17,10 +17,13 @@ enum Effect {
     NoThresholds,
     /// k6 always runs like this here.
     Implied,
+    /// It is about k6's own console or API, which Akrida replaces. The run warns of it.
+    Ignored,
+    Refused,
 }
 
 /// With each option, its short name and whether it takes a value.
-const OPTIONS: [(&str, &str, bool, Effect); 35] = [
+const OPTIONS: [(&str, &str, bool, Effect); 48] = [
     ("--vus", "-u", true, Effect::Stored),
     ("--duration", "-d", true, Effect::Stored),
     ("--iterations", "-i", true, Effect::Stored),
@@ -56,9 +59,22 @@ const OPTIONS: [(&str, &str, bool, Effect); 35] = [
     ("--include-system-env-vars", "", false, Effect::Implied),
     ("--no-usage-report", "", false, Effect::Implied),
     ("--quiet", "-q", false, Effect::Implied),
+    ("--address", "-a", true, Effect::Ignored),
+    ("--log-format", "", true, Effect::Ignored),
+    ("--log-output", "", true, Effect::Ignored),
+    ("--summary-mode", "", true, Effect::Ignored),
+    ("--no-color", "", false, Effect::Ignored),
+    ("--no-summary", "", false, Effect::Ignored),
+    ("--console-output", "", true, Effect::Refused),
+    ("--execution-segment", "", true, Effect::Refused),
+    ("--execution-segment-sequence", "", true, Effect::Refused),
+    ("--local-ips", "", true, Effect::Refused),
+    ("--traces-output", "", true, Effect::Refused),
+    ("--linger", "", false, Effect::Refused),
+    ("--paused", "-p", false, Effect::Refused),
 ];
 
-/// Whether an option of k6 takes a value; `None` if Akrida does not take the option.
+/// Whether an option of k6 takes a value; `None` if it is unknown.
 #[must_use]
 pub fn takes_value(name: &str) -> Option<bool> {
     find(name).map(|(_, _, takes_value, _)| takes_value)
@@ -78,6 +94,7 @@ pub(crate) struct Arguments {
     pub(crate) per_process: ProcessOptions,
     pub(crate) summary_export: Option<PathBuf>,
     pub(crate) has_no_thresholds: bool,
+    pub(crate) ignored: Vec<&'static str>,
 }
 
 /// What an archive cannot hold, and each worker's k6 gets.
@@ -95,9 +112,7 @@ impl Arguments {
         let mut config = read_variable("K6_CONFIG");
         while let Some(word) = rest.next() {
             let (name, attached) = split_option(word);
-            let Some((name, _, takes_value, effect)) = find(name) else {
-                bail!("{name} is no option of k6 that Akrida can pass on; allowed: {}", list_names())
-            };
+            let (name, _, takes_value, effect) = find(name).with_context(|| describe_refusal(name))?;
             let value = match attached {
                 None if takes_value => rest.next().with_context(|| format!("{name} needs a value"))?.clone(),
                 value => value.unwrap_or_default().to_owned(),
@@ -112,6 +127,8 @@ impl Arguments {
                 Effect::SummaryExport => parsed.summary_export = Some(value.into()),
                 Effect::NoThresholds => no_thresholds = Some(attached.unwrap_or("true").to_owned()),
                 Effect::Implied => ensure!(attached.is_none_or(|on| on == "true"), "{word}: it cannot be turned off"),
+                Effect::Ignored => parsed.ignored.push(name),
+                Effect::Refused => bail!(describe_refusal(name)),
             }
         }
         let read = |name| read_variable(name).filter(|value| !value.is_empty());
@@ -187,8 +204,10 @@ fn read_config(file: &Path) -> Option<Value> {
     serde_json::from_slice(&std::fs::read(file).ok()?).ok()
 }
 
-fn list_names() -> String {
-    OPTIONS.map(|(name, ..)| name).join(", ")
+fn describe_refusal(name: &str) -> String {
+    let passed_on = OPTIONS.into_iter().filter(|(.., effect)| ![Effect::Ignored, Effect::Refused].contains(effect));
+    let allowed = Vec::from_iter(passed_on.map(|(name, ..)| name)).join(", ");
+    format!("{name} is no option of k6 that Akrida can pass on; allowed: {allowed}")
 }
 
 #[cfg(test)]

@@ -35,6 +35,8 @@ const EXPECTED_DURATION: &str = "http_req_duration{expected_response:true}";
 pub(crate) struct Collector {
     pub(crate) masker: Masker,
     pub(crate) vus: u64,
+    /// Samples of `vus` that arrive afterwards are out of date.
+    has_load_ended: bool,
     pub(crate) last_error: Option<String>,
     /// The first error of an output that `--out` names.
     pub(crate) output_error: Option<String>,
@@ -217,6 +219,7 @@ impl Collector {
 
     pub(crate) fn end_load(&mut self, at_us: u64) {
         self.report.load_end_us = Some(at_us);
+        (self.vus, self.has_load_ended) = (0, true);
     }
 
     /// The process has exited, and all of its samples have been added.
@@ -260,7 +263,7 @@ impl Collector {
     }
 
     fn add_point(&mut self, name: &[u8], value: f64, tags: &[u8], vu: Option<u64>) -> Option<()> {
-        if name == b"vus" {
+        if name == b"vus" && !self.has_load_ended {
             self.vus = value as u64;
         }
         if PROCESS_GAUGES.iter().any(|gauge| gauge.as_bytes() == name) && !(self.is_alone && self.clock.is_some()) {

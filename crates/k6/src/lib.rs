@@ -25,6 +25,7 @@ mod summary;
 mod summary_export;
 mod threshold;
 mod user_outputs;
+mod variables;
 
 pub use self::arguments::takes_value;
 pub use self::kind::{K6Kind, WithK6, is_script};

@@ -37,3 +37,6 @@ pub(crate) const HELD_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Scenarios of a script whose interrupted iterations are told apart.
 pub(crate) const SCENARIOS_MAX: usize = 1_000;
+
+/// Warnings that are shown of those that k6 logs while it packs a script.
+pub(crate) const WARNINGS_MAX: usize = 20;

@@ -1,9 +1,12 @@
 //! k6's log in JSON, and its exit codes.
 
+use std::collections::BTreeSet;
 use std::process::ExitStatus;
 
 use akrida_kind::runtime::RuntimeError;
 use serde::Deserialize;
+
+use crate::limits::WARNINGS_MAX;
 
 pub(crate) const SETUP_TIMED_OUT: u8 = 100;
 pub(crate) const TEARDOWN_TIMED_OUT: u8 = 101;
@@ -60,6 +63,14 @@ impl LogLine {
             format!("{}: {}", self.message, self.error)
         })
     }
+}
+
+/// Each warning or error once, those of k6 before those that the script prints.
+pub(crate) fn list_warnings(log: &[LogLine]) -> Vec<String> {
+    let warnings = log.iter().filter(|line| ["warning", "error"].contains(&line.level.as_str()));
+    let texts = BTreeSet::from_iter(warnings.map(|line| (line.source == "console", line.to_text())));
+    let rest = (texts.len() > WARNINGS_MAX).then(|| format!("and {} more warnings", texts.len() - WARNINGS_MAX));
+    texts.into_iter().map(|(_, text)| text).take(WARNINGS_MAX).chain(rest).collect()
 }
 
 pub(crate) fn join_lines(text: &str) -> String {

@@ -10,31 +10,7 @@ use serde_json::Value;
 
 use crate::archive::Archive;
 use crate::log::{LogLine, explain_exit};
-
-/// These take effect when the script is packed. On a worker they would change its segment alone.
-pub(crate) const LOAD_VARIABLES: [&str; 6] =
-    ["K6_VUS", "K6_DURATION", "K6_ITERATIONS", "K6_STAGES", "K6_SYSTEM_TAGS", "K6_FEATURES"];
-
-pub(crate) const IGNORED_VARIABLES: [&str; 10] = [
-    // Each process would report its part as the whole.
-    "K6_WEB_DASHBOARD",
-    "K6_SUMMARY_MODE",
-    "K6_NO_SUMMARY",
-    "K6_NEW_MACHINE_READABLE_SUMMARY",
-    // Akrida reads the log of each process, and starts and ends it.
-    "K6_LOG_OUTPUT",
-    "K6_LOG_FORMAT",
-    "K6_ADDRESS",
-    "K6_PAUSED",
-    "K6_LINGER",
-    "K6_EXIT_ON_RUNNING",
-];
-
-/// Akrida reads these as it reads their options.
-pub(crate) const OPTION_VARIABLES: [&str; 3] = ["K6_OUT", "K6_SUMMARY_EXPORT", "K6_NO_THRESHOLDS"];
-
-/// Unless the user sets these, k6 does not download another k6 for an extension.
-const DOWNLOAD_VARIABLES: [&str; 2] = ["K6_AUTO_EXTENSION_RESOLUTION", "K6_BINARY_PROVISIONING"];
+use crate::variables::Role;
 
 pub(crate) struct Program {
     path: PathBuf,
@@ -48,7 +24,7 @@ impl Program {
         let path = named.unwrap_or(Path::new("k6")).to_owned();
         let name = path.display();
         let mut command = Command::new(&path);
-        IGNORED_VARIABLES.into_iter().for_each(|name| _ = command.env_remove(name));
+        Role::Ignored.names().for_each(|name| _ = command.env_remove(name));
         let output = command.arg("version").stdin(Stdio::null()).output().with_context(|| {
             format!("a k6 script needs k6 1.0 or later, on the search path, in AKRIDA_K6 or as --k6 PATH: cannot start {name}")
         })?;
@@ -73,10 +49,8 @@ impl Program {
         let mut command = Command::new(&self.path);
         command.args([subcommand, "--quiet", "--log-format=json", "--log-output=stderr", "--include-system-env-vars"]);
         remove_own_variables(&mut command);
-        IGNORED_VARIABLES.into_iter().chain(OPTION_VARIABLES).for_each(|name| _ = command.env_remove(name));
-        command.envs(
-            DOWNLOAD_VARIABLES.into_iter().filter(|name| env::var_os(name).is_none()).map(|name| (name, "false")),
-        );
+        Role::Ignored.names().chain(Role::Option.names()).for_each(|name| _ = command.env_remove(name));
+        command.envs(Role::Download.names().filter(|name| env::var_os(name).is_none()).map(|name| (name, "false")));
         command.env("K6_NO_USAGE_REPORT", "true").env("K6_LINGER", "false").stdin(Stdio::null());
         command
     }
@@ -89,7 +63,7 @@ impl Program {
         let differing = given.filter(|(name, value)| env::var(name).ok().as_deref() != value.as_str());
         differing
             .map(|(name, _)| name.as_str())
-            .chain(LOAD_VARIABLES)
+            .chain(Role::Load.names())
             .chain(["K6_CONFIG"])
             .for_each(|name| _ = command.env_remove(name));
         // Since 1.4, k6 ignores the archive's.
@@ -102,7 +76,7 @@ impl Program {
 /// Whether k6 may download another k6. It runs that as its child, and forwards no signal to it.
 pub(crate) fn may_download() -> bool {
     let is_true = |value: String| ["true", "t", "1"].contains(&value.to_lowercase().as_str());
-    DOWNLOAD_VARIABLES.into_iter().any(|name| env::var(name).is_ok_and(is_true))
+    Role::Download.names().any(|name| env::var(name).is_ok_and(is_true))
 }
 
 /// Runs k6 to its end, and returns its output and its log.

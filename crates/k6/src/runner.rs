@@ -21,7 +21,7 @@ use crate::outline::strip_tags;
 use crate::process::Process;
 use crate::script::Script;
 use crate::segment::Segment;
-use crate::user_outputs::UserOutputs;
+use crate::user_outputs::{UserOutputs, WORKER_TAG};
 
 #[derive(Clone)]
 pub(crate) struct Runner {
@@ -81,6 +81,9 @@ impl Runner {
         // These tags identify failed requests and the VUs whose iterations were interrupted.
         if let Some(tags) = options["systemTags"].as_array_mut() {
             tags.extend(["expected_response", "vu"].map(Into::into));
+        }
+        if total > 1 && !outputs.is_empty() {
+            options["tags"][WORKER_TAG] = first.to_string().into();
         }
         let Self { script, is_insecure, .. } = self.clone();
         let outputs = Vec::from_iter(outputs.iter().map(|output| format!("--out={output}")));

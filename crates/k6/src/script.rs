@@ -23,9 +23,11 @@ use crate::arguments::{Arguments, ProcessOptions};
 use crate::caveats;
 use crate::declarations::Declarations;
 use crate::limits::ARCHIVE_BYTES_MAX;
-use crate::log::{INVALID_CONFIGURATION, LogLine};
+use crate::log::{INVALID_CONFIGURATION, LogLine, list_warnings};
 use crate::outline::{Outline, strip_tags, trim_tags};
-use crate::program::{LOAD_VARIABLES, Program, complete, may_download};
+use crate::program::{Program, complete, may_download};
+use crate::user_outputs::WORKER_TAG;
+use crate::variables::{self, Role};
 
 const ARCHIVE: &str = "archive.tar";
 
@@ -41,8 +43,8 @@ pub(crate) struct Script {
     /// What its setup has returned, if that ran in this process.
     pub(crate) setup_values: OnceLock<HookValues>,
     variables: BTreeMap<String, String>,
-    /// What k6 has said of the load as it packed the script. No worker's k6 repeats it.
-    load_warnings: Vec<String>,
+    /// About ignored options, and those of k6 as it packed the script. It repeats few of them for an archive.
+    warnings: Vec<String>,
 }
 
 impl Script {
@@ -77,15 +79,15 @@ impl Script {
             let (bytes, log) = complete(&mut command)
                 .map_err(|error| RuntimeError { message: masker.mask_values(&error.message), ..error })?;
             ensure!(bytes.len() <= ARCHIVE_BYTES_MAX, "with its files it has more than {ARCHIVE_BYTES_MAX} bytes");
-            let Arguments { per_process, summary_export, has_no_thresholds, .. } = arguments;
+            let Arguments { per_process, summary_export, has_no_thresholds, ignored, .. } = arguments;
             let (mut archive, outline, setup_values) = (Archive::read(&bytes)?, Outline::default(), OnceLock::new());
             let unjudged =
                 if has_no_thresholds { archive.metadata["options"]["thresholds"].take() } else { Value::Null };
-            let of_load = log.into_iter().filter(|line| line.level == "warning" && line.source.is_empty());
-            let is_of_load = |text: &String| text.contains("vus=") || text.contains("overrode scenarios");
-            let load_warnings = of_load.map(|line| line.message).filter(is_of_load).collect();
+            let of_k6 = list_warnings(&log).into_iter().map(|text| format!("k6: {}", masker.mask_values(&text)));
+            let warnings =
+                ignored.iter().map(|name| format!("{name} has no effect under Akrida")).chain(of_k6).collect();
             let mut script =
-                Self { program, archive, outline, per_process, summary_export, setup_values, variables, load_warnings };
+                Self { program, archive, outline, per_process, summary_export, setup_values, variables, warnings };
             script.resolve_lone_vus()?;
             script.outline = Outline { flags: (vus.unwrap_or(1), duration), ..script.describe()? };
             script.outline.unjudged.extend(unjudged.as_object().into_iter().flatten().map(|(name, _)| trim_tags(name)));
@@ -101,7 +103,7 @@ impl Script {
         let mut variables = BTreeMap::from_iter(variables);
         let per_process = variables.remove(PROCESS_OPTIONS).map(|text| serde_json::from_str(&text)).transpose()?;
         Ok(Self {
-            load_warnings: Vec::new(),
+            warnings: Vec::new(),
             program: Program::find(run.options.script.program.as_deref())?,
             archive: Archive::read(&file_in(run.bundle, ARCHIVE, run.read_large)?)?,
             outline: Outline::from_bundle(run.bundle)?,
@@ -148,15 +150,18 @@ impl Script {
     pub(crate) fn find_caveats(&self, is_divided: bool) -> Vec<String> {
         let has_hooks = self.outline.hooks != HookPlan::default();
         let sent = self.variables.keys().filter(|name| !self.per_process.is_output_variable(name));
-        let mut found = caveats::find_ignored(sent, |name| env::var_os(name).is_some());
+        let mut found = variables::find_ignored(sent, |name| env::var_os(name).is_some());
         let (sources, options) = (Vec::from_iter(self.archive.sources()), &self.archive.metadata["options"]);
-        found.extend(caveats::find_withheld(&sources, |name| self.is_unsent(name)));
+        found.extend(variables::find_withheld(&sources, |name| self.is_unsent(name)));
         found.extend(caveats::find_of_options(&sources));
         found.extend(caveats::find_of_summary(options).filter(|_| !may_export(&self.archive.main, "handleSummary")));
         found.extend(caveats::find_of_system_tags(options).filter(|_| !self.per_process.outputs.is_empty()));
-        found.extend(self.load_warnings.iter().map(|text| format!("k6: {text}")));
+        found.extend(self.warnings.iter().cloned());
         if let [first, rest @ ..] = self.outline.split_unjudged().1 {
             found.push(format!("there are too many submetrics: the summary lacks {first} and {} more", rest.len()));
+        }
+        if !self.outline.thresholds.is_empty() && self.per_process.outputs.iter().any(|one| one.starts_with("json=")) {
+            found.push("--out json has the samples, but names no thresholds or submetrics".to_owned());
         }
         if has_hooks && !self.per_process.outputs.is_empty() {
             found.push("--out does not get the samples of setup() and teardown()".to_owned());
@@ -189,16 +194,19 @@ impl Script {
     /// All caveats, and the variables that workers do not get.
     pub(crate) fn find_cluster_caveats(&self) -> Vec<String> {
         let is_unsent = |name: &str| self.is_unsent(name);
-        let mut unsent = caveats::find_unsent(&Vec::from_iter(self.archive.sources()), is_unsent);
+        let mut unsent = variables::find_unsent(&Vec::from_iter(self.archive.sources()), is_unsent);
         let names = env::vars_os().filter_map(|(name, _)| name.into_string().ok());
         unsent.extend(names.filter(|name| is_unsent(name) && self.per_process.is_output_variable(name)).map(|name| {
             format!("for --out, workers take {name} from their own environment; --env {name} sends the value from here")
         }));
         let of_outputs = (!self.per_process.outputs.is_empty()).then(|| {
-            "--out applies on each worker, with its share of the samples; workers in one directory overwrite its file".to_owned()
+            format!("--out applies on each worker, with its share of the samples; several workers add the tag {WORKER_TAG}, \
+                 and overwrite a file if they share a directory")
         });
-        let of_process = caveats::find_of_process(|name| env::var_os(name).is_some());
-        let further = [self.warn_of_setup_data(), of_outputs, of_process].into_iter().flatten().collect();
+        let of_process = variables::find_of_process(|name| env::var_os(name).is_some());
+        let is_debugged = self.archive.metadata["options"]["httpDebug"].as_str().is_some_and(|mode| !mode.is_empty());
+        let of_debug = is_debugged.then(|| "--http-debug writes to the log of each worker".to_owned());
+        let further = [self.warn_of_setup_data(), of_outputs, of_process, of_debug].into_iter().flatten().collect();
         [self.find_segment_caveats(), self.find_caveats(true), unsent, further].concat()
     }
 
@@ -283,7 +291,7 @@ fn collect_variables(file: &Path, given: &[String]) -> anyhow::Result<BTreeMap<S
     if file.extension().is_some_and(|extension| extension == "tar") {
         variables = serde_json::from_value(Archive::read(&bytes)?.metadata["env"].take()).unwrap_or_default();
     }
-    let names: Vec<String> = variables.keys().cloned().chain(LOAD_VARIABLES.map(str::to_owned)).collect();
+    let names: Vec<String> = variables.keys().cloned().chain(Role::Load.names().map(str::to_owned)).collect();
     variables.extend(names.into_iter().filter_map(|name| env::var(&name).ok().map(|value| (name, value))));
     for entry in given {
         let (name, value) = match entry.split_once('=') {

@@ -9,6 +9,9 @@ use crate::control::Control;
 use crate::limits::POLL_LOAD_EVERY;
 use crate::process::SharedCollector;
 
+/// Keeps the series of workers apart, which would otherwise overwrite each other in a database.
+pub(crate) const WORKER_TAG: &str = "akrida_worker";
+
 pub(crate) struct UserOutputs {
     pub(crate) control: Control,
     pub(crate) collector: SharedCollector,

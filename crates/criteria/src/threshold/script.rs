@@ -75,7 +75,9 @@ fn measure(threshold: &Threshold, stats: &RunStats, duration_us: u64) -> Option<
 /// Some workers have reported beyond `complete_s`. A rate gets the duration with which that causes no abort.
 pub(super) fn measure_so_far(threshold: &Threshold, stats: &RunStats, complete_s: u64) -> Option<Fraction> {
     let is_upper_bound = matches!(threshold.operator, Operator::Less | Operator::LessOrEqual);
-    let shortest_us = stats.total.script.limit_to_load_us(complete_s.saturating_mul(1_000_000));
+    let complete_us = complete_s.saturating_mul(1_000_000);
+    // The load of one segment may have ended while others go on.
+    let shortest_us = if stats.users() > 0 { complete_us } else { stats.total.script.limit_to_load_us(complete_us) };
     let load_us = if is_upper_bound { stats.until_us } else { shortest_us };
     measure(threshold, stats, load_us.saturating_add(stats.total.script.hooks_us))
 }
