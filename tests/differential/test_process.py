@@ -382,6 +382,28 @@ def handle(environment, **_):
     assert (process.wait(WAIT_S), project.notes("signal")) == (0, ["user"])
 
 
+@pytest.mark.parametrize("mode", ["--headless", "--autostart --autoquit 0 --web-port 0"])
+def test_a_first_signal_after_the_run_leaves_its_verdict(project, mode):
+    code = """
+import os, time
+@events.quitting.add_listener
+def judge(environment, **_):
+    note("quitting")
+    while not os.path.exists("signalled"):
+        time.sleep(0.05)
+    environment.process_exit_code = 7
+"""
+    write(project, code)
+    log = project.directory / "log"
+    with log.open("w") as file:
+        process = project.start("akrida", f"{mode} -t 1", stderr=file)
+    until(lambda: project.notes("quitting"))
+    process.terminate()
+    until(lambda: process.poll() is not None or "already shutting down" in log.read_text())
+    (project.directory / "signalled").touch()
+    assert process.wait(WAIT_S) == 7
+
+
 @BOTH
 def test_the_init_of_a_master_can_wait_for_its_workers(project, program):
     code = """

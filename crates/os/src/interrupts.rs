@@ -4,6 +4,7 @@
 //! does not matter when a listener was created or is polled.
 
 use std::io;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::time::{Duration, Instant};
 
@@ -13,6 +14,9 @@ use tokio::sync::watch;
 
 /// Signals so soon after one that counted are duplicates of it.
 const DUPLICATE_WINDOW: Duration = Duration::from_millis(500);
+
+/// How often this process was asked to end.
+pub(crate) static COUNT: AtomicUsize = AtomicUsize::new(0);
 
 /// The names of the signals from now on.
 pub(crate) fn subscribe() -> io::Result<watch::Receiver<&'static str>> {
@@ -54,6 +58,7 @@ async fn publish([mut interrupt, mut terminate]: [Signal; 2], names: watch::Send
             _ = terminate.recv() => "SIGTERM",
         };
         if filter.admit(Instant::now()) {
+            COUNT.fetch_add(1, Ordering::Relaxed);
             names.send_replace(name);
         }
     }

@@ -1,5 +1,7 @@
 //! The signals that ask the program to end.
 
+use std::sync::atomic::Ordering;
+
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 
@@ -31,6 +33,7 @@ impl Signals {
 
     /// The same, when the operator has asked for the end by other means: reports that as the first one.
     pub fn after_first_signal() -> std::io::Result<Self> {
+        interrupts::COUNT.fetch_add(1, Ordering::Relaxed);
         Ok(Self { has_come: true, ..Self::listen()? })
     }
 
@@ -50,6 +53,15 @@ impl Signals {
             () = received(&mut self.hangup) => "SIGHUP",
         };
         self.last = Some(name);
+    }
+
+    /// Waits for a signal that cuts a graceful shutdown short. The first one of the process only asks for that shutdown.
+    pub async fn next_repeated(&mut self) {
+        self.next().await;
+        if interrupts::COUNT.load(Ordering::Relaxed) < 2 {
+            tracing::info!("already shutting down; a second signal exits immediately");
+            self.next().await;
+        }
     }
 
     /// The name of the signal that came last, if one has come.

@@ -31,12 +31,12 @@ pub async fn judge(host: Option<&dyn Host>, view: &RunView) -> Option<u8> {
     unless_interrupted(host.finish(ending)).await
 }
 
-/// Waits for a host's exit code, or for a signal.
+/// Waits for a host's exit code, or for a second signal.
 pub async fn unless_interrupted(verdict: impl Future<Output = Option<u8>>) -> Option<u8> {
     let Ok(mut signals) = Signals::listen() else { return verdict.await };
     tokio::select! {
         code = verdict => code,
-        () = signals.next() => {
+        () = signals.next_repeated() => {
             tracing::error!("the locustfile did not report an exit code: it was interrupted");
             Some(NOT_JUDGED)
         }

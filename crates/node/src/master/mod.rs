@@ -90,7 +90,7 @@ pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
         }
         tokio::select! {
             () = master.stop() => tracing::info!("this master has shut down"),
-            () = signals.next() => tracing::warn!("second signal: exiting immediately"),
+            () = signals.next_repeated() => tracing::warn!("second signal: exiting immediately"),
         }
         match exit {
             // Supervisors leave alone who ends with success, as a master that was removed does.

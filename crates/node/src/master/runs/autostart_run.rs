@@ -29,7 +29,7 @@ use akrida_scenario::model::Scenario;
 use akrida_state::command::{RunSpec, WorkerPolicy};
 use akrida_state::master_side::HostKind;
 use akrida_state::provenance::Source;
-use akrida_web::{BuildSpec, CustomRoutes};
+use akrida_web::{BuildSpec, CustomRoutes, MasterControl};
 use anyhow::Context;
 use sha2::{Digest, Sha256};
 use tokio::sync::mpsc;
@@ -214,7 +214,14 @@ impl RunMode {
         }
         let Some(own) = &mut self.own else {
             signals.next().await;
-            return Ok(Exit::from_code(master_side::quit(host, control).await.unwrap_or(0)));
+            let code = master_side::quit(host, control).await.unwrap_or(0);
+            let has_failed = control.views().borrow().as_ref().is_some_and(|view| view.verdict.exit_code > Some(0));
+            if host.is_some() && has_failed && code == 0 {
+                tracing::warn!(
+                    "the last run has failed, but a master exits with its code only with --autostart or --headless"
+                );
+            }
+            return Ok(Exit::from_code(code));
         };
         let _intent = Intent::keep(own.autostart.command, control);
         own.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
