@@ -45,3 +45,18 @@ class Timed(LoadTestShape):
 """
     log = run(project, "akrida", code, "-t 2")[1]
     assert [text for text in ("without a last call", "before its load") if text in log] == warnings
+
+
+def test_what_a_shape_does_after_the_run_time_leaves_its_evaluated_stages(project):
+    code = """
+from akrida_runtime import shapes
+
+class Longer(LoadTestShape):
+    def tick(self):
+        return (1, 1) if self.get_run_time() < self.runner.environment.parsed_options.run_time + 5 else note("end")
+
+found = shapes.evaluate(Longer(), {"run_time": 2}, {"ignores_run_time": False, "stages_max": 9}, lacks_init=False)
+note("stages", [stage["seconds"] for stage in found.get("stages", [])])
+"""
+    run(project, "akrida", code, "-t 1")
+    assert set(project.notes("stages")) == {"[2]"}

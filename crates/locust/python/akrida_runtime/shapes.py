@@ -52,13 +52,15 @@ def evaluate(shape: Any, options: dict[str, Any], request: dict[str, Any], lacks
     # gevent's own waits for its event loop.
     monkey.get_original("os", "close")(writing)
     with open(reading, "rb") as pipe:
-        answer = pipe.read()
+        answers = [json.loads(line) for line in pipe]
     try:  # noqa: SIM105
         monkey.get_original("os", "waitpid")(child, 0)
     except ChildProcessError:
         # gevent's own handler has reaped it.
         pass
-    return {**description, **(json.loads(answer) if answer else {"problem": f"it took more than {TIMEOUT_S} s"})}
+    if not answers:
+        return {**description, "problem": f"it took more than {TIMEOUT_S} s"}
+    return {**description, **answers[0], "ends_later": answers[-1].get("ends_later", False)}
 
 
 class Evaluation:
@@ -98,7 +100,9 @@ class Evaluation:
             needs_runner = isinstance(error, AttributeError) and SimpleNamespace.__name__ in str(error)
             is_broken = self.now_s == 0 and not needs_runner and not lacks_init and not isinstance(error, NeedsLiveRun)
             self.finish(problem=f"{type(error).__name__}: {error}", is_broken=is_broken)
-        self.finish(stages=stages, is_cut=is_cut, ends_later=is_cut and "run_time" in self.seen and self.ends_later())
+        # The stages hold, whatever the shape does after the run time.
+        self.write(stages=stages, is_cut=is_cut)
+        self.finish(ends_later=is_cut and "run_time" in self.seen and self.ends_later())
 
     def ends_later(self) -> bool:
         """Whether it goes on after the run time to an end of its own, as when it adds a warm-up to that time."""
@@ -119,11 +123,14 @@ class Evaluation:
             self.finish(problem=f"it uses files, the network or other processes ({event})")
 
     def finish(self, **result: Any) -> NoReturn:
+        self.write(**result)
+        os._exit(0)
+
+    def write(self, **result: Any) -> None:
         seen = {name: value for name, value in self.seen.items() if is_json(value)}
-        data = json.dumps({**result, "seen": seen}).encode()
+        data = json.dumps({**result, "seen": seen}).encode() + b"\n"
         while data:
             data = data[os.write(self.answer, data) :]
-        os._exit(0)
 
     def stages(self, request: dict[str, Any]) -> tuple[list[dict[str, Any]], bool]:
         """The stages, of which the last may be endless, and whether the run time cuts the shape short."""
