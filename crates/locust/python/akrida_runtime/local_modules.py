@@ -1,6 +1,8 @@
 """Finds the modules of a locustfile that workers cannot be expected to have installed."""
 
 import ast
+import functools
+import logging
 import os
 import sys
 import sysconfig
@@ -11,6 +13,9 @@ from .patching import is_users_frame
 
 # Loaded by Python or by Akrida, wherever they are. A local module of such a name is found by its import statement.
 NOT_LOCAL = ("locust", "sitecustomize", "usercustomize", "akrida", "_akrida", "__main__")
+
+# Reading so many takes seconds.
+MANY_MODULES = 300
 
 
 def is_installed(file: str) -> bool:
@@ -38,22 +43,38 @@ def module_files(directory: str, parts: "list[str]") -> "Iterator[str]":
         yield from filter(os.path.isfile, (os.path.join(directory, "__init__.py"), directory + ".py"))
 
 
-def imported_files(file: str, roots: "list[str]") -> "Iterator[str]":
-    """The files that the import statements of a file name, including those inside functions."""
+def list_statements(node: ast.AST) -> "Iterator[ast.AST]":
+    """Unlike `ast.walk`, this leaves out expressions, which are most of a tree."""
+    for field in ("body", "orelse", "finalbody", "handlers", "cases"):
+        for child in getattr(node, field, ()):
+            yield child
+            yield from list_statements(child)
+
+
+@functools.lru_cache(maxsize=None)  # noqa: UP033 (functools.cache is too new for the oldest Locust's Pythons)
+def read_imports(file: str) -> "list[ast.Import | ast.ImportFrom]":
+    """The import statements of a file, including those inside functions."""
+    if read_imports.cache_info().currsize == MANY_MODULES:
+        logging.getLogger("akrida").warning(
+            "reading over %s modules outside site-packages delays the start; install packages in a virtual environment",
+            MANY_MODULES,
+        )
     try:
         with open(file, "rb") as source:
             tree = ast.parse(source.read())
     except (OSError, SyntaxError, ValueError):
         # An extension module, or code that fails once it is imported.
-        return
-    for node in ast.walk(tree):
+        return []
+    return [node for node in list_statements(tree) if isinstance(node, (ast.Import, ast.ImportFrom))]
+
+
+def imported_files(file: str, roots: "list[str]") -> "Iterator[str]":
+    for node in read_imports(file):
         if isinstance(node, ast.Import):
             names, bases = [alias.name for alias in node.names], roots
-        elif isinstance(node, ast.ImportFrom):
+        else:
             names = [f"{node.module or ''}.{alias.name}".lstrip(".") for alias in node.names]
             bases = [os.path.normpath(os.path.join(file, *[".."] * node.level))] if node.level else roots
-        else:
-            continue
         for base in bases:
             for name in names:
                 yield from module_files(base, name.split("."))
