@@ -105,7 +105,7 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     };
     checks.extend(check_levels(spec, end_us, author, !is_cut_off));
     checks.extend(check_warm_up(spec, end_us).filter(|_| run.is_warming_up()));
-    checks.extend(list_loads(spec, end_us).iter().flat_map(|load| load.check_classes(spec)));
+    checks.extend(list_loads(spec, end_us).iter().flat_map(|load| load.check_classes(spec, author)));
     checks
 }
 
@@ -213,7 +213,7 @@ impl Load<'_> {
         Some(cut_off(stages[first].starts_at_us, self.end_us))
     }
 
-    fn check_classes(&self, spec: &RunSpec) -> Vec<Check> {
+    fn check_classes(&self, spec: &RunSpec, author: Author) -> Vec<Check> {
         let users = self.peak_users();
         if self.plan.arrivals().is_some() || self.shares.len() < 2 || !(1..CLASS_SCAN_USERS_MAX).contains(&users) {
             return Vec::new();
@@ -223,8 +223,9 @@ impl Load<'_> {
         let classes = spec.classes.iter().zip(&self.shares).enumerate();
         let unused =
             classes.filter(|(at, (_, share))| (share.fixed_count > 0 || share.weight_milli > 0) && !used.contains(at));
+        let proviso = if author == Author::Shape { ", unless the load shape chose the classes" } else { "" };
         let note = |(_, (class, _)): (_, (&std::sync::Arc<str>, _))| {
-            Check::listed(Code::ClassWithoutUsers, Status::Note, class, ["too few users to run ", class, ""])
+            Check::listed(Code::ClassWithoutUsers, Status::Note, class, ["too few users to run ", class, proviso])
         };
         unused.map(note).collect()
     }
