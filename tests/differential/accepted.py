@@ -64,12 +64,6 @@ ACCEPTED = [
         [[19]],
     ),
     Accepted(
-        r"attributes-processes-.*",
-        r"worker: options\.expect_workers at init",
-        "worker processes start for each run, so `init` sees the number that Locust's workers get at test_start",
-        [[2], [2]],
-    ),
-    Accepted(
         r"web-(workers|processes)-.*",
         r"driver: GET /probe/state\?before",
         "worker processes start for each run, so `worker_count` is 0 before the first one",

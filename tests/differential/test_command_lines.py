@@ -8,7 +8,7 @@ from urllib.request import urlopen
 
 import pytest
 from execution import free_port, is_listening
-from projects import LOCUSTFILE, STOCK, WAIT_S, until
+from projects import LOCUSTFILE, STOCK, WAIT_S, until, write
 
 pytestmark = pytest.mark.skipif(os.environ.get("AKRIDA") == "locust", reason="they choose the program themselves")
 SHAPE = """
@@ -55,6 +55,37 @@ def test_bare_workers_count_and_number_their_processes(project, program):
     assert master.wait(WAIT_S) == 0
     assert set(project.notes("index")) == {"0", "1", "2"}
     assert project.notes("init").count("WorkerRunner own") == 3
+
+
+@pytest.mark.parametrize("program", ["akrida", STOCK])
+def test_the_init_of_a_worker_sees_its_own_options(project, program):
+    code = """
+@events.init.add_listener
+def note_options(environment, **_):
+    names = "num_users spawn_rate stop_timeout headless only_summary reset_stats".split()
+    note(type(environment.runner).__name__, *(getattr(environment.parsed_options, name) for name in names))
+"""
+    write(project, code)
+    master, worker = project.start_master(program, "-t 1")
+    project.start(program, f"{worker} -u 4 -r 2 -s 3 --headless --only-summary --reset-stats")
+    assert (master.wait(WAIT_S), project.notes("WorkerRunner")) == (0, ["4 2.0 3 True True True"])
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("event", ["init", "test_start"])
+def test_a_worker_that_quits_before_it_has_users_is_named_by_the_master(project, event):
+    code = f"""
+@events.{event}.add_listener
+def give_up(environment, **_):
+    if environment.parsed_options.worker:
+        environment.runner.quit()
+"""
+    write(project, code)
+    with (project.directory / "log").open("w") as log:
+        master, worker = project.start_master("akrida", "-t 5", stderr=log)
+    project.start("akrida", worker)
+    master.wait(WAIT_S)
+    assert "runner.quit() before" in (project.directory / "log").read_text()
 
 
 @pytest.mark.extended

@@ -17,15 +17,20 @@ use super::{classes, questions, select_classes, selection_of};
 pub(super) fn of_options(outline: &Outline, options: &RunOptions) -> anyhow::Result<Settings> {
     let name = options.scenario.display().to_string();
     let mut settings = of_selection(outline, &name, &selection_of(outline, options))?;
-    settings.options.extend(of_params(&options.params));
+    settings.options.extend(of_command(options));
+    Ok(settings)
+}
+
+fn of_command(options: &RunOptions) -> BTreeMap<String, Value> {
+    let mut values = of_params(&options.params);
     // As in Locust, they are `None` in `init` unless they are given.
     for (flag, name) in [("--users", "num_users"), ("--spawn-rate", "spawn_rate")] {
         if !options.load_flags.contains(&flag) {
-            settings.options.insert(name.to_owned(), Value::Null);
+            values.insert(name.to_owned(), Value::Null);
         }
     }
-    settings.options.extend(of_program(options));
-    Ok(settings)
+    values.extend(of_program(options));
+    values
 }
 
 /// The settings of a run that a request has started with these parameters.
@@ -40,11 +45,15 @@ pub(super) fn of_request(outline: &Outline, bundle: &Bundle, params: &RunParams)
     Ok(Settings { shape: Some(outline.shape().unwrap_or_else(|| NO_SHAPE.to_owned())), ..settings })
 }
 
-/// The options that a worker has in Locust with `--processes`, where it is forked from its master.
-pub(super) fn of_forked_worker(options: &RunOptions, selection: &BundleSelection) -> BTreeMap<String, Value> {
-    let mut values = of_params(&options.params);
-    values.extend(of_program(options));
-    values.extend(named([("host", json!(selection.host)), ("headless", json!(options.mode == StartMode::Headless))]));
+/// What a worker's `init` sees of the command that started it, which with `--processes` may be that of its master.
+pub(super) fn of_worker(options: &RunOptions, host: Option<&str>) -> BTreeMap<String, Value> {
+    let mut values = of_command(options);
+    values.extend(named([
+        ("host", json!(host)),
+        ("headless", json!(options.mode == StartMode::Headless)),
+        // Locust forks its workers before it counts them.
+        ("expect_workers", json!(options.workers.count)),
+    ]));
     // Locust would act on these in each worker.
     let of_master = [
         questions::RUN_TIME,
@@ -56,7 +65,10 @@ pub(super) fn of_forked_worker(options: &RunOptions, selection: &BundleSelection
         "json_file",
         "print_stats",
     ];
-    values.retain(|name, _| !of_master.contains(&name.as_str()));
+    // What is not given keeps the default of Locust, or of the file.
+    let is_unset =
+        |name: &str, value: &Value| value.is_null() || *value == false || (name == "stop_timeout" && *value == 0);
+    values.retain(|name, value| !of_master.contains(&name.as_str()) && !is_unset(name, value));
     values
 }
 

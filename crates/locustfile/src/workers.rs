@@ -80,17 +80,14 @@ impl Locustfile {
         }
         arguments.extend(selection.equal_weights.then(|| "--equal-weights".into()));
         arguments.extend(options.locust.otel.then(|| "--otel".into()));
+        // Only a process that has loaded the file itself is the master of its workers.
+        let host = if self.is_loaded_here() { selection.host.as_deref() } else { options.host.as_deref() };
         let mut launch = Launch {
             client: client::options_of(options),
             stock_arguments: arguments,
             arguments: outline.arguments.clone(),
             own_arguments: options.locust.arguments.clone(),
-            // Only a process that has loaded the file itself is the master of its workers.
-            options: if self.is_loaded_here() {
-                settings::of_forked_worker(options, selection)
-            } else {
-                options.host.iter().map(|host| ("host".to_owned(), host.as_str().into())).collect()
-            },
+            options: settings::of_worker(options, host),
             contested: options.locust.contested.clone(),
             ..Launch::new(python, options.scenario.clone(), loading::console(options))
         };

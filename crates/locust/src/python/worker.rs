@@ -32,7 +32,7 @@ pub struct Launch {
     pub arguments: Vec<String>,
     /// The same from this worker's command line. `init` sees these in place of the run's.
     pub own_arguments: Vec<String>,
-    /// Values of Locust's own options that `init` sees. At most the host, unless they share a command line with their master.
+    /// Values of Locust's own options that `init` sees.
     pub options: BTreeMap<String, Value>,
     /// Further options, each with its words, that count only if the locustfile or a plugin defines their name.
     pub contested: Vec<Vec<String>>,
