@@ -50,7 +50,7 @@ def test_each_worker_has_series_of_its_own(shared):
 def test_options_of_the_console_are_warned_of(shared):
     done = shared.run("cluster", shared.script(ONE_REQUEST), "--no-color", "--summary-mode", "full", "--http-debug")
     assert (done.returncode, done.counts) == (0, {"/load": 1})
-    for text in "--no-color has no effect", "--summary-mode has no effect", "--http-debug writes to the log":
+    for text in "--no-color has no effect", "--summary-mode has no effect", "--http-debug is in the log":
         assert text in done.stderr
 
 
@@ -77,3 +77,27 @@ def test_a_variable_of_an_output_has_its_effect_or_is_warned_of(shared, monkeypa
     arguments = ["--out", f"influxdb={shared.target.url}/db", *["--env", name] * is_sent]
     assert (f"--env {name}" in shared.run(way, shared.script(ONE_REQUEST), *arguments).stderr) != is_sent
     assert {"Authorization" in headers for headers, _ in shared.target.posts} == {is_sent}
+
+
+def test_a_script_that_no_worker_can_initialise_has_no_summary(shared, monkeypatch):
+    monkeypatch.setitem(shared.environment, "ONLY_HERE", "1")
+    for setup in "", "export function setup() {}":
+        file = shared.script(f"if (!__ENV.ONLY_HERE) throw new Error('unset'); {setup} {ONE_REQUEST}")
+        done = shared.run("cluster", file, "--summary-export", "never.json")
+        assert done.returncode == 1 and "are skipped" in done.stderr
+        assert not done.data and not (shared.directory / "never.json").read_text()
+
+
+@pytest.mark.parametrize("way", ["k6", "cluster"])
+def test_a_pause_between_scenarios_shows_in_the_vus(shared, way):
+    load = {"executor": "constant-vus", "vus": 3, "duration": "3s"}
+    file = shared.script("export default () => sleep(0.1)", scenarios={"a": load, "b": {**load, "startTime": "7s"}})
+    vus = shared.run(way, file).data["metrics"]["vus"]["values"]
+    assert (vus["min"], vus["max"]) == (0, 3)
+
+
+def test_groups_that_masking_merges_are_warned_of(shared):
+    text = """export const setup = () => ['tenant-alpha', 'tenant-bravo'];
+    export default (names) => names.forEach((name) => group(name, () => get('/load')));"""
+    log = shared.run("cluster", shared.script(text)).stderr
+    assert "differ only in a secret" in log and "tenant-alpha" not in log

@@ -39,7 +39,9 @@ pub(crate) struct Collector {
     has_load_ended: bool,
     pub(crate) last_error: Option<String>,
     /// The first error of an output that `--out` names.
-    pub(crate) output_error: Option<String>,
+    output_error: Option<String>,
+    /// The first name of a group or check that has a secret in it, masked.
+    masked_name: Option<String>,
     /// Set at the launch.
     pub(crate) clock: Option<PlanClock>,
     /// Whether this process runs the whole load.
@@ -217,6 +219,13 @@ impl Collector {
         self.report.exits.entry(error.exit_code).or_insert_with(|| one_line(&error.message));
     }
 
+    pub(crate) fn list_warnings(&self) -> Vec<String> {
+        let of_output = self.output_error.iter().map(|error| format!("--out may lack samples: {error}"));
+        let describe =
+            |name| format!("groups and checks whose names differ only in a secret count as one, as in {name:?}");
+        of_output.chain(self.masked_name.iter().map(describe)).collect()
+    }
+
     pub(crate) fn end_load(&mut self, at_us: u64) {
         self.report.load_end_us = Some(at_us);
         (self.vus, self.has_load_ended) = (0, true);
@@ -269,7 +278,7 @@ impl Collector {
         if PROCESS_GAUGES.iter().any(|gauge| gauge.as_bytes() == name) && !(self.is_alone && self.clock.is_some()) {
             return Some(());
         }
-        let Self { recorder, masker, request, clock, hook, report, scenarios, order, .. } = self;
+        let Self { recorder, masker, request, clock, hook, report, scenarios, order, masked_name, .. } = self;
         let now_us = clock.map_or(0, |clock| clock.now_us());
         let (metric, set) = (self.metrics.get(name)?, self.tags.find(tags)?);
         // A hook runs no iterations.
@@ -313,6 +322,13 @@ impl Collector {
             lag_us: None,
             ended_us: now_us,
         };
+        let mut mask_name = |name: &str| {
+            let masked = masker.mask_values(name);
+            if masked != name {
+                masked_name.get_or_insert_with(|| masked.clone());
+            }
+            masked
+        };
         let phase_us = Some(time_us).filter(|us| *us > 0);
         match (name, &mut *request) {
             (b"http_req_duration" | b"grpc_req_duration" | b"ws_connecting", _) => {
@@ -324,8 +340,7 @@ impl Collector {
             (b"http_req_waiting", Some(open)) => open.sample.phases.first_byte_us = phase_us,
             (b"group_duration", _) => {
                 let endpoint = set.group.unwrap_or_else(|| {
-                    let name =
-                        masker.mask_values(set.get("group").map_or("(unnamed)", |path| path.trim_start_matches("::")));
+                    let name = mask_name(set.get("group").map_or("(unnamed)", |path| path.trim_start_matches("::")));
                     order.note(&format!("::{name}::"), *hook, report);
                     recorder.endpoint(&EndpointKey::group(&name))
                 });
@@ -333,7 +348,7 @@ impl Collector {
             }
             (b"checks", _) => {
                 let id = set.check.unwrap_or_else(|| {
-                    let name = one_line(&masker.mask_values(&set.name_check()));
+                    let name = one_line(&mask_name(&set.name_check()));
                     order.note(&format!("::{}", &name[CHECK_PREFIX.len()..]), *hook, report);
                     recorder.metrics.metric(&name, MetricKind::Rate)
                 });

@@ -147,6 +147,7 @@ impl Test for ScriptFile {
                 "a k6 script is divided once: its load cannot be edited, and no worker joins or takes over later"
                     .to_owned(),
             );
+            packed.notes.listing.push("the output of console and --http-debug is in the log of each worker".to_owned());
         }
         Ok(packed)
     }

@@ -142,9 +142,9 @@ impl ExternalRunner for Runner {
             let outputs = &runner.script.per_process.outputs;
             let process = runner.start(numbers, max_names, outputs).await.map_err(|error| error.message)?;
             let (control, collector) = (process.control.clone(), process.collector.clone());
-            let outputs = (!outputs.is_empty()).then(|| UserOutputs { control, collector, warn: Box::new(warn) });
+            let outputs = (!outputs.is_empty()).then_some(UserOutputs { control, collector });
             let values = services.setup_values();
-            Ok(Box::new(Segment::new(process, numbers.first, outline.duration_max, values, outputs, ended)) as _)
+            Ok(Box::new(Segment::new(process, numbers.first, outline.duration_max, values, outputs, warn, ended)) as _)
         })
     }
 }

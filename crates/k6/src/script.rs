@@ -204,9 +204,7 @@ impl Script {
                  and overwrite a file if they share a directory")
         });
         let of_process = variables::find_of_process(|name| env::var_os(name).is_some());
-        let is_debugged = self.archive.metadata["options"]["httpDebug"].as_str().is_some_and(|mode| !mode.is_empty());
-        let of_debug = is_debugged.then(|| "--http-debug writes to the log of each worker".to_owned());
-        let further = [self.warn_of_setup_data(), of_outputs, of_process, of_debug].into_iter().flatten().collect();
+        let further = [self.warn_of_setup_data(), of_outputs, of_process].into_iter().flatten().collect();
         [self.find_segment_caveats(), self.find_caveats(true), unsent, further].concat()
     }
 

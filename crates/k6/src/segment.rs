@@ -56,6 +56,7 @@ impl Segment {
         duration_max: Duration,
         values: Arc<OnceLock<HookValues>>,
         outputs: Option<UserOutputs>,
+        warn: impl Fn(String) + 'static,
         ended: ExhaustedNotice,
     ) -> Self {
         let (sender, mut orders) = mpsc::channel(2);
@@ -81,6 +82,7 @@ impl Segment {
                 Some(outputs) => outputs.watch(clock, exit).await,
                 None => exit.await,
             };
+            process.collector.lock().list_warnings().into_iter().for_each(warn);
             ended.report(conclude(end, number, &process.collector));
         });
         segment

@@ -7,6 +7,7 @@ use std::process::Stdio;
 use akrida_kind::options::RunOptions;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_model::stats::script::CHECK_PREFIX;
+use akrida_model::stop_reason::StopReason;
 use akrida_os::stdio::print_to_stderr;
 use akrida_results::view::RunView;
 use anyhow::Context;
@@ -22,6 +23,10 @@ use crate::summary_export;
 
 /// Writes `--summary-export`, and what `handleSummary` returns.
 pub(crate) fn write(script: &Script, view: &RunView, options: &RunOptions) -> anyhow::Result<()> {
+    if !has_started(view) {
+        tracing::warn!("the script has not started, so handleSummary and --summary-export are skipped");
+        return Ok(());
+    }
     let mut data = describe_run(view, &script.outline, &script.archive.metadata["options"]);
     let returned = script.setup_values.get().and_then(|values| serde_json::from_str::<Value>(&values.0).ok());
     if let Some(setup_data) = returned.as_ref().and_then(|values| values.get("data")) {
@@ -33,6 +38,12 @@ pub(crate) fn write(script: &Script, view: &RunView, options: &RunOptions) -> an
         std::fs::write(file, text).with_context(|| format!("--summary-export: cannot write {}", file.display()))
     });
     handled.and(exported)
+}
+
+/// k6 has a summary even if the setup fails, but none if it cannot initialise: all its thresholds would pass.
+fn has_started(view: &RunView) -> bool {
+    let has_exit_code = view.script.as_ref().is_some_and(|report| !report.exits.is_empty());
+    has_exit_code || view.run.stop_reason != Some(StopReason::NoWorkerReady)
 }
 
 /// As in k6, what `handleSummary` changes in its data is exported: scripts delete their setup's tokens that way.
@@ -91,7 +102,7 @@ fn describe_run(view: &RunView, outline: &Outline, options: &Value) -> Value {
         .iter()
         .map(|(name, values)| (&**name, values.clone()))
         .partition(|(name, _)| name.starts_with(CHECK_PREFIX));
-    let users = view.history.iter().map(|point| point.users).filter(|users| *users > 0);
+    let users = list_vus(view);
     let first_vus = count_preallocated(outline.vus_max, &options["scenarios"]);
     let allocated = [first_vus, users.clone().fold(first_vus, u64::max)];
     metrics.extend([("vus", to_gauge(users)), ("vus_max", to_gauge(allocated))]);
@@ -136,6 +147,14 @@ fn describe_run(view: &RunView, outline: &Outline, options: &Value) -> Value {
             "testRunDurationMs": view.elapsed_s * 1e3,
         },
     })
+}
+
+/// The active VUs of each second, without the zeros before k6 has first counted them and after it has exited.
+fn list_vus(view: &RunView) -> impl Iterator<Item = u64> + Clone {
+    let counts = view.history.iter().map(|point| point.users);
+    let first = counts.clone().take(2).take_while(|users| *users == 0).count();
+    let end = counts.clone().rposition(|users| users > 0).map_or(0, |last| last + 1);
+    counts.take(end).skip(first)
 }
 
 /// The VUs that exist at the start: an arrival rate creates those beyond `preAllocatedVUs` only when it needs them.

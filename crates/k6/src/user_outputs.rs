@@ -15,12 +15,10 @@ pub(crate) const WORKER_TAG: &str = "akrida_worker";
 pub(crate) struct UserOutputs {
     pub(crate) control: Control,
     pub(crate) collector: SharedCollector,
-    /// Adds a warning to the run.
-    pub(crate) warn: Box<dyn Fn(String)>,
 }
 
 impl UserOutputs {
-    /// Waits for the exit of the process. It records when the load ended, and warns of an output that has failed.
+    /// Waits for the exit of the process, and records when its load ended.
     pub(crate) async fn watch<T>(&self, clock: PlanClock, exit: impl Future<Output = T>) -> T {
         let mut load_end_us = None;
         let find_load_end = async {
@@ -34,11 +32,7 @@ impl UserOutputs {
             end = exit => end,
             never = find_load_end => never,
         };
-        let mut collector = self.collector.lock();
-        collector.end_load(load_end_us.unwrap_or_else(|| clock.now_us()));
-        if let Some(error) = &collector.output_error {
-            (self.warn)(format!("--out may lack samples: {error}"));
-        }
+        self.collector.lock().end_load(load_end_us.unwrap_or_else(|| clock.now_us()));
         end
     }
 }

@@ -114,7 +114,10 @@ impl ThresholdState {
         match threshold.judged {
             Judged::AtEnd => {}
             Judged::Continuously if threshold.is_of_script() => {
-                let latest_s = due_s - due_s % script::ABORT_CHECK_EVERY_S;
+                // The clock of a script starts before its setup.
+                let setup_s = stats.total.script.hooks_us / 1_000_000;
+                let first_s = first_s.saturating_sub(setup_s).max(judged_s + 1);
+                let latest_s = due_s - due_s.saturating_add(setup_s) % script::ABORT_CHECK_EVERY_S;
                 self.judge(threshold, first_s.max(latest_s)..=latest_s, 1, |_| {
                     script::measure_so_far(threshold, stats, due_s)
                 });
