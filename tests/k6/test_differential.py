@@ -166,6 +166,11 @@ def test_no_abort_during_the_delay_or_without_samples(shared):
     assert compare(shared, file, counts)[0].returncode == 0
 
 
+def test_groups_and_checks_without_their_tags(shared):
+    text = "export default () => { group('g', () => check(get('/load'), { ok: () => true })); }"
+    compare(shared, shared.script(text, systemTags=["url"]), lambda done: done.data["root_group"])
+
+
 def test_the_delay_of_an_abort_includes_the_setup(shared):
     text = "export function setup() { sleep(9); } export default () => { get('/early'); sleep(7); get('/late'); }"
     thresholds = {"http_reqs": [{"threshold": "count>1", "abortOnFail": True, "delayAbortEval": "9s"}]}

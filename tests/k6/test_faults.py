@@ -372,6 +372,17 @@ def test_the_warnings_of_k6_and_of_the_init_code_are_shown(shared, way):
     assert "unknown field" in log and "no URL given" in log
 
 
+def test_a_strict_run_that_drops_no_iteration_needs_no_sample_of_one(shared):
+    file = shared.script("export default () => { get('/load'); }", thresholds={"dropped_iterations": ["count==0"]})
+    assert shared.run("local", file, "--strict").returncode == 0
+
+
+def test_a_run_in_which_no_iteration_ends_says_so(shared):
+    scenarios = {"short": {"executor": "constant-vus", "duration": "1s", "gracefulStop": "0s"}}
+    file = shared.script("export default () => { for (;;) { get('/load'); sleep(0.1); } }", scenarios=scenarios)
+    assert "no iteration ran to its end" in shared.run("local", file).stderr
+
+
 def test_an_infinite_value_never_passes_a_threshold(shared):
     text = "const t = new Trend('ratio'); export default () => { get('/load'); t.add(1); t.add(1 / 0); }"
     assert shared.run("local", shared.script(text, thresholds={"ratio": ["max<5"]})).returncode in (1, 99)

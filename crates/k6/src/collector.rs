@@ -28,6 +28,9 @@ use crate::setup_secrets;
 /// Gauges of one process, whose values cannot be merged.
 pub(crate) const PROCESS_GAUGES: [&str; 2] = ["vus", "vus_max"];
 
+/// Stands for a name whose tag `systemTags` leaves out.
+pub(crate) const UNNAMED: &str = "(unnamed)";
+
 /// k6's summary always has it.
 const EXPECTED_DURATION: &str = "http_req_duration{expected_response:true}";
 
@@ -221,8 +224,12 @@ impl Collector {
 
     pub(crate) fn list_warnings(&self) -> Vec<String> {
         let of_output = self.output_error.iter().map(|error| format!("--out may lack samples: {error}"));
-        let describe =
-            |name| format!("groups and checks whose names differ only in a secret count as one, as in {name:?}");
+        let describe = |name| {
+            format!(
+                "names of groups and checks are masked, also for handleSummary, as in {name:?}; those that differ \
+                 only in a secret count as one"
+            )
+        };
         of_output.chain(self.masked_name.iter().map(describe)).collect()
     }
 
@@ -340,7 +347,7 @@ impl Collector {
             (b"http_req_waiting", Some(open)) => open.sample.phases.first_byte_us = phase_us,
             (b"group_duration", _) => {
                 let endpoint = set.group.unwrap_or_else(|| {
-                    let name = mask_name(set.get("group").map_or("(unnamed)", |path| path.trim_start_matches("::")));
+                    let name = mask_name(set.get("group").map_or(UNNAMED, |path| path.trim_start_matches("::")));
                     order.note(&format!("::{name}::"), *hook, report);
                     recorder.endpoint(&EndpointKey::group(&name))
                 });
@@ -405,7 +412,7 @@ impl TagSet {
     }
 
     fn name_check(&self) -> String {
-        let path = format!("{}::{}", self.get("group").unwrap_or_default(), self.get("check").unwrap_or("(unnamed)"));
+        let path = format!("{}::{}", self.get("group").unwrap_or_default(), self.get("check").unwrap_or(UNNAMED));
         format!("{CHECK_PREFIX}{}", path.trim_start_matches("::"))
     }
 
@@ -425,7 +432,7 @@ impl TagSet {
             b"ws_connecting" => ("WS", status != Some("101")),
             _ => (self.get("method").unwrap_or("HTTP"), self.get("expected_response") == Some("false")),
         };
-        let name = masker.mask_text(self.get("name").or(self.get("url")).unwrap_or("(unnamed)"));
+        let name = masker.mask_text(self.get("name").or(self.get("url")).unwrap_or(UNNAMED));
         let reason = || {
             self.get("error")
                 .map_or_else(|| format!("status {}", status.unwrap_or("unknown")), |error| masker.mask_text(error))

@@ -15,6 +15,7 @@ use akrida_state::requirements::Support;
 use anyhow::{Context, bail, ensure};
 use serde_json::Value;
 
+use crate::caveats::ON_A_CLUSTER;
 use crate::outline::Outline;
 use crate::program::Program;
 use crate::runner::{Runner, check_network};
@@ -143,11 +144,7 @@ impl Test for ScriptFile {
             packed.notes.warnings = script.find_caveats(false).into_iter().chain(script.warn_of_setup_data()).collect();
         } else {
             packed.notes.warnings = script.find_cluster_caveats();
-            packed.notes.listing.push(
-                "a k6 script is divided once: its load cannot be edited, and no worker joins or takes over later"
-                    .to_owned(),
-            );
-            packed.notes.listing.push("the output of console and --http-debug is in the log of each worker".to_owned());
+            packed.notes.listing.extend(ON_A_CLUSTER.map(str::to_owned));
         }
         Ok(packed)
     }

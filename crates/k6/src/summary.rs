@@ -15,6 +15,7 @@ use md5::{Digest, Md5};
 use serde_json::{Map, Value, json};
 
 use crate::archive::may_export;
+use crate::collector::UNNAMED;
 use crate::outline::{Outline, ScriptThreshold, strip_tags};
 use crate::program::complete;
 use crate::script::Script;
@@ -126,8 +127,10 @@ fn describe_run(view: &RunView, outline: &Outline, options: &Value) -> Value {
     let position = |path: &str| find_position(view.script.as_ref(), path);
     let mut checks: Vec<_> =
         checks.into_iter().map(|(name, values)| (format!("::{}", &name[CHECK_PREFIX.len()..]), values)).collect();
+    checks.retain(|(path, _)| !path.ends_with(UNNAMED));
     checks.sort_by_cached_key(|(path, _)| position(path));
-    let of_groups = view.groups.iter().map(|group| format!("::{}::", group.name));
+    let of_groups =
+        view.groups.iter().filter(|group| *group.name != *UNNAMED).map(|group| format!("::{}::", group.name));
     let mut paths = Vec::from_iter(of_groups.chain(checks.iter().map(|(path, _)| path.clone())));
     paths.sort_by_cached_key(|path| position(path));
     let mut known = HashSet::new();

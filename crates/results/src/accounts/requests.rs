@@ -4,6 +4,7 @@ use akrida_criteria::check_code::Code;
 use akrida_model::bundle::BundleKind;
 use akrida_model::limits::{ENDPOINTS_MAX, OTHER};
 use akrida_model::numbers::grouped;
+use akrida_model::script_rules::STORED;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{Measurements, NO_MEMORY_FOR_USERS, STATISTICS_LOST};
 use akrida_model::stats::metrics::builtin::{
@@ -178,7 +179,12 @@ fn check_refreshes(total: &Measurements) -> Option<Check> {
 
 /// A script's own program passes a run whose iterations hang until they are interrupted.
 fn check_iterations(total: &Measurements) -> Option<Check> {
-    let stalls = total.times(&ITERATION_STALLS)?;
+    let Some(stalls) = total.times(&ITERATION_STALLS) else {
+        let has_ended_none =
+            total.count(&INTERRUPTED_ITERATIONS) > 0 && !total.metrics.0.contains_key(STORED.iterations_metric);
+        return has_ended_none
+            .then(|| Check::new(Code::IterationsInterrupted, Status::Note, "no iteration ran to its end"));
+    };
     let (count, longest_s) = (count_of(stalls.count(), "iteration"), to_s(stalls.max_us()?));
     let text = format!(
         "{count} had been without progress for up to {longest_s:.1} s when interrupted: requests hung, or an unusually long sleep outlasts the run"

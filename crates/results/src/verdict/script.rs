@@ -51,13 +51,15 @@ pub(crate) fn find_flaws(view: &RunView) -> impl Iterator<Item = Check> {
 
 /// What passes under the script's own program, although the target may be broken.
 pub(crate) fn find_gaps(view: &RunView) -> Vec<Check> {
-    if view.script.is_none() {
-        return Vec::new();
-    }
+    let Some(rules) = view.script_rules() else { return Vec::new() };
+    let keeps_accounts = view.evidence.as_ref().is_some_and(|evidence| evidence.keeps_accounts);
+    // A healthy run has no sample of it.
+    let is_of_dropped = |text: &str| text.split([':', '{']).next() == Some(rules.dropped_iterations_metric);
     let unproven = view.thresholds.iter().filter(|result| result.verdict.is_kept()).filter_map(|result| {
         let (code, after) = match result.reason.as_deref()? {
+            NO_SAMPLES if keeps_accounts && is_of_dropped(&result.text) => return None,
             NO_SAMPLES => (Code::ThresholdWithoutSamples, " passed without samples"),
-            WITHIN_ROUNDING if view.evidence.as_ref().is_some_and(|evidence| evidence.keeps_accounts) => {
+            WITHIN_ROUNDING if keeps_accounts => {
                 (Code::ThresholdUndecided, " passed within 0.1 % of its limit, and may fail on exact samples")
             }
             _ => return None,
