@@ -96,6 +96,12 @@ def test_a_pause_between_scenarios_shows_in_the_vus(shared, way):
     assert (vus["min"], vus["max"]) == (0, 3)
 
 
+def test_a_short_run_reports_no_vus_that_were_not_counted(shared):
+    done = shared.run("cluster", shared.script(ONE_REQUEST))
+    assert ("vus" in done.data["metrics"]) == (done.data["state"]["testRunDurationMs"] >= 1000)
+    assert "vus_max in the summary are estimates" in done.stderr
+
+
 def test_groups_that_masking_merges_are_warned_of(shared):
     text = """export const setup = () => ['tenant-alpha', 'tenant-bravo'];
     export default (names) => names.forEach((name) => group(name, () => get('/load')));"""

@@ -184,10 +184,13 @@ impl Script {
         [found, of_declarations.unwrap_or_else(describe)].concat()
     }
 
+    fn has_summary(&self) -> bool {
+        self.summary_export.is_some() || may_export(&self.archive.main, "handleSummary")
+    }
+
     /// Its setup runs in another process than the one that writes its summary.
     pub(crate) fn warn_of_setup_data(&self) -> Option<String> {
-        let has_summary = self.summary_export.is_some() || may_export(&self.archive.main, "handleSummary");
-        (has_summary && self.outline.hooks.setup_timeout_ms.is_some())
+        (self.has_summary() && self.outline.hooks.setup_timeout_ms.is_some())
             .then(|| "the summary has setup_data only with --headless on one machine".to_owned())
     }
 
@@ -204,7 +207,11 @@ impl Script {
                  and overwrite a file if they share a directory")
         });
         let of_process = variables::find_of_process(|name| env::var_os(name).is_some());
-        let further = [self.warn_of_setup_data(), of_outputs, of_process].into_iter().flatten().collect();
+        let of_vus = self.has_summary().then(|| {
+            "with several workers, vus and vus_max in the summary are estimates that may lack the last second"
+                .to_owned()
+        });
+        let further = [self.warn_of_setup_data(), of_vus, of_outputs, of_process].into_iter().flatten().collect();
         [self.find_segment_caveats(), self.find_caveats(true), unsent, further].concat()
     }
 

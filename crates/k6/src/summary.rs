@@ -106,7 +106,10 @@ fn describe_run(view: &RunView, outline: &Outline, options: &Value) -> Value {
     let users = list_vus(view);
     let first_vus = count_preallocated(outline.vus_max, &options["scenarios"]);
     let allocated = [first_vus, users.clone().fold(first_vus, u64::max)];
-    metrics.extend([("vus", to_gauge(users)), ("vus_max", to_gauge(allocated))]);
+    // k6 first counts them after a second.
+    if view.elapsed_s >= 1.0 {
+        metrics.extend([("vus", to_gauge(users)), ("vus_max", to_gauge(allocated))]);
+    }
     for one in &outline.thresholds {
         metrics.extend(
             [&one.metric, strip_tags(&one.metric)].map(|name| (name, MetricValues::new(infer_kind(one, outline)))),
