@@ -52,15 +52,16 @@ fn check_ended_users(run: &Run, view: &RunView) -> Option<Check> {
         plan.ends_at_us().filter(|_| !run.spec().is_segmented() && view.incidents.users_out_of_rows.is_empty())?;
     let points = run.stats().series.points().map(|(_, point)| point);
     let last = points.rev().find(|point| point.to_us.saturating_add(1_000_000) <= end_us)?;
+    let planned = plan.users_at(last.to_us);
     // Workers may follow the plan a second late.
-    let planned = plan.users_at(last.from_us.checked_sub(1_000_000)?).min(plan.users_at(last.to_us));
+    let least = plan.users_at(last.from_us.checked_sub(1_000_000)?).min(planned);
     let text = format!(
         "{} of {} users were left at {:.0} s: the others had ended",
         grouped(last.users),
         grouped(planned),
         to_s(last.to_us)
     );
-    (planned > 0 && last.users <= planned / 2)
+    (least > 0 && last.users <= least / 2)
         .then(|| Check::new(Code::UsersEnded, Status::Note, text).with_counts(planned, last.users))
 }
 
