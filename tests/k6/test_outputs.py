@@ -102,6 +102,12 @@ def test_a_short_run_reports_no_vus_that_were_not_counted(shared):
     assert "vus_max in the summary are estimates" in done.stderr
 
 
+@pytest.mark.parametrize("way", ["local", "cluster"])
+def test_a_command_that_collects_the_standard_output_is_told_where_the_summary_is(shared, way):
+    files = [shared.write("plain.js", "export default () => {}"), shared.script(ONE_REQUEST)]
+    assert ["goes to standard error" in shared.run(way, file).stderr for file in files] == [True, False]
+
+
 def test_groups_that_masking_merges_are_warned_of(shared):
     text = """export const setup = () => ['tenant-alpha', 'tenant-bravo'];
     export default (names) => names.forEach((name) => group(name, () => get('/load')));"""

@@ -48,8 +48,11 @@ pub(crate) fn find_of_segments(sources: &[&str], options: &Value) -> Vec<String>
 
 /// A warning for a script that may read the options by which Akrida controls its processes.
 pub(crate) fn find_of_options(sources: &[&str]) -> Option<String> {
-    let names = ["noSetup", "noTeardown", "paused"];
-    let reads_them = |text: &&str| text.contains("test.options") && names.iter().any(|name| text.contains(name));
+    let names = ["noSetup", "noTeardown", "paused", "executionSegment"];
+    let reads_them = |text: &&str| {
+        let is_named = names.iter().any(|name| text.contains(name));
+        text.split("test.options").skip(1).any(|rest| is_named || !rest.starts_with(['.', '?', '[']))
+    };
     sources.iter().any(reads_them).then(|| format!("in exec.test.options, Akrida sets {}", names.join(", ")))
 }
 
@@ -76,8 +79,9 @@ mod tests {
 
     #[test]
     fn only_the_options_that_akrida_sets_are_warned_of() {
-        let scripts = ["if (exec.test.options.noSetup) {}", "exec.test.options.scenarios"];
-        assert_eq!(scripts.map(|script| find_of_options(&[script]).is_some()), [true, false]);
+        let scripts =
+            ["if (exec.test.options.noSetup) {}", "JSON.stringify(exec.test.options)", "exec.test.options.scenarios"];
+        assert_eq!(scripts.map(|script| find_of_options(&[script]).is_some()), [true, true, false]);
     }
 
     #[test]

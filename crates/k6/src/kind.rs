@@ -20,6 +20,7 @@ use crate::outline::Outline;
 use crate::program::Program;
 use crate::runner::{Runner, check_network};
 use crate::script::Script;
+use crate::summary;
 
 const NO_HOST: &str = "a k6 script names its own hosts; pass one with --env, and read it from __ENV";
 const NO_SPAWN_RATE: &str = "--spawn-rate is not supported for a k6 script; give it stages";
@@ -89,11 +90,15 @@ impl FileKind for K6Kind {
 
 /// The script that `-f` names, packed once.
 #[derive(Default)]
-struct ScriptFile(OnceLock<Arc<Script>>);
+struct ScriptFile {
+    script: OnceLock<Arc<Script>>,
+    /// Only for a command that prints a summary. There is no log yet when that is known.
+    stream_warning: OnceLock<String>,
+}
 
 impl ScriptFile {
     fn open(&self, options: &RunOptions) -> anyhow::Result<&Arc<Script>> {
-        if let Some(script) = self.0.get() {
+        if let Some(script) = self.script.get() {
             return Ok(script);
         }
         ensure!(options.against.is_none(), NO_PAIRS);
@@ -101,7 +106,7 @@ impl ScriptFile {
         ensure!(options.selection() == Default::default(), "a k6 script has no user classes or task tags to select");
         ensure!(!options.load_flags.contains(&"--spawn-rate"), NO_SPAWN_RATE);
         let script = Script::from_options(options)?;
-        Ok(self.0.get_or_init(|| script.into()))
+        Ok(self.script.get_or_init(|| script.into()))
     }
 }
 
@@ -112,6 +117,11 @@ impl Test for ScriptFile {
             ensure!(purpose != Purpose::Inspect, "--summary-export needs a command that waits for the run");
             // A pipeline must not find that of an earlier run.
             std::fs::write(file, "").with_context(|| format!("--summary-export: cannot write {}", file.display()))?;
+        }
+        if purpose != Purpose::Inspect
+            && let Some(text) = summary::warn_of_stream(self.open(options)?, options)
+        {
+            self.stream_warning.get_or_init(|| text);
         }
         Ok(Loaded { options: options.clone(), process: None })
     }
@@ -125,7 +135,7 @@ impl Test for ScriptFile {
     }
 
     fn advise(&self, options: &RunOptions, _: &Scenario) -> anyhow::Result<Vec<String>> {
-        Ok(self.open(options)?.find_caveats(false))
+        Ok(self.open(options)?.find_caveats(false).into_iter().chain(self.stream_warning.get().cloned()).collect())
     }
 
     fn create_runner(
@@ -146,6 +156,7 @@ impl Test for ScriptFile {
             packed.notes.warnings = script.find_cluster_caveats();
             packed.notes.listing.extend(ON_A_CLUSTER.map(str::to_owned));
         }
+        packed.notes.warnings.extend(self.stream_warning.get().cloned());
         Ok(packed)
     }
 
@@ -154,7 +165,7 @@ impl Test for ScriptFile {
         if view.script.is_none() || *view.run.scenario != options.scenario.display().to_string() {
             return Ok(());
         }
-        crate::summary::write(self.open(options)?, view, options)
+        summary::write(self.open(options)?, view, options)
     }
 }
 

@@ -12,6 +12,7 @@ use akrida_os::stdio::print_to_stderr;
 use akrida_results::view::RunView;
 use anyhow::Context;
 use md5::{Digest, Md5};
+use nix::sys::stat::fstat;
 use serde_json::{Map, Value, json};
 
 use crate::archive::may_export;
@@ -39,6 +40,16 @@ pub(crate) fn write(script: &Script, view: &RunView, options: &RunOptions) -> an
         std::fs::write(file, text).with_context(|| format!("--summary-export: cannot write {}", file.display()))
     });
     handled.and(exported)
+}
+
+/// For a command that collects k6's own summary from the standard output, as with `| tee`.
+pub(crate) fn warn_of_stream(script: &Script, options: &RunOptions) -> Option<String> {
+    let [out, error] =
+        [fstat(io::stdout()), fstat(io::stderr())].map(|file| file.map(|file| (file.st_dev, file.st_ino)));
+    let is_used = options.outputs.json_stdout || may_export(&script.archive.main, "handleSummary");
+    (out != error && !is_used).then(|| {
+        "the summary goes to standard error, where that of k6 goes to standard output; 2>&1 joins them".to_owned()
+    })
 }
 
 /// k6 has a summary even if the setup fails, but none if it cannot initialise: all its thresholds would pass.
