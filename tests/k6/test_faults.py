@@ -217,10 +217,10 @@ def test_a_variable_of_the_process_applies_alone_and_is_warned_of_on_a_cluster(s
     assert "does not get TZ from here" in shared.run("cluster", file).stderr
 
 
-@pytest.mark.parametrize(("value", "is_warned"), [(4e-7, True), (1e-6, False)])
-def test_a_value_that_is_rounded_to_zero_is_warned_of(shared, value, is_warned):
+@pytest.mark.parametrize(("value", "is_warned"), [(4e-7, True), (1.4e-6, True), (1e-6, False)])
+def test_a_value_that_rounding_changes_is_warned_of(shared, value, is_warned):
     file = shared.script(f"const cost = new Trend('cost'); export default () => cost.add({value})")
-    assert ("values that count as 0" in shared.run("local", file).stderr) == is_warned
+    assert ("rounded to six decimals" in shared.run("cluster", file).stderr) == is_warned
 
 
 def test_vus_that_were_never_needed_are_not_in_the_summary(shared):

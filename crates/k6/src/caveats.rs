@@ -5,7 +5,7 @@ use serde_json::Value;
 /// What holds for every script that is sent to workers.
 pub(crate) const ON_A_CLUSTER: [&str; 3] = [
     "a k6 script is divided once: its load cannot be edited, and no worker joins or takes over later",
-    "workers lend each other no VUs, so an arrival rate may need a higher maxVUs than in one k6",
+    "workers share neither VUs nor iterations, so one may drop iterations while another is idle",
     "the output of console and --http-debug is in the log of each worker",
 ];
 

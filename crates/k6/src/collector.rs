@@ -67,7 +67,8 @@ pub(crate) struct Collector {
     /// An HTTP request whose last line has not come yet.
     request: Option<Request>,
     held: Option<HeldLines>,
-    has_rounded_to_zero: bool,
+    /// The first one with a value that rounding has changed by more than 0.1 %.
+    rounded_metric: Option<String>,
 }
 
 /// One of k6's two pipes.
@@ -230,7 +231,10 @@ impl Collector {
                  only in a secret count as one"
             )
         };
-        of_output.chain(self.masked_name.iter().map(describe)).collect()
+        let of_rounding = self.rounded_metric.iter().map(|name| {
+            format!("{name} is rounded to six decimals, which changes its figures and may decide its thresholds; use a smaller unit")
+        });
+        of_output.chain(self.masked_name.iter().map(describe)).chain(of_rounding).collect()
     }
 
     pub(crate) fn end_load(&mut self, at_us: u64) {
@@ -297,8 +301,9 @@ impl Collector {
             MetricKind::Rate => Fixed::whole((value != 0.0).into()),
             _ => to_fixed(value),
         };
-        if number.0 == 0 && value != 0.0 && !std::mem::replace(&mut self.has_rounded_to_zero, true) {
-            tracing::warn!("{} has values that count as 0, since six decimals are kept", String::from_utf8_lossy(name));
+        // Larger values cannot lose so much.
+        if value != 0.0 && value.abs() < 1e-3 && (to_fixed(value).to_f64() / value - 1.0).abs() > 1e-3 {
+            self.rounded_metric.get_or_insert_with(|| String::from_utf8_lossy(name).into_owned());
         }
         let at_us = match metric.kind {
             // A teardown has the last values of the run.
