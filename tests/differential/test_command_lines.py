@@ -85,7 +85,7 @@ def give_up(environment, **_):
         master, worker = project.start_master("akrida", "-t 5", stderr=log)
     project.start("akrida", worker)
     master.wait(WAIT_S)
-    assert "runner.quit() before" in (project.directory / "log").read_text()
+    assert "runner.quit() in a process without users" in (project.directory / "log").read_text()
 
 
 @pytest.mark.extended

@@ -261,8 +261,9 @@ class Worker:
     def quit(self, _: Callable[[], None]) -> None:
         """Locust's own would lose what was measured since the last report."""
         is_first = self.stopper is None
-        if is_first and not self.runner.target_user_count and is_of_project(sys._getframe(2)):
-            self.warn("the locustfile called runner.quit() before this process had users; see the worker's log")
+        has_users = self.runner.target_user_count or self.runner.user_count
+        if is_first and not has_users and is_of_project(sys._getframe(2)):
+            self.warn("the locustfile called runner.quit() in a process without users; see the worker's log")
         self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
         exit_if_user(self.runner)
         # A later call may come from a listener that the stop is waiting for.
