@@ -80,7 +80,7 @@ impl EmbeddedWorker {
         let end = timeout(limits::RETIRE_WAIT * 2, self.address.send(AwaitEnd));
         tokio::select! {
             end = end => tracing::debug!(?end, "the worker has ended"),
-            () = signals.next_repeated() => tracing::warn!("not waiting for the worker"),
+            () = signals.next() => tracing::warn!("not waiting for the worker"),
         }
     }
 }
