@@ -7,8 +7,9 @@ use std::path::PathBuf;
 
 use super::{manual_pages, sources};
 
-/// Files, programs and groups of balancers that are named as metrics are.
-const NO_METRICS: [&str; 7] = [
+/// Files, programs, tags and groups of balancers that are named as metrics are.
+const NO_METRICS: [&str; 8] = [
+    "akrida_worker",
     "locust_client",
     "locust_exporter",
     "locust_masters",
