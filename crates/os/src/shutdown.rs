@@ -33,7 +33,6 @@ impl Signals {
 
     /// The same, when the operator has asked for the end by other means: reports that as the first one.
     pub fn after_first_signal() -> std::io::Result<Self> {
-        interrupts::COUNT.fetch_add(1, Ordering::Relaxed);
         Ok(Self { has_come: true, ..Self::listen()? })
     }
 
@@ -68,6 +67,11 @@ impl Signals {
     pub fn last(&self) -> Option<&'static str> {
         self.last
     }
+}
+
+/// The operator has asked for the end, perhaps with a key, which raises no signal. The next signal repeats that.
+pub fn note_first_request() {
+    interrupts::COUNT.fetch_max(1, Ordering::Relaxed);
 }
 
 /// Does something unless a signal comes, which cuts it off. What it holds is dropped then: without that, processes that it

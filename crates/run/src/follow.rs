@@ -9,7 +9,7 @@ use akrida_coordinator::ViewReceiver;
 use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_os::shutdown::Signals;
+use akrida_os::shutdown::{Signals, note_first_request};
 use akrida_report::live::{KeyAction, LiveView, edit_of};
 use akrida_results::view::{RunView, Status};
 use anyhow::Context;
@@ -76,6 +76,7 @@ pub async fn follow(
                 OperatorRequest::Stop if stopping => break None,
                 OperatorRequest::Stop => {
                     stopping = true;
+                    note_first_request();
                     tracing::info!("stopping the run; interrupt again to exit immediately");
                     give(group, OperatorCommand::Interrupt).await?;
                 }
