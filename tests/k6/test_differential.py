@@ -277,6 +277,14 @@ def test_the_exported_summary_and_an_output(shared):
     assert read("local") == read("k6")
 
 
+@pytest.mark.parametrize("way", ["k6", "local"])
+def test_an_output_in_env_overrides_that_of_the_environment(shared, monkeypatch, way):
+    monkeypatch.setitem(shared.environment, "K6_OUT", f"json={way}-inherited.json")
+    done = shared.run(way, shared.script(VISIT), "--env", f"K6_OUT=json={way}-sent.json")
+    assert done.returncode == 0, done.stderr
+    assert [file.name for file in shared.directory.glob(f"{way}-*.json")] == [f"{way}-sent.json"]
+
+
 def test_the_summary_sees_the_options_of_the_command_line(shared):
     text = """export const options = { vus: 1, iterations: 1 }; export default () => {}
     export const handleSummary = () => ({ 'data.json': JSON.stringify([options.vus, options.tags]) });"""

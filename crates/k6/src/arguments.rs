@@ -142,7 +142,10 @@ impl Arguments {
         let config = config.and_then(|file| read_config(Path::new(&file))).unwrap_or_default();
         ensure!(config["features"].is_null(), "`features` of --config cannot be passed on; set K6_FEATURES");
         if outputs.is_empty() {
-            let listed = read("K6_OUT").map(|all| all.split(',').map(str::to_owned).collect());
+            // Of these variables, k6 takes only this one from `--env` too.
+            let sent = parsed.variables.iter().rev().find_map(|entry| entry.strip_prefix("K6_OUT="));
+            let listed = sent.map(str::to_owned).or_else(|| read("K6_OUT")).filter(|all| !all.is_empty());
+            let listed = listed.map(|all| all.split(',').map(str::to_owned).collect());
             *outputs = listed.or_else(|| serde_json::from_value(config["out"].clone()).ok()).unwrap_or_default();
         }
         parsed.per_process.check()?;
@@ -235,6 +238,7 @@ mod tests {
         let read = |line| parse(line, &variables).map(|one| (one.per_process.outputs.join(" "), one.has_no_thresholds));
         assert_eq!(read("").expect("valid"), ("json=a csv=b".to_owned(), true));
         assert_eq!(read("-o json=c --no-thresholds=false").expect("valid"), ("json=c".to_owned(), false));
+        assert_eq!(read("-e K6_OUT=json=d -e K6_NO_THRESHOLDS=0").expect("valid"), ("json=d".to_owned(), true));
     }
 
     #[test]

@@ -302,7 +302,8 @@ impl Collector {
             _ => to_fixed(value),
         };
         // Larger values cannot lose so much.
-        if value != 0.0 && value.abs() < 1e-3 && (to_fixed(value).to_f64() / value - 1.0).abs() > 1e-3 {
+        let is_small = metric.kind != MetricKind::Rate && value != 0.0 && value.abs() < 1e-3;
+        if is_small && (number.to_f64() / value - 1.0).abs() > 1e-3 {
             self.rounded_metric.get_or_insert_with(|| String::from_utf8_lossy(name).into_owned());
         }
         let at_us = match metric.kind {

@@ -60,8 +60,9 @@ impl Script {
         duration: Option<Duration>,
     ) -> anyhow::Result<Self> {
         let pack = || {
-            let arguments = Arguments::parse(&k6.arguments, |name| env::var(name).ok())?;
-            let variables = collect_variables(file, &[&k6.variables[..], &arguments.variables].concat())?;
+            let words = k6.variables.iter().map(|entry| format!("--env={entry}")).chain(k6.arguments.iter().cloned());
+            let arguments = Arguments::parse(&Vec::from_iter(words), |name| env::var(name).ok())?;
+            let variables = collect_variables(file, &arguments.variables)?;
             let program = Program::find(k6.program.as_deref())?;
             let mut command = program.command("archive");
             command.args(["--exclude-env-vars", "--archive-out=-"]).arg(std::path::absolute(file)?);

@@ -97,8 +97,7 @@ pub(crate) fn find_unsent(sources: &[&str], is_unsent: impl Fn(&str) -> bool) ->
 /// The variables of k6 that have no effect: those that `is_set` in the environment, and those that are `sent`.
 pub(crate) fn find_ignored<'n>(sent: impl Iterator<Item = &'n String>, is_set: impl Fn(&str) -> bool) -> Vec<String> {
     let ignored = Role::Ignored.names().filter(|name| is_set(name));
-    let has_effect = |name: &str| Role::Load.has(name) || (Role::Option.has(name) && is_set(name));
-    let options = sent.filter(|name| name.starts_with("K6_") && !has_effect(name));
+    let options = sent.filter(|name| name.starts_with("K6_") && !Role::Load.has(name) && !Role::Option.has(name));
     let options = options.map(|name| {
         format!("--env {name} sets __ENV.{name}, but may not configure k6 itself; for that, set it on each worker")
     });
