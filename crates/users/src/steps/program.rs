@@ -308,7 +308,7 @@ mod tests {
     #[test]
     fn what_cannot_work_is_told_before_the_run() {
         let scenario = "users:\n  A:\n    tasks: { path: /a, absolute: 'http://b.test/' }\n";
-        let missing = "user class A: GET /a: the class has no host, and the URL names none";
+        let missing = "user class A: GET /a: the class has no host, and the URL names none; set `host`, or pass -H";
         assert_eq!(problems(scenario, None), [missing]);
         assert_eq!(problems(scenario, Some("http://c.test")), [""; 0]);
         let reason = "user class A: GET /a: host: invalid URL: c.test: relative URL without a base";

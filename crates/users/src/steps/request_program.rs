@@ -140,7 +140,7 @@ impl RequestTemplate {
         let absolute = is_literal(&request.url) && is_absolute(request.url.source());
         let base = if absolute { None } else { compiler.base.clone().transpose()? };
         if base.is_none() && !absolute && is_literal(&request.url) {
-            return Err("the class has no host, and the URL names none".to_owned());
+            return Err("the class has no host, and the URL names none; set `host`, or pass -H".to_owned());
         }
         let omitted_headers = omitted_headers(defaults, request);
 
