@@ -24,6 +24,9 @@ const UNANSWERED_SHOWN: usize = 10;
 /// The same for the addresses of servers.
 const ADDRESSES_SHOWN: usize = 10;
 
+/// HTTP exchanges per request: half of the requests were redirected.
+const EXCHANGES_NOTED_MIN: f64 = 1.5;
+
 pub(super) fn block(view: &RunView, layout: Layout) -> String {
     let mut text = String::new();
     if !view.groups.is_empty() {
@@ -57,6 +60,7 @@ fn labelled_lines(view: &RunView) -> String {
     text += &lag.map_or_else(String::new, |lag| line("Schedule lag", &lag));
     text.extend(crate::origin::facts(&view.run.origin).map(|(label, fact)| line(label, &printable(&fact))));
     text += &line("HTTP exchanges", &view.http_exchanges.to_string());
+    text.extend(extra_exchanges(view));
     text += &line("Interrupted", &view.interrupted.to_string());
     text += &unanswered(view);
     if let count @ 1.. = SENT_BEFORE_RESET.count_in(&view.builtins) {
@@ -87,6 +91,16 @@ fn labelled_lines(view: &RunView) -> String {
         text += &line(if at == 0 { "Findings" } else { "" }, &printable(&finding.text));
     }
     text
+}
+
+/// A redirect to a login form ends with status 200, so nothing else shows that it was all that a run measured.
+fn extra_exchanges(view: &RunView) -> Option<String> {
+    let requests = Some(view.total.requests).filter(|count| *count > 0)?;
+    let each = Some(view.http_exchanges as f64 / requests as f64).filter(|each| *each >= EXCHANGES_NOTED_MIN)?;
+    Some(line(
+        "",
+        &format!("{each:.1} per request; unless you expect redirects or retries, check that the login works"),
+    ))
 }
 
 fn comparison(comparison: &Comparison, view: &RunView, layout: Layout) -> String {

@@ -131,6 +131,13 @@ fn an_open_model_has_both_latencies_and_tells_what_became_of_its_arrivals() {
 }
 
 #[test]
+fn a_run_whose_requests_are_mostly_redirected_says_so() {
+    let text = |http_exchanges| summary(&RunView { http_exchanges, ..sample_view::locustfile() }, Layout::Pipe);
+    assert!(text(16).contains("2.0 per request; unless you expect redirects"), "{}", text(16));
+    assert!(!text(11).contains("per request;"), "{}", text(11));
+}
+
+#[test]
 fn a_locustfile_has_the_shares_of_its_paths_and_the_most_frequent_reasons() {
     let mut view = sample_view::locustfile();
     let block = "\nLocust client      fast 5 (62.5 %), transport 1 (12.5 %), stock 2 (25.0 %)\n                   \
