@@ -59,6 +59,7 @@ class Project:
             "PATH": os.environ["PATH"],
             "VIRTUAL_ENV": str(VIRTUAL_ENVIRONMENTS["newest"]),
             "AKRIDA_DATA_DIR": "data",
+            "TERM": "xterm",
         }
         command = [self.programs[program], *line.split()]
         self.processes.append(

@@ -404,6 +404,28 @@ def judge(environment, **_):
     assert process.wait(WAIT_S) == 7
 
 
+@pytest.mark.extended
+def test_a_signal_after_a_key_press_is_the_second_request_to_end(project):
+    code = """
+import time
+events.test_start.add_listener(lambda **_: note("began"))
+events.quitting.add_listener(lambda **_: (note("quitting"), time.sleep(3600)))
+"""
+    write(project, code)
+    keyboard, terminal = os.openpty()
+    screen = project.directory / "screen"
+    with screen.open("wb") as file:
+        project.processes.append(psutil.Popen("cat", stdin=keyboard, stdout=file))
+    process = project.start("akrida", "--headless", preexec_fn=lambda: os.login_tty(terminal))
+    until(lambda: project.notes("began"))
+    os.write(keyboard, b"q")
+    until(lambda: project.notes("quitting"))
+    process.terminate()
+    until(lambda: re.search(b"already shutting down|it was interrupted", screen.read_bytes()))
+    assert b"already shutting down" not in screen.read_bytes()
+    assert process.wait(WAIT_S) == 2
+
+
 @BOTH
 def test_the_init_of_a_master_can_wait_for_its_workers(project, program):
     code = """
