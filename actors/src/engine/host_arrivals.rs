@@ -49,7 +49,7 @@ impl UserHost {
         for _ in 0..limits::ARRIVALS_PER_TURN_MAX {
             let due = self.load.as_mut().and_then(|load| load.take_due(now_us));
             let Some((arrival, class)) = due else { break };
-            shared.recorder.borrow_mut().advance_to(arrival.due_us);
+            shared.advance_to(&mut shared.recorder.borrow_mut(), arrival.due_us);
             // What comes after this, such as the wait for a free user, is not the generator's lateness.
             shared.recorder.borrow_mut().record_schedule_lag(now_us.saturating_sub(arrival.due_us));
             self.hand_out(arrival, class, dispatcher, context);

@@ -45,6 +45,8 @@ pub struct Sampler {
     /// Stands for all kinds beyond `KINDS_MAX`.
     further_kinds: Kind,
     resets: u32,
+    /// What it holds is from after a warm-up whose last interval is not taken yet.
+    is_reset_early: bool,
 }
 
 #[derive(Default)]
@@ -130,8 +132,18 @@ impl Sampler {
         slowest.get(SLOWEST_MAX - 1).map_or(0, |(latency_us, _)| latency_us.saturating_add(1))
     }
 
+    /// Starts again now instead of at the next reset, which would discard what comes until then.
+    pub fn end_warm_up(&mut self) {
+        *self = Self { resets: self.resets, is_reset_early: true, ..Self::new(Arc::clone(&self.capture)) };
+    }
+
     /// Takes out the candidates of this interval. Each is to be rendered on this thread.
     pub fn take(&mut self) -> Vec<Candidate> {
+        if self.is_reset_early {
+            let resets = self.capture.resets();
+            self.is_reset_early = std::mem::replace(&mut self.resets, resets) == resets;
+            return Vec::new();
+        }
         let slowest = self.endpoints.values_mut().flat_map(|endpoint| &mut endpoint.slowest);
         let slowest = slowest.filter_map(|(_, held)| held.take());
         let mut candidates: Vec<_> = slowest.map(|held| Candidate { held, is_slow: true }).collect();
@@ -291,6 +303,18 @@ mod tests {
         assert_eq!(delta(&mut sampler), (vec![13], vec![11]));
         (14..=15).for_each(|time| _ = offer(&mut sampler, time, 1, Some("boom")));
         assert_eq!(delta(&mut sampler), (vec![14, 15], vec![14, 15]));
+    }
+
+    #[test]
+    fn what_follows_a_warm_up_is_kept_however_late_the_reset_comes() {
+        let mut sampler = sampler(false);
+        (1..=5).for_each(|time| _ = offer(&mut sampler, time, 100, Some("boom")));
+        sampler.end_warm_up();
+        offer(&mut sampler, 6, 1, Some("boom"));
+        assert_eq!(delta(&mut sampler), (vec![], vec![]));
+        sampler.capture.announce_reset();
+        assert_eq!(delta(&mut sampler), (vec![], vec![]));
+        assert_eq!(delta(&mut sampler), (vec![6], vec![6]));
     }
 
     #[test]

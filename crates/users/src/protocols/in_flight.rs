@@ -93,7 +93,7 @@ impl InFlight {
 
     #[cold]
     fn advance(&self, recorder: &mut Recorder) {
-        recorder.advance_to(self.context.clock.at_us(self.start.began()));
+        self.context.advance_to(recorder, self.context.clock.at_us(self.start.began()));
     }
 
     /// Apart, so that [`Self::end`] stays small enough to be inlined.

@@ -105,6 +105,14 @@ impl ArbiterContext {
         }
     }
 
+    /// [`Recorder::advance_to`] for this context's recorder, which the sampler follows.
+    pub fn advance_to(&self, recorder: &mut Recorder, at_us: u64) {
+        if recorder.warm_up_end_us.is_some_and(|end_us| end_us <= at_us) {
+            recorder.advance_to(at_us);
+            self.sampler.borrow_mut().end_warm_up();
+        }
+    }
+
     /// The same with an end to the time in which requests may be sent.
     #[must_use]
     pub fn permitted_by(self, permit: Arc<SendPermit>) -> Self {
