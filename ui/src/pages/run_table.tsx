@@ -21,6 +21,7 @@ const MEASURES: Measure[] = [
   { title: "Median (ms)", of: (figures) => figures.latency_us.p50, show: ms, key: "p50_us", isPrimary: true },
   { title: "p95 (ms)", of: (figures) => figures.latency_us.p95, show: ms, key: "p95_us", isPrimary: true },
   { title: "p99 (ms)", of: (figures) => figures.latency_us.p99, show: ms, key: "p99_us", isPrimary: true },
+  { title: "Mean (ms)", of: (figures) => figures.latency_us.mean, show: ms, key: "mean" },
 ];
 
 interface Props {

@@ -22,16 +22,18 @@ const LOCKED_OUT: &str = "
     };
 ";
 
-/// The page that compares the newest run with the one before marks what is worse as `akrida runs compare` does.
+/// The page that compares the newest run with the one before marks each figure as `akrida runs compare` does.
 pub(in crate::system::ui) fn await_marks_of_masters(site: &Site, browser: &Browser, runs: &Value) {
     let [new, base] = [0, 1].map(|place| runs[place]["id"].as_str().expect("an id"));
     let path = format!("/api/v1/runs/{new}/compare?base={base}");
     let compared = site.cluster.try_get(site.cluster.leader(), &path).expect("an answer").json();
     let figures = compared["figures"].as_array().expect("a list").iter();
-    let worse = figures.filter(|line| line["result"] == "regressed" && line["kind"] != "metric").count();
     browser.await_that(&format!("document.querySelector('.result .badge')?.innerText === {}", compared["result"]));
-    let marks = "document.querySelectorAll('[aria-label=Comparison] [aria-label=regressed]').length";
-    browser.await_that(&format!("{marks} === {worse}"));
+    for result in ["regressed", "improved", "inconclusive"] {
+        let judged = figures.clone().filter(|line| line["result"] == result && line["kind"] != "metric").count();
+        let marks = format!("document.querySelectorAll('[aria-label=Comparison] [aria-label={result}]').length");
+        browser.await_that(&format!("{marks} === {judged}"));
+    }
 }
 
 #[test]
