@@ -97,7 +97,8 @@ pub(crate) fn find_unsent(sources: &[&str], is_unsent: impl Fn(&str) -> bool) ->
 /// The variables of k6 that have no effect: those that `is_set` in the environment, and those that are `sent`.
 pub(crate) fn find_ignored<'n>(sent: impl Iterator<Item = &'n String>, is_set: impl Fn(&str) -> bool) -> Vec<String> {
     let ignored = Role::Ignored.names().filter(|name| is_set(name));
-    let options = sent.filter(|name| name.starts_with("K6_") && !Role::Load.has(name) && !Role::Option.has(name));
+    let has_effect = |name: &str| Role::Load.has(name) || name == "K6_OUT" || (Role::Option.has(name) && is_set(name));
+    let options = sent.filter(|name| name.starts_with("K6_") && !has_effect(name));
     let options = options.map(|name| {
         format!("--env {name} sets __ENV.{name}, but may not configure k6 itself; for that, set it on each worker")
     });
@@ -140,6 +141,12 @@ mod tests {
             assert_eq!(warns(script), (false, true), "{script}");
         }
         assert_eq!(warns("const SHOP_URL = __ENV.OTHER"), (false, false));
+    }
+
+    #[test]
+    fn an_option_without_effect_in_env_is_warned_of() {
+        let found = find_ignored(["K6_OUT", "K6_SUMMARY_EXPORT"].map(str::to_owned).iter(), |_| false);
+        assert!(found.len() == 1 && found[0].starts_with("--env K6_SUMMARY_EXPORT "), "{found:?}");
     }
 
     #[test]
