@@ -100,7 +100,8 @@ pub(crate) fn find_ignored<'n>(sent: impl Iterator<Item = &'n String>, is_set: i
     let has_effect = |name: &str| Role::Load.has(name) || name == "K6_OUT" || (Role::Option.has(name) && is_set(name));
     let options = sent.filter(|name| name.starts_with("K6_") && !has_effect(name));
     let options = options.map(|name| {
-        format!("--env {name} sets __ENV.{name}, but may not configure k6 itself; for that, set it on each worker")
+        let place = if Role::Option.has(name) { "in the environment of this command" } else { "on each worker" };
+        format!("--env {name} sets __ENV.{name}, but may not configure k6 itself; for that, set it {place}")
     });
     ignored.map(|name| format!("{name} has no effect under Akrida")).chain(options).collect()
 }
@@ -147,6 +148,7 @@ mod tests {
     fn an_option_without_effect_in_env_is_warned_of() {
         let found = find_ignored(["K6_OUT", "K6_SUMMARY_EXPORT"].map(str::to_owned).iter(), |_| false);
         assert!(found.len() == 1 && found[0].starts_with("--env K6_SUMMARY_EXPORT "), "{found:?}");
+        assert!(found[0].ends_with("of this command"), "workers keep it from k6: {found:?}");
     }
 
     #[test]
