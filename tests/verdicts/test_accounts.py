@@ -120,20 +120,30 @@ import time
 from locust import HttpUser, task
 from urllib3 import PoolManager
 
+class SlowFile:
+    def read(self):
+        return time.sleep(1) or b"a"
+
 class U(HttpUser):
     pool_manager = PoolManager(maxsize=POOL, block=True)
 
     @task
     def get(self):
-        self.client.get("/", auth=lambda request: time.sleep(AUTH) or request)
+        self.client.get("/", ARGUMENT)
 """
 
 
 @pytest.mark.parametrize(
-    ("pool", "auth_s", "status", "code"), [(1, 0, "degraded", "pool_wait"), (4, 1, "gap", "waits_left_out")]
+    ("pool", "argument", "status", "code"),
+    [
+        (1, "auth=lambda request: request", "degraded", "pool_wait"),
+        (4, "auth=lambda request: time.sleep(1) or request", "gap", "waits_left_out"),
+        (4, "files={'a': SlowFile()}", "gap", "waits_left_out"),
+    ],
+    ids=["pool", "auth", "upload"],
 )
-def test_the_waits_of_a_locustfile_are_named(process, tmp_path, pool, auth_s, status, code):
-    text = LOCUSTFILE.replace("POOL", str(pool)).replace("AUTH", str(auth_s))
+def test_the_waits_of_a_locustfile_are_named(process, tmp_path, pool, argument, status, code):
+    text = LOCUSTFILE.replace("POOL", str(pool)).replace("ARGUMENT", argument)
     with serve({"/": after(0.05)}) as target:
         summary = process.run(tmp_path, target, text, "-u", "4", "-r", "99", "-t", "5s", "--threshold", "p50 < 900ms")
     assert code in codes(summary, status)

@@ -38,6 +38,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "client/requests_objects",
         "client/requests_session",
         "client/requests_transport",
+        "client/requests_uploads",
         "client/self_check",
         "client/shortcut",
         "client/sockets",

@@ -134,6 +134,23 @@ def trusting(t, **variables):
         return t.get()
 
 
+class FlakyFile(io.BytesIO):
+    def read(self):
+        self.read = super().read
+        raise OSError("only the first time")
+
+
+def upload(t, *steps, url=None, kind=io.BytesIO, **arguments):
+    """Observations mask the boundary, so this compares the header's with the body's and with earlier ones."""
+    file = kind(b"read once")
+    response = t.client.post(url or t.route(*steps or [reply()]), files=iter([("a", ("ä.txt", file))]), **arguments)
+    for hop in (*response.history, response):
+        boundary = hop.request.headers.get("Content-Type", "").partition("boundary=")[2].encode()
+        t.see([boundary and hop.request.body.count(boundary), boundary in t.shared, file.tell()])
+        t.shared[boundary] = True
+    return response
+
+
 def judged(t, url, verdict):
     with t.client.get(url, name=t.path, catch_response=True) as response:
         verdict(response)
@@ -150,6 +167,12 @@ for name, action in {
     "hook_with_gzip": lambda t: hooked(t, t.see, STREAMS["gzip"]),
     "hook_with_stream": lambda t: list(hooked(t, lambda _: None, STREAMS["chunks"], stream=True).iter_lines()),
     "auth_object": lambda t: t.post(BROKEN, json={"a": 1}, auth=sign, cookies={"a": "own", "b": "2"}),
+    "upload": lambda t: [upload(t, data=data) for data in (None, {"b": [1, 2]}, [("b", "2")])],
+    "upload_redirected": lambda t: [upload(t, redirect(t.path, status=status)) for status in (302, 307)],
+    "upload_failing": lambda t: [upload(t, RESET), upload(t, url=refused_url(t)), attempt(upload, t, kind=FlakyFile)],
+    "upload_with_type": lambda t: [upload(t, headers={"content-type": value}) for value in ("a/b", None, b"a/b")],
+    "upload_invalid": lambda t: [t.post(files={"a": (file := io.BytesIO(b"a"))}, headers={"A": 1}), file.tell()],
+    "upload_with_body": lambda t: [attempt(upload, t, data="a"), attempt(upload, t, json=1)],
     "open_file": lambda t: t.post(data=io.BytesIO(b"read once")),
     "auth_object_refused": lambda t: t.client.get(refused_url(t), auth=sign),
     "refused_stream": lambda t: list(t.client.get(refused_url(t), stream=True).iter_lines()),

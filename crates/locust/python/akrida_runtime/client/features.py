@@ -17,7 +17,7 @@ class Features:
         self.user_class = user_class
         # Set if not even stock code works on Akrida's connections.
         self.unfit_reason: str | None = None
-        self.templates = self.redirects = self.streams = self.errors = False
+        self.templates = self.redirects = self.streams = self.uploads = self.errors = False
         self.preparation = self.hops = self.sessions = self.recording = False
 
     def offer(self, *names: str) -> None:

@@ -21,7 +21,7 @@ HEADER_NAME = re.compile(r"[\w.-]+", re.ASCII)
 HEADER_VALUE = re.compile(r"(?!@@@)(?:[!-~][ -~]*)?")
 FRAMING_HEADERS = ("expect", "transfer-encoding")
 # Stand for these in the lines of a form.
-COOKIE_LINE, LENGTH = "\0", "\1"
+COOKIE_LINE, LENGTH, CONTENT_TYPE = "\0", "\1", "\2"
 # After a failed verification, one of so many requests tries again: the cause may have been passing.
 VERIFY_EVERY = 64
 WRITTEN_DIFFERENTLY = "the installed libraries write this request differently"
@@ -77,6 +77,11 @@ class Form:
         # A library may strip a value.
         key = (method, site, *shape, *((line.partition(":")[0], line.endswith(" \r\n")) for line in lines))
         self.evidence: Evidence = evidence_by_form.get(key) or remember(evidence_by_form, key, Evidence())
+
+    def with_content_type(self, content_type: str) -> Form:
+        """The form of a single upload, whose boundary is random."""
+        lines = [line.replace(CONTENT_TYPE, content_type) for line in self.lines]
+        return Form(self.method, self.site, lines, self.hidden, self.shape)
 
 
 evidence_by_form: dict[tuple[object, ...], Evidence] = {}

@@ -21,11 +21,12 @@ from . import (
     requests_hops,
     requests_objects,
     requests_session,
+    requests_uploads,
     shortcut,
     unanswered,
 )
 from .caches import remember
-from .call import Call, carry_out, clock_of_greenlet
+from .call import WAIT_MIN_US, Call, carry_out, clock_of_greenlet
 from .fast import Exchange, Redirect
 from .features import DIFFERS
 from .features import of_requests as features
@@ -46,7 +47,7 @@ from .requests_session import has_stock_redirects, is_overridden
 from .requests_transport import logging_reason
 from .tally import tally
 
-PLAIN_OPTIONS = frozenset(("allow_redirects", "data", "headers", "json"))
+PLAIN_OPTIONS = frozenset(("allow_redirects", "data", "files", "headers", "json"))
 FAST_OPTIONS = PLAIN_OPTIONS | {"auth", "cert", "cookies", "params", "stream", "timeout", "verify"}
 REDIRECT_RULES = redirects.Rules(
     {301: ("DELETE", "HEAD", "OPTIONS", "PATCH", "PUT"), 302: ("HEAD",), 303: ("HEAD",)},
@@ -56,6 +57,7 @@ REDIRECT_RULES = redirects.Rules(
 WATCHED = (
     *requests_hops.WATCHED,
     *requests_hops.PREPARATION_WATCHED,
+    *requests_uploads.WATCHED,
     "locust.clients.HttpSession.*",
     "locust.clients.LocustHttpAdapter.send",
     "requests.Session.*",
@@ -65,7 +67,7 @@ WATCHED = (
 )
 STATUSES = Statuses.of(frozenset(range(200, 600)) - fast.REDIRECTS)
 # Requests with these stay on the fast path hop by hop, which is no reason to report.
-HOP_OPTIONS, BY_HOPS = ("files", "hooks", "proxies"), ""
+HOP_OPTIONS, BY_HOPS = ("hooks", "proxies"), ""
 NO_BODY = (None, None, b"")
 MODELS = vars(models)
 
@@ -86,6 +88,8 @@ def install() -> None:
         clock = clock_of_greenlet()
         sent = clock.upcoming or send(session, method, url, options)
         if isinstance(sent, Call):
+            if type(files := options.get("files")) is requests_uploads.Upload:
+                sent.began -= files.took_s
             return sent.run(lambda: stock_send(session, method, url, **options))
         tally.fast += 1
         clock.add_fast_call(sent.total)
@@ -140,8 +144,9 @@ def install() -> None:
     requests_objects.install()
     requests_hops.install()
     requests_session.install()
+    requests_uploads.install()
     session_type._send_request_safe_mode = send_request
-    features.offer("templates", "redirects", "streams", "preparation", "hops", "sessions")
+    features.offer("templates", "redirects", "streams", "uploads", "preparation", "hops", "sessions")
     # Older versions return other types.
     if hasattr(caught_type, "wrap_response"):
         features.offer("errors", "recording")
@@ -177,13 +182,22 @@ def send(session: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchan
         )
         if adapter.send.__func__ is not HTTPAdapter.send:
             return Call(BY_HOPS)
-        kind, shown_body, body = NO_BODY if data is None and json is None else body_of(data, json)
+        files = options.get("files")
+        kind, shown_body, body = NO_BODY if data is json is files is None else body_of(data, json, files)
         shape = (session.verify if verify is None else verify, cert, target[1:2] == "/", pool_settings_of(adapter))
         key = (method, origin, kind, auth, shape, (layer_of(session.headers), tuple(own.items()) if own else ()))
         form = forms.get(key) or remember(forms, key, make_form(method.upper(), *key[1:]))
         statuses = STATUSES.unretried(adapter.max_retries, form.method)
         own_cookies = options.get("cookies")
         jar = cookies.merged(session.cookies, own_cookies) if own_cookies else session.cookies
+        # Last, because stock code reads no file for a request that it refuses.
+        if files:
+            upload = options["files"] = requests_uploads.Upload(files, data)
+            if upload.took_s * 1e6 >= WAIT_MIN_US:
+                # A `Call` reports its waits in Python.
+                return Call(BY_HOPS)
+            body, content_type = upload.unwrap()
+            shown_body, form = body, form.with_content_type(content_type)
     except NotFast as unfit:
         return Call(str(unfit))
     except Exception:
@@ -258,8 +272,12 @@ def with_params(url: str, own: Any, of_session: Any) -> str:
     return f"{url}{'&' if '?' in url else '?'}{query}" if query else url
 
 
-def body_of(data: Any, json: Any) -> tuple[str | None, Any, bytes]:
-    """Its kind, the body as the request object shows it, and its bytes."""
+def body_of(data: Any, json: Any, files: Any) -> tuple[str | None, Any, bytes]:
+    """Its kind, the body as the request object shows it, and its bytes. Of an upload, only the kind."""
+    if files:
+        if not features.uploads or json is not None or type(data) not in (dict, list, type(None)):
+            raise NotFast(BY_HOPS)
+        return "multipart", None, b""
     if not data:
         if json is None:
             return NO_BODY

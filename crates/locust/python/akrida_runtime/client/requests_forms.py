@@ -24,11 +24,11 @@ from .caches import ENTRIES_MAX, remember
 from .cookies import Site
 from .fast import NETWORK_ERROR
 from .features import of_requests as features
-from .forms import COOKIE_LINE, LENGTH, ORIGIN, Form, NotFast, header_line, merge_headers
+from .forms import CONTENT_TYPE, COOKIE_LINE, LENGTH, ORIGIN, Form, NotFast, header_line, merge_headers
 from .link import NO_TIMEOUT
 from .requests_objects import cookie_request
 
-CONTENT_TYPES = {"json": "application/json", "form": "application/x-www-form-urlencoded"}
+CONTENT_TYPES = {"json": "application/json", "form": "application/x-www-form-urlencoded", "multipart": CONTENT_TYPE}
 STOCK_ADAPTERS = (clients.LocustHttpAdapter, HTTPAdapter)
 DEFAULT_ADAPTER: Any = clients.LocustHttpAdapter(pool_manager=None)
 DEFAULT_POOL_SETTINGS = DEFAULT_ADAPTER.poolmanager.connection_pool_kw

@@ -1,4 +1,4 @@
-"""The fast path below a session that runs as it is, for hooks, auth objects, uploads, subclasses and instrumentation.
+"""The fast path below a session that runs as it is, for hooks, auth objects, files, subclasses and instrumentation.
 
 It replaces two steps, each by itself: preparing a request, and sending a prepared one.
 """

@@ -29,7 +29,7 @@ HEADS = {
     b"/moved": b"302 Found\r\nLocation: /page\r\nSet-Cookie: c=3; Path=/",
     b"/broken": b"500 Broken\r\nContent-Type: text/plain",
 }
-ADDRESS = re.compile(r"0x[0-9a-f]+")
+ADDRESS_OR_BOUNDARY = re.compile(r"0x[0-9a-f]+|[0-9a-f]{32}")
 # Each hop is verified, and each error is learned, before the fast path takes it.
 ROUNDS = 4
 
@@ -64,6 +64,7 @@ PROBES: dict[str, list[Probe]] = {
     "templates": [post],
     "redirects": [lambda client: client.post("/moved", data="a")],
     "streams": [lambda client: client.get("/page", stream=True)],
+    "uploads": [lambda client: client.post("/page", data={"a": "b"}, files={"c": ("c.txt", b"d")})],
     "errors": [get_broken, get_refused],
     "hops": [post_with_hooks],
     "preparation": [post_with_hooks],
@@ -121,7 +122,8 @@ class Comparison:
         except Exception as error:
             return {"outcome": repr(error)}
         views = {name: attempt(view, response) for name, view in VIEWS.items()}
-        return {"outcome": None, "bytes": self.sent, "events": self.events, "cookies": repr(jar), **views}
+        sent = attempt(list, self.sent)
+        return {"outcome": None, "bytes": sent, "events": self.events, "cookies": repr(jar), **views}
 
     def find_difference(self, probe: Probe, expected: dict[str, object]) -> str | None:
         fast_before = count_fast()
@@ -159,7 +161,7 @@ def count_fast() -> int:
 
 def attempt(view: Probe, subject: object) -> str:
     try:
-        return ADDRESS.sub("", repr(view(subject)))
+        return ADDRESS_OR_BOUNDARY.sub("", repr(view(subject)))
     except Exception as error:
         return type(error).__name__
 
