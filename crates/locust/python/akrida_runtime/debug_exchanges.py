@@ -25,8 +25,10 @@ def exchanges_of(response: Any, total_us: int | None) -> list[dict[str, Any]]:
     """Empty for the response of any other client."""
     if not isinstance(response, (Response, FastResponse)) or getattr(response, "request", None) is None:
         return []
-    hops = [*(getattr(response, "history", None) or ()), response]
-    return [exchange_of(hop, total_us if len(hops) == 1 else elapsed_us(hop)) for hop in hops]
+    if history := getattr(response, "history", None):
+        # The phases are those of the whole call, so they fit none of its exchanges.
+        return [exchange_of(hop, None, elapsed_us(hop)) for hop in (*history, response)]
+    return [exchange_of(response, getattr(response, "akrida_phases", None), total_us)]
 
 
 def elapsed_us(hop: Any) -> int | None:
@@ -34,8 +36,8 @@ def elapsed_us(hop: Any) -> int | None:
     return round(elapsed.total_seconds() * 1e6) if elapsed else None
 
 
-def exchange_of(hop: Any, total_us: int | None) -> dict[str, Any]:
-    phases = [None if us is None else int(us) for us in getattr(hop, "akrida_phases", None) or (None, None, None)]
+def exchange_of(hop: Any, phases_us: tuple[int | None, ...] | None, total_us: int | None) -> dict[str, Any]:
+    phases = [None if us is None else int(us) for us in phases_us or (None, None, None)]
     if hop.status_code:
         outcome: object = {"response": {"status": hop.status_code, "headers": headers_of(hop), "body": content_of(hop)}}
     else:
