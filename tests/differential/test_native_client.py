@@ -158,6 +158,12 @@ def test_a_stream_that_is_read_until_its_user_stops_is_not_unanswered(run):
     assert [done.totals["requests"], done.totals["interrupted"], done.paths["fast"]] == [12, 0, 10]
 
 
+@pytest.mark.parametrize("client", ["native", pytest.param("stock", marks=extended)])
+def test_an_upload_whose_file_is_still_being_read_is_not_unanswered(run, client):
+    done = run("native_client.endless_file", f"--locust-client {client}")
+    assert [done.totals["requests"], done.totals["interrupted"]] == [10, 0]
+
+
 # What is changed in a copy of Locust, the warning, and the requests that keep the fast path.
 OTHER_LOCUSTS = {
     "version": ("__init__.py", "import version as __version__", "import version\n__version__ = '3.9.0'", None, 76),

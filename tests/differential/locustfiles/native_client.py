@@ -105,6 +105,21 @@ def endless_stream(base):
     greenlet.kill()
 
 
+def endless_file(base):
+    is_reading = Event()
+
+    class File:
+        def read(self):
+            is_reading.set()
+            Event().wait()
+
+    client = create_user(base, Server(routes, log).url).client
+    statuses(client)
+    greenlet = gevent.spawn(client.post, "/page", files={"a": ("a.txt", File())})
+    is_reading.wait()
+    greenlet.kill()
+
+
 def own_client(base):
     """Times a wait itself, while another greenlet computes or, as a blocking driver would, sleeps."""
 

@@ -16,12 +16,16 @@ from requests.sessions import merge_setting
 
 from .tally import tally
 
+# Of requests and of geventhttpclient.
+FILE_ENCODERS = ("_encode_files", "_encode_multipart_formdata")
+
 
 def record(kill: BaseException, session: Any, call: tuple[Any, Any, Any, Any], start_time: float) -> None:
     """`call` has the method, URL, name and query parameters that `request` was given."""
-    # A listener runs after the answer.
-    if any(frame.f_globals.get("__name__") == "locust.event" for frame, _ in traceback.walk_tb(kill.__traceback__)):
-        return
+    for frame, _ in traceback.walk_tb(kill.__traceback__):
+        # Files are read before the request is sent, and a listener runs after the answer.
+        if frame.f_code.co_name in FILE_ENCODERS or frame.f_globals.get("__name__") == "locust.event":
+            return
     method, url, name, params = call
     name = name or getattr(session, "request_name", None) or default_name(session, url, params)
     tally.count_interrupted(kill)
