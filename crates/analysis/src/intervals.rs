@@ -29,6 +29,9 @@ const SHIFT_FACTOR: f64 = std::f64::consts::SQRT_2;
 /// That limit, for the same reason as [`PERIODS_MIN`].
 const SHIFT_DOWN_MAX: f64 = 0.3;
 
+/// Wandering that moves a median's rank further shows in each endpoint alone. Ranks beyond it would measure the tail.
+const COMMON_MARGIN_MAX: f64 = 0.25;
+
 /// A burst of failures is taken to be at most e³ times as large, or as small, in another run.
 const BURST_LOG_MAX: f64 = 3.0;
 
@@ -88,6 +91,11 @@ fn interpolate(ends: &[(f64, Vec<Batch>)], share: f64) -> Vec<Batch> {
     lower.iter().zip(upper).map(|(low, high)| Batch { sum: low.sum + part * (high.sum - low.sum), ..*low }).collect()
 }
 
+/// The values up to an endpoint's median in each window.
+pub(crate) fn count_below_median(windows: &[BandCounts]) -> Option<Vec<Batch>> {
+    Some(accumulate(windows)).filter(|ends| ends.len() > 1).map(|ends| interpolate(&ends, 0.5))
+}
+
 impl Estimator {
     /// Creates the estimator for a run with `figures` statistics and these endpoint latencies.
     pub(crate) fn new<'a>(figures: usize, latencies: impl IntoIterator<Item = &'a Vec<Edge>>) -> Self {
@@ -109,8 +117,16 @@ impl Estimator {
     /// The margin that is due to variation over time, where a batch of independent samples would have this variance.
     fn excess(self, variation: Option<Variation>, independent: f64) -> f64 {
         let errors = if self.is_unsteady { 0.0 } else { DISPERSION_ERRORS };
-        let is_real = |one: &Variation| one.variance > independent * (1.0 + errors * (2.0 / one.freedom).sqrt());
-        variation.filter(is_real).map_or(0.0, |variation| variation.margin_beyond(independent, self.z))
+        let real = variation.filter(|variation| variation.exceeds(independent, errors));
+        real.map_or(0.0, |variation| variation.margin_beyond(independent, self.z))
+    }
+
+    /// The margin of a median's rank that is due to endpoints wandering together. In each alone, sampling can hide that.
+    ///
+    /// `rows` are from [`count_below_median`], with the other side of a paired run.
+    pub(crate) fn measure_common_margin(self, stages: &[Stage], rows: &[(Vec<Batch>, Option<Vec<Batch>>)]) -> f64 {
+        let common = Variation::measure_sum(stages, rows).filter(|(sum, apart)| sum.exceeds(*apart, DISPERSION_ERRORS));
+        common.map_or(0.0, |(sum, apart)| sum.margin_beyond(apart, self.z).min(COMMON_MARGIN_MAX))
     }
 
     /// The [`QUANTILES`] of `count` values. An interval holds the values whose rank cannot be told from the quantile.

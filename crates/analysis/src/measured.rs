@@ -10,7 +10,7 @@ use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
 
 use crate::baseline::median;
 use crate::estimates::{Estimates, Figure, RunFacts, Subject, SubjectKind, split_phases};
-use crate::intervals::{Edge, Estimator, find_edges};
+use crate::intervals::{Edge, Estimator, count_below_median, find_edges};
 use crate::load::{Stage, find_stages};
 use crate::variation::{Batch, Variation, join_transitions};
 use crate::windows::{Windows, select};
@@ -106,8 +106,11 @@ impl MeasuredRun<'_> {
         // The mean is not counted: it mostly moves with a percentile, and stored runs keep their intervals.
         let mut estimator = Estimator::new(5 * lines.len() + 3 * judged.len(), edges.iter().skip(1));
         let of_metrics = estimator;
+        let medians = select_medians(windows, other);
+        let upper_rank = 0.5 + estimator.measure_common_margin(&latency_stages, &medians);
         let shifts = lines.iter().zip(&edges).skip(1).map(|(line, edges)| {
-            estimator.measure_shift(line.latency.count() as f64, &|rank| line.latency_at(rank), edges)
+            let own = estimator.measure_shift(line.latency.count() as f64, &|rank| line.latency_at(rank), edges);
+            own.max(line.latency_at(upper_rank) / line.latency_at(0.5).max(1.0) - 1.0)
         });
         // With the zero, it takes more than half of the endpoints.
         estimator.typical_shift = median(shifts.chain([0.0]));
@@ -160,6 +163,19 @@ impl MeasuredRun<'_> {
             ..Subject::new(SubjectKind::Metric, "", name, values.count())
         }
     }
+}
+
+/// For each request that all sides have, its values up to its median. A group would count its requests again.
+fn select_medians(windows: &Windows, other: Option<&Windows>) -> Vec<(Vec<Batch>, Option<Vec<Batch>>)> {
+    let requests = windows.latencies.rows.iter().filter(|(key, _)| key.kind == EndpointKind::Request);
+    let rows = requests.filter_map(|(key, own)| {
+        let beside = match other {
+            Some(other) => Some(count_below_median(other.latencies.rows.get(key)?)?),
+            None => None,
+        };
+        Some((count_below_median(own)?, beside))
+    });
+    rows.collect()
 }
 
 impl MeasuredLine<'_> {

@@ -1,6 +1,8 @@
 //! How much a statistic varies between the windows of a run, beyond what the planned load explains: the method of batch
 //! means.
 
+use std::ops::AddAssign;
+
 use crate::distributions::{critical_t, square};
 use crate::load::Stage;
 
@@ -18,6 +20,13 @@ const CORRELATION_MAX: f64 = 0.8;
 pub(crate) struct Batch {
     pub(crate) sum: f64,
     pub(crate) weight: f64,
+}
+
+impl AddAssign for Batch {
+    fn add_assign(&mut self, other: Self) {
+        self.sum += other.sum;
+        self.weight += other.weight;
+    }
 }
 
 /// The scatter of batches around the mean, or the line, of their stage.
@@ -122,6 +131,28 @@ impl Variation {
             .into_iter()
             .chain(doubled)
             .min_by(|one, other| one.variance.total_cmp(&other.variance))
+    }
+
+    /// How the sum of `rows` varies, and the variance that it would have if they were independent of each other.
+    pub(crate) fn measure_sum(stages: &[Stage], rows: &[(Vec<Batch>, Option<Vec<Batch>>)]) -> Option<(Self, f64)> {
+        let measure =
+            |own: &[Batch], other: Option<&[Batch]>| Self::measure_beside(stages, own, other.map(|other| (other, 1.0)));
+        let mut sums = [0, 1].map(|_| vec![Batch::default(); rows.first().map_or(0, |(own, _)| own.len())]);
+        let (mut weighted_variance, mut weight) = (0.0, 0.0);
+        for (own, other) in rows {
+            let Some(alone) = measure(own, other.as_deref()) else { continue };
+            weighted_variance += alone.variance * alone.weight;
+            weight += alone.weight;
+            for (sums, row) in sums.iter_mut().zip([own].into_iter().chain(other)) {
+                sums.iter_mut().zip(row).for_each(|(sum, batch)| *sum += *batch);
+            }
+        }
+        Some((measure(&sums[0], Some(&sums[1]))?, weighted_variance / weight))
+    }
+
+    /// Whether the variance exceeds `explained` by so many of its standard errors.
+    pub(crate) fn exceeds(&self, explained: f64, errors: f64) -> bool {
+        self.variance > explained * (1.0 + errors * (2.0 / self.freedom).sqrt())
     }
 
     /// The margin of the overall ratio that is due to variance beyond `explained`.

@@ -33,7 +33,7 @@ impl Summable for BandCounts {
 
 impl Summable for (Batch, BandCounts) {
     fn add(&mut self, (batch, bands): &Self) {
-        self.0 = Batch { sum: self.0.sum + batch.sum, weight: self.0.weight + batch.weight };
+        self.0 += *batch;
         self.1.extend(bands);
     }
 }

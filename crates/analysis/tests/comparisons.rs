@@ -197,6 +197,24 @@ fn noise_of_one_side_is_no_regression() {
 }
 
 #[test]
+fn a_slight_wander_of_all_endpoints_is_no_regression_of_one() {
+    let count_regressed = |factor: f64| {
+        let comparisons = (0..4).map(|seed| {
+            let [old, new] = [0, 1].map(|side| {
+                synthetic::record(&mut Rng::with_seed(2 * seed + side), [30, 1], 20, 1_000.0, |random, name, second| {
+                    let level = if side == 1 { 1.06 + 0.07 * (second as f64 / 4.8).sin() } else { 1.0 };
+                    let slowdown = if (side, name) == (1, 0) { factor } else { 1.0 };
+                    (50.0 * level * slowdown * (0.5 * normal(random)).exp(), false)
+                })
+            });
+            synthetic::compare_sides([&old, &new], &Rules::new(None))
+        });
+        comparisons.filter(|comparison| comparison.regressed).count()
+    };
+    assert_eq!([1.0, 2.0].map(count_regressed), [0, 4]);
+}
+
+#[test]
 fn a_shared_burst_of_failures_cancels_and_one_on_a_single_side_does_not() {
     let on_sides =
         |sides: [bool; 2]| pair(|_, _| 50.0, |side, second| sides[side] && (10..13).contains(&second)).result;
