@@ -129,6 +129,8 @@ fn each_task_runs_once_and_its_requests_are_shown_with_secrets_masked() {
         for text in [" ms: no luck\n", ": other=***\n", "b'body of /stream'", " ms, first byte "] {
             assert!(ended.stdout.contains(text), "{text}\n{}", ended.stdout);
         }
+        let redirected = ended.stdout.split("== ").find(|task| task.starts_with("moved")).unwrap();
+        assert!(!redirected.contains("first byte"), "the phases of the whole call fit no exchange\n{redirected}");
         assert!(!ended.stdout.contains("secret-"), "{}", ended.stdout);
         assert_eq!(ended.code, Some(1));
     }
