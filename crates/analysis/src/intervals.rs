@@ -121,6 +121,11 @@ impl Estimator {
         real.map_or(0.0, |variation| variation.margin_beyond(independent, self.z))
     }
 
+    /// The margin of [`PERIODS_MIN`] samples with this variance.
+    fn excess_max(self, variance: f64) -> f64 {
+        self.z * (variance / PERIODS_MIN).sqrt()
+    }
+
     /// The margin of a median's rank that is due to endpoints wandering together. In each alone, sampling can hide that.
     ///
     /// `rows` are from [`count_below_median`], with the other side of a paired run.
@@ -165,7 +170,7 @@ impl Estimator {
             return None;
         }
         let (sampling, direction) = ((bisect(quantile, end, is_plausible) - quantile).abs(), (end - quantile).signum());
-        let excess_max = self.z * (quantile * (1.0 - quantile) / PERIODS_MIN).sqrt();
+        let excess_max = self.excess_max(quantile * (1.0 - quantile));
         let split = edges.partition_point(|edge| edge.share < quantile);
         let outward: Vec<_> =
             if end > quantile { edges[split..].iter().collect() } else { edges[..split].iter().rev().collect() };
@@ -217,7 +222,8 @@ impl Estimator {
             latency.buckets().map(|(low, high, times)| times as f64 * square(low.midpoint(high) as f64 - mean));
         let variance = squares.sum::<f64>() / (count - 1.0);
         let sampling = critical_t(self.z, count - 1.0) * (variance / count).sqrt();
-        let over_time = (self.excess(variation, variance) / mean).max(self.typical_shift);
+        let excess = self.excess(variation, variance).min(self.excess_max(variance));
+        let over_time = (excess / mean).max(self.typical_shift);
         let [below, above] = [1.0, SHIFT_FACTOR].map(|factor| hypot(sampling / mean, factor * over_time));
         Estimate::new(mean, mean * exp(-below), Some(mean * exp(above)).filter(|upper| upper.is_finite()))
     }

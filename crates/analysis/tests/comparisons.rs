@@ -215,6 +215,22 @@ fn a_slight_wander_of_all_endpoints_is_no_regression_of_one() {
 }
 
 #[test]
+fn a_rare_endpoint_that_turns_slow_in_mid_run_does_not_pass_for_noise() {
+    for seed in 0..10 {
+        let [old, new] = [0, 1].map(|side| {
+            synthetic::record(&mut Rng::with_seed(seed), [18, 1], 8, 65.0, |random, endpoint, second| {
+                let of_first_ms = if side == 1 && second >= 11 { 250.0 } else { 100.0 };
+                (if endpoint == 0 { of_first_ms } else { 300.0 } * (1.0 + 0.2 * random.f64()), false)
+            })
+        });
+        let [base, run] = [(0, &old), (1, &new)].map(|(id, side)| side.measure(id, |run| run.estimate()));
+        for comparison in [synthetic::compare_sides([&old, &new], &Rules::new(None)), compare(&base, &run)] {
+            assert!(comparison.regressed || comparison.is_suspect, "{seed}: {}", comparison.message);
+        }
+    }
+}
+
+#[test]
 fn a_shared_burst_of_failures_cancels_and_one_on_a_single_side_does_not() {
     let on_sides =
         |sides: [bool; 2]| pair(|_, _| 50.0, |side, second| sides[side] && (10..13).contains(&second)).result;
