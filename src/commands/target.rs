@@ -19,8 +19,10 @@ pub(super) fn serve(arguments: &TargetArgs) -> anyhow::Result<()> {
     preflight::allow_many_descriptors();
     actix_rt::System::new().block_on(async {
         let target = start(options).context("cannot start the target (--port names another port)")?;
+        // Before the address is printed: whoever reads it may send a signal at once.
+        let mut signals = shutdown::Signals::listen()?;
         print_all(format!("target listens on {}\n", target.url()))?;
-        shutdown::Signals::listen()?.next().await;
+        signals.next().await;
         let counts = target.stop().await;
         print_all(format!("{}\n", serde_json::to_string(&counts)?))
     })

@@ -1,13 +1,17 @@
 //! The built-in target over real sockets: what it serves, and that it counts exactly what it received.
 
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::process::Stdio;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use actix_http::ws::{OpCode, Parser};
 use akrida::target::{Counts, Latency, Target, TargetOptions, start};
 use bytes::BytesMut;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 
+use crate::support::akrida::program;
 use crate::support::raw_http::{Reply, connect, get, request, send};
 use crate::support::waiting::PATIENCE;
 
@@ -366,4 +370,15 @@ fn a_log_that_cannot_be_written_is_an_error_that_names_it() {
     let access_log = Some("/nonexistent/folder/access.log".into());
     let problem = start(TargetOptions { access_log, ..TargetOptions::default() }).expect_err("no such folder");
     assert!(problem.to_string().starts_with("/nonexistent/folder/access.log: "), "{problem}");
+}
+
+#[test]
+fn a_signal_right_after_the_address_is_a_graceful_shutdown() {
+    for _ in 0..20 {
+        let mut target = program().args(["target", "--port", "0"]).stdout(Stdio::piped()).spawn().expect("it starts");
+        let mut lines = BufReader::new(target.stdout.take().expect("piped")).lines();
+        lines.next().expect("the address").expect("text");
+        kill(Pid::from_raw(target.id().cast_signed()), Signal::SIGTERM).expect("it runs");
+        assert_eq!(target.wait().expect("a child").code(), Some(0));
+    }
 }
