@@ -1,6 +1,7 @@
 """Drills through load balancers, and drills that must fail. Times are not judged: other tests share the machine."""
 
 import json
+import re
 import signal
 from xml.etree import ElementTree
 
@@ -40,11 +41,14 @@ def test_a_balancer_without_health_checks_fails_the_drill(cluster):
     cluster.start(3, drills=SUPERVISED)
     port, servers = cluster.reserve_port(), (f"server {one} {one}\n" for one in cluster.web_addresses())
     settings = f"defaults\nmode http\nretries 0\ntimeout connect 1s\nlisten masters\nbind 127.0.0.1:{port}\n"
+    settings += "log stdout format raw local0\noption httplog\n"
     cluster.spawn("haproxy", "/usr/sbin/haproxy", "-db", "-f", cluster.write("lb.cfg", settings + "".join(servers)))
     leader = cluster.leader()
     drill = start_drill(cluster, "kill-leader", "--balancer", f"http://127.0.0.1:{port}")
     cluster.processes[leader].wait()
     cluster.leader()
+    # A master can be back before any of the drill's requests is sent to it.
+    wait_for("a refused request", lambda: re.search(r" SC-- .*/api/v1/(queue|session)", cluster.log("haproxy")))
     cluster.revive(leader)
     assert drill.wait() == 1
     assert "requests through the load balancer failed" in str(read_drills(cluster)[0]["reasons"])
