@@ -164,6 +164,9 @@ pub const HEAT_COLUMNS_MAX: usize = 240;
 /// Window of the current rate and of the current percentiles.
 pub const CURRENT_WINDOW: Duration = Duration::from_secs(10);
 
+/// How far that window waits for a worker's reports. A worker that is further behind may be gone, and lowers the rate.
+pub const CURRENT_LAG_MAX: Duration = Duration::from_secs(5);
+
 /// Highest latency that a histogram resolves; higher ones count in its last bucket (the maximum stays exact).
 pub const LATENCY_MAX: Duration = Duration::from_secs(3_600);
 

@@ -323,32 +323,38 @@ impl RunStats {
         sum
     }
 
-    /// The latencies of each endpoint in the current window (`limits::CURRENT_WINDOW` up to the newest second), without
-    /// the phases of requests.
+    /// The last `limits::CURRENT_WINDOW`, without the newest seconds if one of these workers is about to report them.
     #[must_use]
-    pub fn current(&self) -> BTreeMap<EndpointKey, EndpointMeasurements> {
-        let mut seconds: BTreeMap<&EndpointKey, Vec<&EndpointMeasurements>> = BTreeMap::new();
-        self.current_seconds().flatten().for_each(|(key, measured)| seconds.entry(key).or_default().push(measured));
-        seconds.into_iter().map(|(key, seconds)| (key.clone(), EndpointMeasurements::sum_of(seconds))).collect()
-    }
-
-    /// The width of the current window in seconds: shorter at the start of a run and in a second that is not over, as
-    /// at its end; never 0.
-    #[must_use]
-    pub fn current_window_s(&self) -> f64 {
-        let oldest_us = self.current_oldest_s() * limits::INTERVAL.as_micros() as u64;
-        let width_s = self.until_us.saturating_sub(self.since_us.max(oldest_us)) as f64 / 1e6;
-        width_s.clamp(f64::MIN_POSITIVE, limits::CURRENT_WINDOW.as_secs_f64())
-    }
-
-    fn current_oldest_s(&self) -> u64 {
+    pub fn current<'a>(&self, workers: impl IntoIterator<Item = &'a WorkerId>) -> CurrentWindow {
+        let interval_us = limits::INTERVAL.as_micros() as u64;
         let newest = self.recent.last_key_value().map_or(0, |(newest, _)| *newest);
-        (newest + 1).saturating_sub(limits::CURRENT_WINDOW.as_secs())
-    }
+        let oldest = (newest + 1).saturating_sub(limits::CURRENT_WINDOW.as_secs());
+        let earliest_us = self.until_us.saturating_sub(limits::CURRENT_WINDOW.as_micros() as u64);
+        let from_us = self.since_us.max(oldest * interval_us).max(earliest_us);
 
-    fn current_seconds(&self) -> impl Iterator<Item = &BTreeMap<EndpointKey, EndpointMeasurements>> {
-        self.recent.range(self.current_oldest_s()..).map(|(_, endpoints)| &**endpoints)
+        let awaited_s = self.newest_s().saturating_sub(limits::CURRENT_LAG_MAX.as_secs())..self.newest_s();
+        let reported_s = workers.into_iter().filter_map(|worker| Some(self.workers.get(worker)?.until_s));
+        let complete_s =
+            reported_s.filter(|until_s| awaited_s.contains(until_s) && until_s * interval_us > from_us).min();
+        let to_us = complete_s.map_or(self.until_us, |until_s| until_s * interval_us);
+
+        let mut seconds: BTreeMap<&EndpointKey, Vec<&EndpointMeasurements>> = BTreeMap::new();
+        for (_, endpoints) in self.recent.range(oldest..complete_s.unwrap_or(u64::MAX)) {
+            endpoints.iter().for_each(|(key, measured)| seconds.entry(key).or_default().push(measured));
+        }
+        let sums = seconds.into_iter().map(|(key, seconds)| (key.clone(), EndpointMeasurements::sum_of(seconds)));
+        let width_s = (to_us.saturating_sub(from_us) as f64 / 1e6).max(f64::MIN_POSITIVE);
+        CurrentWindow { endpoints: sums.collect(), width_s }
     }
+}
+
+/// What current rates and percentiles are taken from.
+#[derive(Debug)]
+pub struct CurrentWindow {
+    /// The latencies of each endpoint, without the phases of requests.
+    pub endpoints: BTreeMap<EndpointKey, EndpointMeasurements>,
+    /// Shorter at the start of a run, and while its newest second is incomplete; never 0.
+    pub width_s: f64,
 }
 
 impl WorkerStats {

@@ -1,14 +1,13 @@
 //! Builds the view of a run from the replicated state.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::settings::{REPLAY, SEED};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::{EndpointMeasurements, requests_of, total_of};
 use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, ROUNDED_LATENCIES};
-use akrida_model::stats::run::RunStats;
+use akrida_model::stats::run::{CurrentWindow, RunStats};
 use akrida_model::stats::sources::LoadSet;
 use akrida_model::stats::stored::to_released_lag;
 use akrida_state::run::{Run, RunPhase};
@@ -45,7 +44,8 @@ impl RunView {
         let stats = run.stats();
         let users = stats.users_per_class();
         let classes = run.spec().classes.iter().cloned();
-        let (current, elapsed_s) = (stats.current(), elapsed_s(run));
+        let current = stats.current(run.live().map(|(_, participant)| &participant.worker));
+        let elapsed_s = elapsed_s(run);
         let (until_us, metric_sources) = (run.measured_until_us(), stats.total.sources.metrics.iter());
         let (groups, requests) = endpoints(stats, until_us, &current).partition(|(key, _)| key.is_transaction());
         let views = |lines: Vec<(&EndpointKey, EndpointView)>| lines.into_iter().map(|(_, view)| view).collect();
@@ -55,11 +55,11 @@ impl RunView {
             endpoints: views(requests),
             groups: views(groups),
             total: endpoint(
-                stats,
+                current.width_s,
                 elapsed_s,
                 &EndpointKey::request("", "Aggregated"),
                 &stats.total.total(),
-                &total_of(&current),
+                &total_of(&current.endpoints),
             ),
             errors: errors(run),
             generator_errors: stats.total.generator_errors.iter().map(|(kind, n)| (Arc::clone(kind), *n)).collect(),
@@ -193,24 +193,23 @@ fn active_s(stats: &RunStats, until_us: u64, loads: LoadSet) -> f64 {
 fn endpoints<'a>(
     stats: &'a RunStats,
     until_us: u64,
-    current: &'a BTreeMap<EndpointKey, EndpointMeasurements>,
+    window: &'a CurrentWindow,
 ) -> impl Iterator<Item = (&'a EndpointKey, EndpointView)> + 'a {
     let none = EndpointMeasurements::default();
     stats.total.endpoints.iter().map(move |(key, total)| {
-        let current = current.get(key).unwrap_or(&none);
+        let current = window.endpoints.get(key).unwrap_or(&none);
         let loads = stats.total.sources.endpoints.get(key).copied().unwrap_or(0);
-        (key, endpoint(stats, active_s(stats, until_us, loads), key, total, current))
+        (key, endpoint(window.width_s, active_s(stats, until_us, loads), key, total, current))
     })
 }
 
 fn endpoint(
-    stats: &RunStats,
+    window_s: f64,
     elapsed_s: f64,
     key: &EndpointKey,
     total: &EndpointMeasurements,
     current: &EndpointMeasurements,
 ) -> EndpointView {
-    let window_s = stats.current_window_s();
     EndpointView {
         current_rps: to_rate(current.requests(), window_s),
         current_failures_per_s: to_rate(current.failures(), window_s),

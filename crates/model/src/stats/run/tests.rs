@@ -31,13 +31,32 @@ fn merged(stats: &mut RunStats, worker_name: &str, interval: &Interval) {
 fn the_current_window_is_ten_seconds() {
     let mut stats = RunStats::default();
     (0..30).for_each(|second| merged(&mut stats, "w", &interval(second, &vec![second; second as usize], 1)));
-    assert_eq!(total_of(&stats.current()).requests(), (20..30).sum::<u64>());
-    assert!((stats.current_window_s() - 10.0).abs() < 1e-9);
+    assert_eq!(total_of(&stats.current([]).endpoints).requests(), (20..30).sum::<u64>());
+    assert!((stats.current([]).width_s - 10.0).abs() < 1e-9);
     let last = Interval { to_us: 30_250_000, ..interval(30, &[], 0) };
     merged(&mut stats, "w", &last);
-    assert_eq!(total_of(&stats.current()).requests(), (21..30).sum::<u64>());
-    assert!((stats.current_window_s() - 9.25).abs() < 1e-9, "a second that is not over does not dilute the rate");
+    assert_eq!(total_of(&stats.current([]).endpoints).requests(), (21..30).sum::<u64>());
+    assert!((stats.current([]).width_s - 9.25).abs() < 1e-9, "a second that is not over does not dilute the rate");
     assert_eq!(stats.total.total().requests(), (0..30).sum::<u64>());
+}
+
+#[test]
+fn a_late_report_does_not_lower_the_current_rate_and_a_silent_worker_does() {
+    let rate = |width_s: u64, lag_s: u64| {
+        let mut stats = RunStats::default();
+        for (name, until_s) in [("a", 30), ("b", 30 - lag_s)] {
+            for second in (0..until_s).step_by(width_s as usize) {
+                let mut reported = interval(second, &vec![1; 10 * width_s as usize], 1);
+                reported.to_us = (second + width_s) * 1_000_000;
+                reported.measurements.resolution.interval_s = width_s as u32;
+                merged(&mut stats, name, &reported);
+            }
+        }
+        let current = stats.current(&[worker("a"), worker("b"), worker("new")]);
+        total_of(&current.endpoints).requests() * 10 / (current.width_s * 10.0) as u64
+    };
+    assert_eq!([0, 1, 3, 5, 6, 20].map(|lag_s| rate(1, lag_s)), [20, 20, 20, 20, 14, 10]);
+    assert_eq!([rate(2, 2), rate(5, 0), rate(5, 5), rate(10, 0)], [20; 4]);
 }
 
 #[test]
