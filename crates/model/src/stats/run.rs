@@ -327,19 +327,23 @@ impl RunStats {
     #[must_use]
     pub fn current<'a>(&self, workers: impl IntoIterator<Item = &'a WorkerId>) -> CurrentWindow {
         let interval_us = limits::INTERVAL.as_micros() as u64;
-        let newest = self.recent.last_key_value().map_or(0, |(newest, _)| *newest);
-        let oldest = (newest + 1).saturating_sub(limits::CURRENT_WINDOW.as_secs());
-        let earliest_us = self.until_us.saturating_sub(limits::CURRENT_WINDOW.as_micros() as u64);
-        let from_us = self.since_us.max(oldest * interval_us).max(earliest_us);
+        let starts_s = || self.recent.keys().copied();
+        let [first_s, last_s] = [starts_s().next(), starts_s().next_back()].map(Option::unwrap_or_default);
 
-        let awaited_s = self.newest_s().saturating_sub(limits::CURRENT_LAG_MAX.as_secs())..self.newest_s();
+        // The newest interval is awaited however wide it is.
+        let lagging_s = self.newest_s().saturating_sub(limits::CURRENT_LAG_MAX.as_secs()).min(last_s);
+        let awaited_s = lagging_s.max(first_s + 1)..self.newest_s();
         let reported_s = workers.into_iter().filter_map(|worker| Some(self.workers.get(worker)?.until_s));
-        let complete_s =
-            reported_s.filter(|until_s| awaited_s.contains(until_s) && until_s * interval_us > from_us).min();
+        let complete_s = reported_s.filter(|until_s| awaited_s.contains(until_s)).min();
         let to_us = complete_s.map_or(self.until_us, |until_s| until_s * interval_us);
 
+        // An interval cannot be split, so the window begins where one does.
+        let wanted_s = to_us.div_ceil(interval_us).saturating_sub(limits::CURRENT_WINDOW.as_secs());
+        let from_s = starts_s().rfind(|start_s| *start_s <= wanted_s).unwrap_or(first_s);
+        let from_us = self.since_us.max(from_s * interval_us);
+
         let mut seconds: BTreeMap<&EndpointKey, Vec<&EndpointMeasurements>> = BTreeMap::new();
-        for (_, endpoints) in self.recent.range(oldest..complete_s.unwrap_or(u64::MAX)) {
+        for (_, endpoints) in self.recent.range(from_s..complete_s.unwrap_or(u64::MAX)) {
             endpoints.iter().for_each(|(key, measured)| seconds.entry(key).or_default().push(measured));
         }
         let sums = seconds.into_iter().map(|(key, seconds)| (key.clone(), EndpointMeasurements::sum_of(seconds)));
@@ -353,7 +357,7 @@ impl RunStats {
 pub struct CurrentWindow {
     /// The latencies of each endpoint, without the phases of requests.
     pub endpoints: BTreeMap<EndpointKey, EndpointMeasurements>,
-    /// Shorter at the start of a run, and while its newest second is incomplete; never 0.
+    /// The time that they were measured in; never 0.
     pub width_s: f64,
 }
 

@@ -40,23 +40,34 @@ fn the_current_window_is_ten_seconds() {
     assert_eq!(stats.total.total().requests(), (0..30).sum::<u64>());
 }
 
+/// The current rate of two workers that send 10 requests a second each, and cut their intervals at these seconds.
+fn current_rate(cuts_s: [Vec<u64>; 2]) -> u64 {
+    let mut stats = RunStats::default();
+    for (name, cuts_s) in ["a", "b"].into_iter().zip(cuts_s) {
+        for (from_s, to_s) in cuts_s.iter().zip(&cuts_s[1..]) {
+            let reported = interval(*from_s, &vec![1; 10 * (to_s - from_s) as usize], 1);
+            merged(&mut stats, name, &Interval { to_us: to_s * 1_000_000, ..reported });
+        }
+    }
+    let current = stats.current(&[worker("a"), worker("b"), worker("new")]);
+    (total_of(&current.endpoints).requests() as f64 / current.width_s).round() as u64
+}
+
 #[test]
 fn a_late_report_does_not_lower_the_current_rate_and_a_silent_worker_does() {
-    let rate = |width_s: u64, lag_s: u64| {
-        let mut stats = RunStats::default();
-        for (name, until_s) in [("a", 30), ("b", 30 - lag_s)] {
-            for second in (0..until_s).step_by(width_s as usize) {
-                let mut reported = interval(second, &vec![1; 10 * width_s as usize], 1);
-                reported.to_us = (second + width_s) * 1_000_000;
-                reported.measurements.resolution.interval_s = width_s as u32;
-                merged(&mut stats, name, &reported);
-            }
-        }
-        let current = stats.current(&[worker("a"), worker("b"), worker("new")]);
-        total_of(&current.endpoints).requests() * 10 / (current.width_s * 10.0) as u64
-    };
+    let rate =
+        |width_s, lag_s: u64| current_rate([30, 30 - lag_s].map(|until_s| (0..=until_s).step_by(width_s).collect()));
     assert_eq!([0, 1, 3, 5, 6, 20].map(|lag_s| rate(1, lag_s)), [20, 20, 20, 20, 14, 10]);
-    assert_eq!([rate(2, 2), rate(5, 0), rate(5, 5), rate(10, 0)], [20; 4]);
+    assert_eq!([rate(2, 2), rate(5, 0), rate(5, 5), rate(10, 0), rate(10, 10)], [20; 5]);
+    assert_eq!([rate(5, 10), rate(10, 20)], [10; 2]);
+}
+
+#[test]
+fn a_change_of_width_leaves_the_current_rate_as_it_is() {
+    let cuts_s = [0, 1, 2, 4, 6, 8, 10, 15, 20, 30, 40, 45, 50, 52, 53, 70, 71];
+    for last in 1..cuts_s.len() {
+        assert_eq!(current_rate([(); 2].map(|()| cuts_s[..=last].to_vec())), 20, "at {} s", cuts_s[last]);
+    }
 }
 
 #[test]
