@@ -36,6 +36,12 @@ impl Signals {
         Ok(Self { has_come: true, ..Self::listen()? })
     }
 
+    /// Another listener for SIGINT and SIGTERM. Unlike a new one, it also reports a signal that is pending here.
+    #[must_use]
+    pub fn duplicate(&self) -> Self {
+        Self { interrupts: self.interrupts.clone(), has_come: self.has_come, ..Self::default() }
+    }
+
     /// From now on reports SIGHUP, too. Its default action is off.
     pub fn heed_hangup(&mut self) -> std::io::Result<()> {
         self.hangup = Some(signal(SignalKind::hangup())?);
@@ -97,5 +103,27 @@ async fn received(signal: &mut Option<Signal>) {
     match signal {
         Some(signal) => _ = signal.recv().await,
         None => std::future::pending().await,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::pin::pin;
+    use std::task::{Context, Waker};
+
+    use super::*;
+
+    fn take_pending(signals: &mut Signals) -> bool {
+        pin!(signals.next()).poll(&mut Context::from_waker(Waker::noop())).is_ready()
+    }
+
+    #[test]
+    fn a_duplicate_reports_a_pending_signal_and_no_handled_one() {
+        let (sender, receiver) = watch::channel("");
+        let mut signals = Signals { interrupts: Some(receiver), ..Signals::default() };
+        sender.send_replace("SIGTERM");
+        assert!(take_pending(&mut signals.duplicate()));
+        assert!(take_pending(&mut signals));
+        assert!(!take_pending(&mut signals.duplicate()));
     }
 }

@@ -100,12 +100,14 @@ async fn run_scenario(
     };
     let group = Standalone::start(engine).await?;
 
+    // Before the first request, so that any load that was sent gets its report.
+    let signals = Signals::listen()?;
     let display = display(options, group.views(), features.shape)?;
     hangup::listen_in_run(&display)?;
     let run = RunId(fastrand::u64(..));
     group.order(OperatorCommand::Start(run, Box::new(spec))).await??;
     hosting::attach(host, &group, run, None).await?;
-    let Some(view) = follow(&group, Signals::listen()?, &mut outputs, display).await? else { return Ok(None) };
+    let Some(view) = follow(&group, signals, &mut outputs, display).await? else { return Ok(None) };
     // No other client knows of the run, so only this process can have stopped it.
     let conclusion =
         Conclusion { view: &view, scenario, is_stopped_from_here: true, host, outputs: &mut outputs, options };

@@ -365,7 +365,7 @@ impl AutostartRun {
             signals.heed_hangup()?;
         }
         let ended = if is_alone || is_live {
-            let ended = follow(&group, Signals::listen()?, &mut self.outputs, display).await?;
+            let ended = follow(&group, signals.duplicate(), &mut self.outputs, display).await?;
             if options.mode == StartMode::Headless {
                 // It ends anyway, and those that stopped the run are no request that it end at once.
                 *signals = Signals::listen()?;

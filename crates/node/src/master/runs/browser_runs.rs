@@ -63,7 +63,7 @@ impl BrowserRuns {
             bundle = control.scenario_of(run).await.ok().flatten();
             let display = if options.console.print_stats { Display::Tables } else { Display::Nothing };
             let followed = Followed::new(run, control);
-            let ended = follow(&followed, Signals::listen()?, &mut self.outputs, display).await?;
+            let ended = follow(&followed, signals.duplicate(), &mut self.outputs, display).await?;
             let Some(view) = ended else { return Ok(Exit::Failed { code: 1 }) };
             self.outputs.update(&view);
             last = Some(view);
