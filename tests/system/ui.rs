@@ -141,9 +141,9 @@ fn a_run_is_started_watched_edited_and_stopped_in_the_browser() {
     browser.press("Overview");
     browser.await_that("document.querySelector('.headline > .badge')?.innerText === 'Failing'");
     browser.press("Failures");
-    browser.await_that("document.querySelectorAll('tbody tr').length === 1");
+    browser.await_that("document.querySelectorAll('[aria-label=Failures] tbody tr').length === 1");
     for text in ["<script>document.title='owned'</script>", "<img src=y onerror=document.title='owned'>"] {
-        assert!(browser.text("tbody tr").contains(text), "it is text");
+        assert!(browser.text("[aria-label=Failures] tbody tr").contains(text), "it is text");
     }
     browser.press("Workers");
     browser.await_that("document.querySelector('tbody')?.innerText.includes('worker-1') === true");
@@ -164,12 +164,12 @@ fn a_run_is_started_watched_edited_and_stopped_in_the_browser() {
 
     run_an_edited_scenario(&browser, &site.text);
     browser.press("Runs");
-    browser.await_that("document.querySelectorAll('tbody tr').length === 2");
+    browser.await_that("document.querySelectorAll('[aria-label=Runs] tbody tr').length === 2");
     browser.await_that(&shows_status("STOPPED"));
     let runs = site.cluster.try_get(leader, "/api/v1/runs").expect("an answer").json();
     assert_eq!(runs[0]["thresholds_missed"], 1, "{runs}");
-    browser.click("tbody tr:nth-child(1) input");
-    browser.click("tbody tr:nth-child(2) input");
+    browser.click("[aria-label=Runs] tbody tr:nth-child(1) input");
+    browser.click("[aria-label=Runs] tbody tr:nth-child(2) input");
     browser.await_that("document.querySelectorAll('[aria-label=\"Run 2\"]').length === 1");
     assert!(browser.text("[aria-label=\"Run 1\"]").contains("by hand"), "the older one, with its label");
     assert!(browser.text("[aria-label=\"Run 2\"]").contains("shop.yml (edited)"));
@@ -178,7 +178,7 @@ fn a_run_is_started_watched_edited_and_stopped_in_the_browser() {
     browser.click("[aria-label=\"Run 2\"] button");
     browser.fill("[name=notes]", "one class less");
     browser.press("Save");
-    browser.await_that("document.querySelector('tbody').innerText.includes('one class less')");
+    browser.await_that("document.querySelector('[aria-label=Runs] tbody')?.innerText.includes('one class less')");
     assert_eq!(browser.value("document.title"), "Akrida");
     let scripts = browser.value("document.querySelectorAll('main script, main img, tbody script').length");
     assert_eq!(scripts, 0);
