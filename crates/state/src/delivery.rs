@@ -117,6 +117,12 @@ impl Run {
         self.extension.delivery.as_ref().map(|delivery| delivery.measured_since_us)
     }
 
+    /// The plan time for which the last reset was ordered; 0 without one, or before the first load report.
+    #[must_use]
+    pub fn reset_us(&self) -> u64 {
+        self.extension.delivery.as_ref().map_or(0, |delivery| delivery.reset_us)
+    }
+
     /// Adds the load reports of intervals, before these are merged into the statistics.
     pub(super) fn add_load(&mut self, intervals: &MergedIntervals) {
         if self.extension.delivery.is_none() && intervals.seconds.values().any(|second| second.load.is_some()) {

@@ -2,6 +2,7 @@
 
 use akrida_model::limits::INTERVAL;
 use akrida_model::stats::delta::Interval;
+use akrida_model::stats::run::MergedIntervals;
 use akrida_state::command::Command;
 use akrida_state::run::{Run, RunPhase};
 
@@ -19,6 +20,22 @@ pub(super) fn find_segment(interval: &Interval, run: &Run) -> Option<u32> {
     }
     let stats = run.stats();
     Some(if follows(stats.since_us) { interval.segment.max(stats.segment) } else { interval.segment })
+}
+
+/// Has an interval that spans the reset begin with it, once other workers have reported from there. An earlier start would
+/// lower the rates of all of them. Its load report keeps its own span.
+pub(super) fn clamp_to_reset(intervals: &mut MergedIntervals, run: &Run) {
+    let stats = run.stats();
+    if stats.recent.is_empty() {
+        return;
+    }
+    let start_us = run.reset_us().min(stats.since_us);
+    for ((segment, _), interval) in &mut intervals.seconds {
+        if *segment == stats.segment && (interval.from_us..interval.to_us).contains(&start_us) {
+            interval.from_us = start_us;
+            interval.old_side.iter_mut().for_each(|old| old.from_us = start_us);
+        }
+    }
 }
 
 /// The end of a warm-up that is still to come, and that workers keep by their own clocks.

@@ -10,6 +10,7 @@ mod operator_commands;
 mod overload;
 mod plan_time;
 mod queue;
+mod resets;
 mod rows;
 mod simulation;
 

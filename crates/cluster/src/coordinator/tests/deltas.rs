@@ -4,7 +4,7 @@ use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED};
 use akrida_results::view::line::RunLine;
 use akrida_results::view::{Audit, RunView};
-use akrida_state::limits::{LAST_DELTAS_WAIT, LAUNCH_AHEAD};
+use akrida_state::limits::LAST_DELTAS_WAIT;
 use proptest::prelude::*;
 
 use super::*;
@@ -346,91 +346,6 @@ fn a_worker_that_is_behind_the_plan_is_waited_for_while_its_deltas_come() {
         assert_eq!(leader.has_ended(), seq == 3, "delta {seq}");
     }
     assert_eq!(leader.run().missing(), []);
-}
-
-/// The leader of a run that has just launched, with a warm-up of 2 s.
-fn warming_up() -> Leader {
-    launched(RunSpec { warm_up_ms: 2_000, ..*spec(endless()) })
-}
-
-fn launched(spec: RunSpec) -> Leader {
-    let mut leader = Leader::preparing(&["a"], Settings::default(), Box::new(spec));
-    leader.say("a", FromWorker::Ready { run: RUN });
-    leader.commit_all();
-    leader
-}
-
-#[test]
-fn statistics_start_afresh_after_the_warm_up_once() {
-    let mut leader = warming_up();
-    leader.advance(LAUNCH_AHEAD + 2 * SECOND);
-    leader.advance(Duration::from_millis(50));
-    assert!(leader.proposals.is_empty(), "the clock of a worker may be a little behind");
-    leader.advance(Duration::from_millis(250));
-    assert_eq!(leader.proposals.len(), 1);
-    leader.commit_all();
-    leader.advance(SECOND);
-    assert!(leader.proposals.is_empty());
-    assert_eq!((leader.run().stats().segment, leader.run().stats().since_us), (1, 2_000_000));
-}
-
-#[test]
-fn a_worker_that_has_missed_a_reset_counts_from_the_reset_on() {
-    for (reset_ms, counted) in [(2_000, 3), (2_400, 3), (2_600, 2), (2_990, 2)] {
-        let mut leader = Leader::running(&["a"], endless());
-        let reset = Command::ResetStatistics { run: RUN, at_us: reset_ms * 1_000, keep_series: false };
-        leader.proposals.push_back(reset);
-        leader.commit_all();
-        for seq in 1..=5 {
-            leader.say("a", delta("a", seq, false));
-        }
-        leader.advance(SECOND);
-        leader.commit_all();
-        assert_eq!(leader.run().stats().total.requests(), counted, "reset at {reset_ms} ms");
-    }
-}
-
-#[test]
-fn an_automatic_reset_keeps_its_time_although_there_is_no_leader_then() {
-    let ramp = |users, end_us| Plan::new(users, SpawnRate::ONE_PER_SECOND, end_us);
-    let spawning = |plan| launched(RunSpec { reset_when_spawned: true, ..*spec(plan) });
-    let cases = [
-        ("warm-up", warming_up()),
-        ("ramp", spawning(ramp(3, None))),
-        ("ramp that is cut short", spawning(ramp(60, None).edited(2_000_000, 3, SpawnRate::ONE_PER_SECOND))),
-        ("ramp before the next", spawning(ramp(3, None).edited(4_000_000, 60, SpawnRate::ONE_PER_SECOND))),
-        ("ramp of a plan that is over", spawning(ramp(3, Some(5_000_000)))),
-    ];
-    for (name, mut leader) in cases {
-        leader.fail_over();
-        leader.hello("a", 1, in_run(Some(5_000_000)));
-        // The worker resends what is not acknowledged.
-        for _ in 0..2 {
-            (1..=5).for_each(|seq| leader.say("a", delta("a", seq, false)));
-            leader.advance(SECOND);
-            leader.commit_all();
-        }
-        let stats = leader.run().stats();
-        assert_eq!((stats.segment, stats.since_us, stats.total.requests()), (1, 2_000_000, 3), "{name}");
-    }
-}
-
-#[test]
-fn a_reset_in_the_warm_up_does_not_end_it() {
-    let mut leader = warming_up();
-    let stands = |leader: &Leader| (leader.run().stats().segment, RunView::from_run(leader.run()).run.is_warming_up);
-    leader.advance(LAUNCH_AHEAD + SECOND);
-    leader.order(OperatorCommand::Reset).expect("active");
-    leader.commit_all();
-    assert_eq!(stands(&leader), (1, true));
-    leader.advance(SECOND + Duration::from_millis(300));
-    leader.commit_all();
-    assert_eq!(stands(&leader), (2, false), "what came after the reset does not count either");
-    leader.order(OperatorCommand::Reset).expect("active");
-    leader.commit_all();
-    leader.advance(SECOND);
-    leader.commit_all();
-    assert_eq!(stands(&leader), (3, false), "a later reset is followed by no other");
 }
 
 #[test]
