@@ -35,7 +35,7 @@ pub(super) fn merge(deltas: &[&PackedDelta], run: &Run, cluster_version: u32, se
         });
         (part.last, part.finished, part.exchanges_so_far) = (delta.seq, delta.last, delta.exchanges_so_far);
     }
-    resets::clamp_to_reset(&mut intervals, run);
+    resets::align_with_reset(&mut intervals, run);
     for second in intervals.seconds.values_mut() {
         for Measurements { resolution, .. } in second.sides_mut() {
             *resolution = Resolution { max_names, rounded_requests: 0, interval_s: resolution.interval_s };

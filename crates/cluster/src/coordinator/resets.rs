@@ -2,7 +2,7 @@
 
 use akrida_model::limits::INTERVAL;
 use akrida_model::stats::delta::Interval;
-use akrida_model::stats::run::MergedIntervals;
+use akrida_model::stats::run::{MergedInterval, MergedIntervals};
 use akrida_state::command::Command;
 use akrida_state::run::{Run, RunPhase};
 
@@ -22,20 +22,28 @@ pub(super) fn find_segment(interval: &Interval, run: &Run) -> Option<u32> {
     Some(if follows(stats.since_us) { interval.segment.max(stats.segment) } else { interval.segment })
 }
 
-/// Has an interval that spans the reset begin with it, once other workers have reported from there. An earlier start would
-/// lower the rates of all of them. Its load report keeps its own span.
-pub(super) fn clamp_to_reset(intervals: &mut MergedIntervals, run: &Run) {
+/// Keeps paused workers from moving the start of the statistics, by which rates are divided. Load reports keep their spans.
+pub(super) fn align_with_reset(intervals: &mut MergedIntervals, run: &Run) {
     let stats = run.stats();
-    if stats.recent.is_empty() {
-        return;
-    }
-    let start_us = run.reset_us().min(stats.since_us);
-    for ((segment, _), interval) in &mut intervals.seconds {
-        if *segment == stats.segment && (interval.from_us..interval.to_us).contains(&start_us) {
-            interval.from_us = start_us;
-            interval.old_side.iter_mut().for_each(|old| old.from_us = start_us);
+    let of_segment = intervals.seconds.range_mut((stats.segment, 0)..=(stats.segment, u64::MAX));
+    let mut intervals = of_segment.map(|(_, interval)| interval);
+    if !stats.recent.is_empty() {
+        // Other workers have nothing from before the reset.
+        let start_us = run.reset_us().min(stats.since_us);
+        let spanning = intervals.filter(|interval| (interval.from_us..interval.to_us).contains(&start_us));
+        spanning.for_each(|interval| set_start(interval, start_us));
+    } else if let Some(first) = intervals.next().filter(|_| stats.segment > 0) {
+        // A running worker begins within one interval. The time of a pause must count, as it does without a reset.
+        let width = INTERVAL * first.measurements.resolution.interval_s.max(1);
+        if first.from_us.saturating_sub(stats.since_us) > width.as_micros() as u64 {
+            set_start(first, stats.since_us);
         }
     }
+}
+
+fn set_start(interval: &mut MergedInterval, from_us: u64) {
+    interval.from_us = from_us;
+    interval.old_side.iter_mut().for_each(|old| old.from_us = from_us);
 }
 
 /// The end of a warm-up that is still to come, and that workers keep by their own clocks.

@@ -89,26 +89,43 @@ fn a_reset_in_the_warm_up_does_not_end_it() {
     assert_eq!(stands(&leader), (3, false), "a later reset is followed by no other");
 }
 
+fn report(leader: &mut Leader, name: &str, seq: u64, segment: u32, [from_ms, to_ms]: [u64; 2]) {
+    let mut delta = delta_of(&worker(name), Incarnation(1), seq, "/", false);
+    let (from_us, to_us, load) = (from_ms * 1_000, to_ms * 1_000, Some(LoadReport::default()));
+    delta.interval = Interval { from_us, to_us, segment, load, ..delta.interval };
+    leader.say(name, FromWorker::Delta(Box::new(delta)));
+    leader.advance(SECOND);
+    leader.commit_all();
+}
+
+/// The leader of the workers `a` and `b`, after the first report of `a` and a reset at 1 s.
+fn after_reset() -> Leader {
+    let mut leader = Leader::running(&["a", "b"], endless());
+    report(&mut leader, "a", 1, 0, [0, 1_000]);
+    leader.proposals.push_back(Command::ResetStatistics { run: RUN, at_us: 1_000_000, keep_series: false });
+    leader.commit_all();
+    leader
+}
+
 #[test]
-fn a_pause_across_a_reset_moves_the_start_only_if_no_other_worker_has_reported() {
-    let report = |leader: &mut Leader, name, seq, segment, [from_s, to_s]: [u64; 2]| {
-        let mut delta = delta_of(&worker(name), Incarnation(1), seq, "/", false);
-        let (from_us, to_us, load) = (from_s * 1_000_000, to_s * 1_000_000, Some(LoadReport::default()));
-        delta.interval = Interval { from_us, to_us, segment, load, ..delta.interval };
-        leader.say(name, FromWorker::Delta(Box::new(delta)));
-        leader.advance(SECOND);
-        leader.commit_all();
-    };
+fn a_pause_across_a_reset_moves_the_start_back_only_if_no_other_worker_has_reported() {
     for (has_other, expected) in [(true, (1_000_000, 2)), (false, (0, 1))] {
-        let mut leader = Leader::running(&["a", "paused"], endless());
-        report(&mut leader, "a", 1, 0, [0, 1]);
-        leader.proposals.push_back(Command::ResetStatistics { run: RUN, at_us: 1_000_000, keep_series: false });
-        leader.commit_all();
+        let mut leader = after_reset();
         if has_other {
-            report(&mut leader, "a", 2, 1, [1, 2]);
+            report(&mut leader, "a", 2, 1, [1_000, 2_000]);
         }
-        report(&mut leader, "paused", 1, 0, [0, 3]);
+        report(&mut leader, "b", 1, 0, [0, 3_000]);
         let stats = leader.run().stats();
         assert_eq!((stats.since_us, stats.total.requests()), expected);
+    }
+}
+
+#[test]
+fn a_pause_of_all_workers_after_a_reset_counts_as_measured_time() {
+    for (heard_ms, since_ms) in [(1_100, 1_100), (1_900, 1_900), (2_300, 1_000), (5_600, 1_000)] {
+        let mut leader = after_reset();
+        report(&mut leader, "b", 1, 0, [0, heard_ms]);
+        report(&mut leader, "b", 2, 1, [heard_ms, heard_ms.next_multiple_of(1_000)]);
+        assert_eq!(leader.run().stats().since_us, since_ms * 1_000, "heard at {heard_ms} ms");
     }
 }
