@@ -1,5 +1,7 @@
 //! Handles messages from workers, except their greeting.
 
+use std::sync::Arc;
+
 use akrida_model::excerpt::excerpt;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
 use akrida_model::one_line::one_line;
@@ -12,7 +14,7 @@ use akrida_wire::{FromWorker, Running, ToWorker};
 
 use super::deltas::Receipt;
 use super::greet::belongs;
-use super::{At, Coordinator, Intent, Output, Session, to};
+use super::{At, Coordinator, Intent, Output, Session, resets, to};
 use crate::limits;
 
 impl Coordinator {
@@ -164,23 +166,40 @@ impl Coordinator {
                 self.propose_lease(Command::ExchangeRows { run, worker, incarnation, request })
             }
             (FromWorker::Warning { run, text }, Some(active)) if run == active.id() => {
-                let text = one_line(&text);
-                let in_flight =
-                    self.under_way.iter().filter(|intent| matches!(intent, Intent::Warn(of, ..) if *of == run));
-                if !active.accepts_warning(Some(&worker), &text) || in_flight.count() >= limits::WARNINGS_IN_FLIGHT_MAX
-                {
-                    return Vec::new();
-                }
-                self.propose(Command::NoteWarning { run, worker, text })
+                self.propose_warning(active, worker, one_line(&text))
             }
             _ => Vec::new(),
         }
     }
 
+    fn propose_warning(&mut self, run: &Run, worker: WorkerId, text: Arc<str>) -> Vec<Output> {
+        let is_full = self.list_proposed_warnings(run.id()).count() >= limits::WARNINGS_IN_FLIGHT_MAX;
+        if is_full || !run.accepts_warning(Some(&worker), &text) {
+            return Vec::new();
+        }
+        self.propose(Command::NoteWarning { run: run.id(), worker, text })
+    }
+
+    /// Names only the first worker that a warning applies to, so that many cannot use up the room for warnings.
+    fn propose_warning_once(&mut self, run: &Run, worker: WorkerId, text: Arc<str>) -> Vec<Output> {
+        let applied = run.warnings().iter().map(|warning| &warning.text);
+        let is_known = applied.chain(self.list_proposed_warnings(run.id())).any(|known| *known == text);
+        if is_known { Vec::new() } else { self.propose_warning(run, worker, text) }
+    }
+
+    fn list_proposed_warnings(&self, run: RunId) -> impl Iterator<Item = &Arc<str>> {
+        self.under_way.iter().filter_map(move |intent| match intent {
+            Intent::Warn(of, _, text) if *of == run => Some(text),
+            _ => None,
+        })
+    }
+
     fn receive(&mut self, mut packed: PackedDelta, at: At<'_>) -> Vec<Output> {
+        let mut missed_reset = None;
         if let Some(run) = at.run(packed.delta.run) {
             // The worker resends it, like any delta that is not acknowledged.
-            let Some(segment) = super::resets::find_segment(&packed.delta.interval, run) else { return Vec::new() };
+            let Some(segment) = resets::find_segment(&packed.delta.interval, run) else { return Vec::new() };
+            missed_reset = resets::describe_missed(&packed.delta.interval, run).map(|text| (run, text));
             packed.delta.interval.segment = segment;
         }
         let delta = &packed.delta;
@@ -216,7 +235,11 @@ impl Coordinator {
             }
         }
         match receipt {
-            Receipt::Kept => self.propose_batch(run, at),
+            Receipt::Kept => {
+                // Before the batch, so that no leader commits that without it.
+                let warning = missed_reset.map(|(run, text)| self.propose_warning_once(run, worker, text.into()));
+                warning.into_iter().flatten().chain(self.propose_batch(run, at)).collect()
+            }
             Receipt::Safe => vec![to(&worker, ToWorker::Acknowledge { run, seq: applied })],
             Receipt::Gap if !is_late => self.welcome_again(&worker, at),
             // A welcome would renew the lease of a lost worker. Its next heartbeat is answered with what is missing.

@@ -22,6 +22,21 @@ pub(super) fn find_segment(interval: &Interval, run: &Run) -> Option<u32> {
     Some(if follows(stats.since_us) { interval.segment.max(stats.segment) } else { interval.segment })
 }
 
+/// The warning for an interval that its worker should have ended for the last reset. An interval cannot be split.
+pub(super) fn describe_missed(interval: &Interval, run: &Run) -> Option<String> {
+    let stats = run.stats();
+    let reset_us = if stats.recent.is_empty() { stats.since_us } else { run.reset_us() };
+    let is_ordered = run.search().is_none() && (run.warm_up_end_us().is_none() || run.is_warming_up());
+    let is_missed = interval.segment < stats.segment
+        && (interval.from_us..interval.to_us).contains(&reset_us.saturating_add(DELAY_MAX_US));
+    (is_ordered && is_missed).then(|| {
+        format!(
+            "the reset at {:.1} s reached it late, so requests around that time may be wrongly counted or left out",
+            reset_us as f64 / 1e6
+        )
+    })
+}
+
 /// Keeps paused workers from moving the start of the statistics, by which rates are divided. Load reports keep their spans.
 pub(super) fn align_with_reset(intervals: &mut MergedIntervals, run: &Run) {
     let stats = run.stats();

@@ -129,3 +129,25 @@ fn a_pause_of_all_workers_after_a_reset_counts_as_measured_time() {
         assert_eq!(leader.run().stats().since_us, since_ms * 1_000, "heard at {heard_ms} ms");
     }
 }
+
+#[test]
+fn workers_that_hear_of_a_reset_late_cause_one_warning() {
+    for (span_ms, expected) in [([0, 1_100], 0), ([0, 1_400], 1), ([0, 3_000], 1), ([2_500, 2_501], 0)] {
+        let mut leader = after_reset();
+        report(&mut leader, "b", 1, 0, span_ms);
+        report(&mut leader, "a", 2, 0, [span_ms[0].max(1_000), span_ms[1]]);
+        let warnings = leader.run().warnings();
+        assert_eq!(warnings.len(), expected, "{span_ms:?}");
+        assert!(warnings.iter().all(|warning| warning.text.starts_with("the reset at 1.0 s reached it late")));
+    }
+}
+
+#[test]
+fn a_worker_that_ends_the_warm_up_by_itself_has_missed_no_reset() {
+    let mut leader = warming_up();
+    leader.advance(LAUNCH_AHEAD + 3 * SECOND);
+    leader.commit_all();
+    report(&mut leader, "a", 1, 0, [0, 2_000]);
+    report(&mut leader, "a", 2, 0, [2_000, 3_000]);
+    assert_eq!((leader.run().stats().total.requests(), leader.run().warnings()), (1, &[][..]));
+}
