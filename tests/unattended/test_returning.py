@@ -70,7 +70,8 @@ def test_a_worker_that_missed_a_reset_reports_what_it_sent_after_it(cluster):
     after = cluster.target.counts["/page"]
     wait_for("the timeout", lambda: lost_workers(cluster.api(f"runs/{run}")))
     firewall.block_workers(None)
-    counted = await_return(cluster, remote, run)["totals"]["requests"]
-    received = cluster.target.counts["/page"]
+    summary = await_return(cluster, remote, run)
+    assert "reached it late" in str(summary["validity"])
+    counted, received = summary["totals"]["requests"], cluster.target.counts["/page"]
     # Half a second of its five users may be on either side of the reset.
     assert received - after - 60 <= counted <= received - before + 60
