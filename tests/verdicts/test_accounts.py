@@ -244,6 +244,34 @@ def test_a_reset_on_a_cluster_keeps_no_earlier_request(cluster, tmp_path):
     assert summary["generator_errors"] == [] or silence_s > 1
 
 
+RESET_IN_PAUSE = """
+import os, signal, time
+from locust import HttpUser, constant, task
+
+class U(HttpUser):
+    wait_time = constant(0.1)
+
+    def on_start(self):
+        self.get()
+        os.kill(os.getppid(), signal.SIGSTOP)
+        self.environment.stats.reset_all()
+        time.sleep(1.5)
+        os.kill(os.getppid(), signal.SIGCONT)
+
+    @task
+    def get(self):
+        self.client.get("/")
+"""
+
+
+def test_a_reset_that_waits_for_a_paused_process_is_a_gap(tmp_path):
+    (tmp_path / "locustfile.py").write_text(RESET_IN_PAUSE)
+    with serve({}) as target:
+        options = ["-f", "locustfile.py", "-u", "1", "-t", "5s", "--summary-json", "summary.json"]
+        _, output = finish(start(tmp_path, "--headless", "-H", target.url, *options))
+    assert "reset_late" in codes(json.loads((tmp_path / "summary.json").read_text()), "gap"), output
+
+
 def test_a_class_that_a_shape_chooses_in_vain_is_named(tmp_path):
     text = SHAPE.replace("(12, 1)", "(2, 100, [U])").replace("else (2, 100)", "else (2, 100, [V])")
     with serve({}) as target:

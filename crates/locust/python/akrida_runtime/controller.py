@@ -9,6 +9,7 @@ from __future__ import annotations
 import logging
 import sys
 from abc import ABC, abstractmethod
+from time import CLOCK_MONOTONIC, clock_gettime
 from typing import Any, Callable, NoReturn
 
 import gevent
@@ -280,7 +281,7 @@ class Controller(ABC):
     def on_reset(self) -> None:
         self.entry_resets.is_partial = False
         if self.is_measuring and not self.is_resetting:
-            self.channel.emit("reset", None)
+            self.channel.emit("reset", {"at_s": clock_gettime(CLOCK_MONOTONIC)})
 
     def on_last_entry_reset(self) -> None:
         if self.is_measuring:

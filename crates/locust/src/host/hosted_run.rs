@@ -109,8 +109,8 @@ impl HostedRun {
         self.role == Role::Master || self.setup.is_open
     }
 
-    pub(super) fn reset(&mut self, now: Duration) {
-        self.reset_asked_at.get_or_insert(now);
+    pub(super) fn reset(&mut self, asked_at: Duration) {
+        self.reset_asked_at.get_or_insert(asked_at);
         self.session.act(HostAction::Reset);
     }
 
@@ -149,8 +149,12 @@ impl HostedRun {
                 let delay = self.reset_asked_at.take().map(|asked_at| now.saturating_sub(asked_at));
                 if let Some(delay_s) = delay.filter(|delay| *delay > RESET_LATE_AFTER).map(|delay| delay.as_secs_f64())
                 {
-                    let text =
-                        format!("{LATE_RESET} {delay_s:.1} s late: requests and failures of that time are not counted");
+                    let effect = if self.role == Role::Master {
+                        "requests and failures of that time are not counted"
+                    } else {
+                        "the requests of that time count, but the time does not, so rates are too high"
+                    };
+                    let text = format!("{LATE_RESET} {delay_s:.1} s late: {effect}");
                     self.session.act(HostAction::Warn(text.into()));
                 }
             }

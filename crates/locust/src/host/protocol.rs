@@ -72,8 +72,8 @@ pub(crate) enum Event {
     Launch { load: Load, run_time_s: Option<f64> },
     /// The code has changed the load.
     Load(Load),
-    /// The code has reset the statistics.
-    Reset,
+    /// The code has reset the statistics, at this time of the machine's monotonic clock.
+    Reset { at_s: f64 },
     /// The code stops the run.
     Stop(StopCause),
     /// The users of a `LocalRunner` have stopped, and their last report is sent.

@@ -16,6 +16,7 @@ use akrida_model::ids::{Incarnation, RunId};
 use akrida_model::one_line::one_line;
 use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
 use akrida_state::master_side::{HostAction, HostId};
+use akrida_users::clock::monotonic_now;
 use akrida_wire::master_side::ToHost;
 use ending::Waiter;
 use old_side::OldSide;
@@ -317,8 +318,10 @@ impl Task {
                     tracing::info!("the code of the locustfile has ended the run");
                 }
             }
-            (Event::Reset, Some(run)) => {
-                run.reset(now);
+            (Event::Reset { at_s }, Some(run)) => {
+                // This process may have been paused since.
+                let age = Duration::try_from_secs_f64(monotonic_now().as_secs_f64() - at_s).unwrap_or_default();
+                run.reset(now.saturating_sub(age));
                 self.change_reports(LocalReports::begin_reset);
             }
             (Event::Stopped, _) => self.reports.send_modify(|reports| reports.mark_stopped(true)),
@@ -342,7 +345,7 @@ impl Task {
                 // The client may have gone.
                 let _ = self.routes.remove(&id).zip(response).map(|(answer, response)| answer.send(response));
             }
-            (Event::Launch { .. } | Event::Load(_) | Event::Stop(_) | Event::Reset, None)
+            (Event::Launch { .. } | Event::Load(_) | Event::Stop(_) | Event::Reset { .. }, None)
             | (Event::Outline(_) | Event::NoLocust(_), _) => {}
         }
     }
