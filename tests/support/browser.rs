@@ -187,8 +187,12 @@ fn capabilities(profile: &TempDir) -> Map<String, Value> {
     arguments.push(format!("--user-data-dir={}", profile.path().display()));
     arguments.push("--window-size=1400,1000".to_owned());
     let options = json!({"args": arguments});
-    // The certificates of tests are signed by an authority of their own.
-    Map::from_iter([("goog:chromeOptions".to_owned(), options), ("acceptInsecureCerts".to_owned(), true.into())])
+    Map::from_iter([
+        ("goog:chromeOptions".to_owned(), options),
+        // The certificates of tests are signed by an authority of their own.
+        ("acceptInsecureCerts".to_owned(), true.into()),
+        ("timeouts".to_owned(), json!({"script": PATIENCE.as_millis()})),
+    ])
 }
 
 impl Drop for Browser {
