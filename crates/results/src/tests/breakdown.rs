@@ -4,6 +4,7 @@ use akrida_model::limits::LATENCY_DIGITS;
 use akrida_model::stats::breakdown::{BYTES_MAX, Counts};
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::run::{MergedInterval, WorkerInterval};
+use akrida_state::command::DeltaPart;
 use akrida_state::packed_size::packed_size;
 
 use super::*;
@@ -103,7 +104,8 @@ fn record_a_day(endpoints: usize, workers: usize, step_s: u64) -> [u64; 3] {
     let names: Vec<_> = (0..workers).map(|number| format!("worker-{number:05}")).collect();
     let mut log = Log::new();
     log.has_twin = false;
-    names.iter().for_each(|name| log.register(name, 1));
+    // Distinct incarnations, as in a real cluster: participants are indexed by them.
+    names.iter().zip(1..).for_each(|(name, incarnation)| log.register(name, incarnation));
     log.start(spec(LossPolicy::Replace)).expect("starts");
     log.apply(Command::LaunchRun { run: RUN }).expect("launches");
     let (mut second, ok_latency) = (MergedInterval::default(), latencies(100 * step_s));
@@ -121,7 +123,9 @@ fn record_a_day(endpoints: usize, workers: usize, step_s: u64) -> [u64; 3] {
         (second.from_us, second.to_us) = (start_s * SECOND, (start_s + step_s) * SECOND);
         let mut intervals = MergedIntervals::default();
         intervals.seconds.insert((0, start_s), second.clone());
-        let parts = names.iter().map(|name| part(name, seq, seq)).collect();
+        let parts = (log.run().participants().iter())
+            .map(|known| DeltaPart { incarnation: known.incarnation, ..part(&known.worker.0, seq, seq) })
+            .collect();
         log.apply(Command::MergeDeltas(Box::new(DeltaBatch { run: RUN, parts, intervals }))).expect("continues");
         peak = peak.max(size(&log));
     }
