@@ -8,7 +8,7 @@ use akrida_model::plan::arrivals::{
     Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, Distribution, LatePolicy, Timetable,
 };
 use akrida_model::plan::classes::ClassSequence;
-use akrida_model::plan::mixed::mixed;
+use akrida_model::plan::mixed::{mixed, place_of};
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::side::Side;
 use akrida_state::limits;
@@ -71,6 +71,8 @@ pub struct OpenLoad {
     users: UserNumbers,
     /// In a paired run, until its load ends.
     staggered_side: Option<Side>,
+    /// Where this run begins in the sequence of turns. The same on both sides and on all workers.
+    first_turn: u64,
     has_timetable: bool,
 }
 
@@ -127,6 +129,7 @@ impl OpenLoad {
             users_max: 0,
             users: UserNumbers::new(position, place),
             staggered_side: None,
+            first_turn: mixed(assignment.run.0) << 1,
             has_timetable: false,
         })
     }
@@ -162,10 +165,11 @@ impl OpenLoad {
     }
 
     /// With even gaps the sides take turns, or another periodic load on the machine could always meet the same side.
-    /// The turns follow the Thue-Morse sequence, which is balanced and has no period.
+    /// The turns have no period, and differ between runs, because that other load may be a paired run too.
     fn find_later_side(&self, arrival: &Arrival) -> Side {
         let has_even_gaps = self.source.plan().distribution == Distribution::Uniform && !self.has_timetable;
-        if has_even_gaps && (arrival.index / STAGGER_TURN).count_ones() % 2 == 1 { Side::New } else { Side::Old }
+        let turn = self.first_turn.wrapping_add(arrival.index / STAGGER_TURN);
+        if has_even_gaps && place_of(turn, 2) == 1 { Side::New } else { Side::Old }
     }
 
     /// The next arrival, as it is served: before the end, and before a change that follows it.

@@ -218,6 +218,15 @@ fn the_sides_of_a_paired_run_take_turns_at_coming_half_a_gap_later() {
 }
 
 #[test]
+fn two_paired_runs_that_start_together_meet_both_sides_of_each_other() {
+    let list_us = |run| list_staggered_us(&Assignment { run: RunId(run), ..assignment(10, 0, 1) }, Side::New);
+    let count_common = |run| list_us(run).into_iter().zip(list_us(run + 1)).filter(|(one, other)| one == other).count();
+    let mut percentages = Vec::from_iter((0..100).map(count_common));
+    percentages.sort_unstable();
+    assert!(percentages[10] >= 25 && percentages[89] <= 75, "{percentages:?}");
+}
+
+#[test]
 fn a_staggered_arrival_holds_up_no_other_at_a_step_of_the_rate() {
     let stage = |per_s, length_us| {
         let rate = ArrivalRate::per_second(per_s).expect("valid");
