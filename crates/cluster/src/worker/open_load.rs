@@ -4,9 +4,7 @@ use std::collections::VecDeque;
 
 use akrida_model::assignment::Assignment;
 use akrida_model::ids::UserIndex;
-use akrida_model::plan::arrivals::{
-    Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, Distribution, LatePolicy, Timetable,
-};
+use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, LatePolicy, Timetable};
 use akrida_model::plan::classes::ClassSequence;
 use akrida_model::plan::mixed::{mixed, place_of};
 use akrida_model::plan::slots::SlotSet;
@@ -73,7 +71,8 @@ pub struct OpenLoad {
     staggered_side: Option<Side>,
     /// Where this run begins in the sequence of turns. The same on both sides and on all workers.
     first_turn: u64,
-    has_timetable: bool,
+    /// The side on which the next arrival is delayed.
+    later_side: Side,
 }
 
 /// What is otherwise from an instant on, which is the same for all arbiters.
@@ -130,7 +129,7 @@ impl OpenLoad {
             users: UserNumbers::new(position, place),
             staggered_side: None,
             first_turn: mixed(assignment.run.0) << 1,
-            has_timetable: false,
+            later_side: Side::Old,
         })
     }
 
@@ -147,7 +146,6 @@ impl OpenLoad {
     #[must_use]
     pub fn following(mut self, timetable: Box<dyn Timetable>) -> Self {
         self.source.follow(timetable);
-        self.has_timetable = true;
         self
     }
 
@@ -164,26 +162,31 @@ impl OpenLoad {
         self.staggered_side = None;
     }
 
-    /// With even gaps the sides take turns, or another periodic load on the machine could always meet the same side.
+    /// The sides take turns, or the same one would always find a shared cache warm, or meet another periodic load.
     /// The turns have no period, and differ between runs, because that other load may be a paired run too.
-    fn find_later_side(&self, arrival: &Arrival) -> Side {
-        let has_even_gaps = self.source.plan().distribution == Distribution::Uniform && !self.has_timetable;
+    fn choose_later_side(&mut self, previous: Option<Arrival>) {
+        // A turn lasts until a gap is longer than the delay, or the delayed arrival would hold up the next one.
+        let earliest_us = previous.map_or(0, |previous| self.find_delayed_us(previous.due_us));
+        let Some(arrival) = self.next.filter(|arrival| arrival.due_us >= earliest_us) else { return };
         let turn = self.first_turn.wrapping_add(arrival.index / STAGGER_TURN);
-        if has_even_gaps && place_of(turn, 2) == 1 { Side::New } else { Side::Old }
+        self.later_side = if place_of(turn, 2) == 1 { Side::New } else { Side::Old };
+    }
+
+    /// When an arrival is due on the later side.
+    fn find_delayed_us(&self, due_us: u64) -> u64 {
+        let half_gap_us =
+            |at_us| ((500_000.0 / self.source.plan().rate_at(at_us).as_per_second()) as u64).min(STAGGER_MAX_US);
+        // Before a step to a higher rate, a long delay would hold up the arrivals behind it.
+        let delay_us = half_gap_us(due_us);
+        due_us.saturating_add(delay_us.min(half_gap_us(due_us.saturating_add(delay_us))))
     }
 
     /// The next arrival, as it is served: before the end, and before a change that follows it.
     fn peek(&self) -> Option<Arrival> {
-        let is_later =
-            |arrival: &Arrival| self.staggered_side.is_some_and(|side| side == self.find_later_side(arrival));
-        let Some(arrival) = self.next.filter(is_later) else { return self.next };
-        let half_gap_us =
-            |at_us| ((500_000.0 / self.source.plan().rate_at(at_us).as_per_second()) as u64).min(STAGGER_MAX_US);
-        // Before a step to a higher rate, a long delay would hold up the arrivals behind it.
-        let delay_us = half_gap_us(arrival.due_us);
-        let delay_us = delay_us.min(half_gap_us(arrival.due_us.saturating_add(delay_us)));
+        let is_later = self.staggered_side == Some(self.later_side);
+        let Some(arrival) = self.next.filter(|_| is_later) else { return self.next };
         let latest_us = self.next_change_us().unwrap_or(u64::MAX).min(self.ends_at_us).saturating_sub(1);
-        let due_us = arrival.due_us.saturating_add(delay_us).min(latest_us);
+        let due_us = self.find_delayed_us(arrival.due_us).min(latest_us);
         Some(Arrival { due_us: due_us.max(arrival.due_us), ..arrival })
     }
 
@@ -290,7 +293,11 @@ impl OpenLoad {
     }
 
     fn advance(&mut self) {
+        let previous = self.next;
         self.next = self.source.next(&mut self.random).filter(|arrival| arrival.due_us < self.ends_at_us);
+        if self.staggered_side.is_some() {
+            self.choose_later_side(previous);
+        }
     }
 
     /// Whether one more user may exist beside these.

@@ -218,6 +218,19 @@ fn the_sides_of_a_paired_run_take_turns_at_coming_half_a_gap_later() {
 }
 
 #[test]
+fn with_random_gaps_the_sides_take_turns_too_and_no_arrival_holds_up_another() {
+    let rate = ArrivalRate::per_second(100.0).expect("valid");
+    let stage = RateStage { from: rate, to: rate, length_us: Some(10_000_000) };
+    let arrivals = ArrivalPlan::new(vec![stage], Distribution::Poisson, 10, LatePolicy::Queue).expect("valid");
+    let assignment = Assignment { plan: Plan::open(arrivals, None), ..assignment(10, 0, 1) };
+    let [new, old] = [Side::New, Side::Old].map(|side| list_staggered_us(&assignment, side));
+    assert!(new.len() == old.len() && new.is_sorted() && old.is_sorted());
+    let pairs = || new.iter().zip(&old).take(900);
+    assert!(pairs().all(|(new, old)| new.abs_diff(*old) == 5_000));
+    assert!((405..=495).contains(&pairs().filter(|(new, old)| new > old).count()));
+}
+
+#[test]
 fn two_paired_runs_that_start_together_meet_both_sides_of_each_other() {
     let list_us = |run| list_staggered_us(&Assignment { run: RunId(run), ..assignment(10, 0, 1) }, Side::New);
     let count_common = |run| list_us(run).into_iter().zip(list_us(run + 1)).filter(|(one, other)| one == other).count();
