@@ -113,7 +113,7 @@ async fn an_arrival_that_a_user_gets_as_it_is_told_to_stop_is_left_to_others() {
     let context = ArbiterContext::new(scenario, HttpOptions::default(), PlanClock::anchored_at(Instant::now()), 1);
     let users = Users::in_context(context.open());
     let (dispatcher, user) = (users.context.dispatcher.as_ref().unwrap(), users.start());
-    until(|| dispatcher.offer(0, Arrival { index: 0, due_us: 0 })).await;
+    until(|| dispatcher.offer(0, Arrival { index: 0, due_us: 0, stagger_us: 0 })).await;
     user.do_send(Stop(StopMode::Now));
     assert_eq!((users.end().await.arrivals().started, dispatcher.has_waiting()), (0, true));
 }

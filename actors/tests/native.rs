@@ -450,7 +450,7 @@ impl Clerk {
 async fn in_an_open_model_a_task_serves_an_arrival_and_its_first_request_has_the_lag() {
     let users = Users::in_context(native_context::<Clerk>("http://server.test").open());
     let dispatcher = users.context.dispatcher.as_ref().unwrap();
-    (0..3).for_each(|index| assert!(dispatcher.enqueue(0, Arrival { index, due_us: 0 })));
+    (0..3).for_each(|index| assert!(dispatcher.enqueue(0, Arrival { index, due_us: 0, stagger_us: 0 })));
     dispatcher.close();
     until(|| users.context.clock.now_us() >= 20_000).await;
     let user = users.start();

@@ -114,7 +114,7 @@ async fn in_an_open_model_the_requests_that_start_at_once_have_the_lag() {
     let served = server().await;
     let users =
         Users::in_context(context("- { parallel: [ /late, /b, /queued ], concurrency: 2 }\n- /next", &served).open());
-    assert!(users.context.dispatcher.as_ref().unwrap().enqueue(0, Arrival { index: 0, due_us: 0 }));
+    assert!(users.context.dispatcher.as_ref().unwrap().enqueue(0, Arrival { index: 0, due_us: 0, stagger_us: 0 }));
     let context = Rc::clone(&users.context);
     until(|| context.clock.now_us() >= 20_000).await;
     let _user = users.start();

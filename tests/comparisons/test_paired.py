@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 from urllib.request import urlopen
 
 import pytest
-from broken_target import answer, hang, refuse
+from broken_target import Target, answer, hang, refuse
 from clusters import GRACEFUL, QUEUED, WITH_LOCUST, lost_workers, wait_for
 from outputs import assert_exported
 from runs import finish, start
@@ -202,6 +202,16 @@ def test_both_sides_get_the_same_random_arrivals(tmp_path, target, old):
     summary = pair(tmp_path, target, old, single(load={**arrivals(50, 4), "distribution": "poisson"}))
     assert_exact(summary, target, old)
     assert len(target.received) == len(old.received)
+
+
+def test_an_arrival_has_the_same_random_values_on_a_side_that_needs_more_users(tmp_path):
+    new_ids, old_ids = [], []
+    with (
+        Target(lambda name, _: new_ids.append(name) or SLOW) as new,
+        Target(lambda name, _: old_ids.append(name) or HEALTHY) as old,
+    ):
+        pair(tmp_path, new, old, single({"get": "/{{ uuid() }}", "name": "item"}, load=arrivals(40, 2)))
+    assert sorted(new_ids) == sorted(old_ids) and len(set(new_ids)) == 80
 
 
 def redirect_to(url):

@@ -119,7 +119,7 @@ impl UserHost {
     /// Hands out what is due, and then nothing more.
     pub(super) fn end_arrivals(&mut self, context: &mut Context<Self>) {
         let now_us = self.context.clock.now_us();
-        self.load.iter_mut().for_each(OpenLoad::end_staggering);
+        self.load.iter_mut().for_each(|load| load.end_staggering(now_us));
         while !self.is_suspended && self.load.as_ref().is_some_and(|load| load.has_due(now_us)) {
             self.hand_out_due(context);
         }

@@ -265,7 +265,7 @@ impl Preparation {
             Some((_, prepared)) => load.map(|load| load.following(Box::new(Reader::new(Arc::clone(prepared))))),
             None => load,
         };
-        let load = load.map(|load| side.into_iter().fold(load, OpenLoad::staggered));
+        let load = load.map(|load| side.into_iter().fold(load, |load, side| load.staggered(side, assignment.run)));
         let collector = StatsCollector::new(Rc::clone(&context)).start();
         ArbiterActors { host: UserHost::new(context, load).start(), collector }
     }

@@ -1,24 +1,22 @@
 //! The open model on one arbiter: which arrivals are due, and how many users may serve them.
 
+mod stagger;
+
 use std::collections::VecDeque;
 
 use akrida_model::assignment::Assignment;
-use akrida_model::ids::UserIndex;
+use akrida_model::ids::{RunId, UserIndex};
 use akrida_model::plan::arrivals::{Arrival, ArrivalPlan, ArrivalShare, ArrivalSource, LatePolicy, Timetable};
 use akrida_model::plan::classes::ClassSequence;
-use akrida_model::plan::mixed::{mixed, place_of};
+use akrida_model::plan::mixed::mixed;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::side::Side;
 use akrida_state::limits;
 use fastrand::Rng;
 
+use self::stagger::Stagger;
+
 const HANDOVER_US: u64 = limits::HANDOVER_AHEAD.as_micros() as u64;
-
-/// The longest delay of a staggered arrival.
-const STAGGER_MAX_US: u64 = 1_000_000;
-
-/// Consecutive arrivals for which the same side is the later one.
-const STAGGER_TURN: u64 = 4;
 
 /// How late the first owner of slots may launch and still serve all their arrivals. More would hit the target as a burst.
 const CATCH_UP_MAX_US: u64 = 1_000_000;
@@ -67,12 +65,8 @@ pub struct OpenLoad {
     all_users_max: u64,
     users_max: u64,
     users: UserNumbers,
-    /// In a paired run, until its load ends.
-    staggered_side: Option<Side>,
-    /// Where this run begins in the sequence of turns. The same on both sides and on all workers.
-    first_turn: u64,
-    /// The side on which the next arrival is delayed.
-    later_side: Side,
+    /// In a paired run.
+    stagger: Option<Stagger>,
 }
 
 /// What is otherwise from an instant on, which is the same for all arbiters.
@@ -127,9 +121,7 @@ impl OpenLoad {
             all_users_max,
             users_max: 0,
             users: UserNumbers::new(position, place),
-            staggered_side: None,
-            first_turn: mixed(assignment.run.0) << 1,
-            later_side: Side::Old,
+            stagger: None,
         })
     }
 
@@ -149,45 +141,23 @@ impl OpenLoad {
         self
     }
 
-    /// The same for a side of a paired run. Each arrival comes half a mean gap later on one of the sides: if they
-    /// coincided on a shared machine, the side that always came second would be slower.
+    /// The same for a side of a paired run.
     #[must_use]
-    pub fn staggered(mut self, side: Side) -> Self {
-        self.staggered_side = Some(side);
+    pub fn staggered(mut self, side: Side, run: RunId) -> Self {
+        self.stagger = Some(Stagger::new(side, run));
         self
     }
 
-    /// The load ends now, so what is due waits no longer.
-    pub fn end_staggering(&mut self) {
-        self.staggered_side = None;
-    }
-
-    /// The sides take turns, or the same one would always find a shared cache warm, or meet another periodic load.
-    /// The turns have no period, and differ between runs, because that other load may be a paired run too.
-    fn choose_later_side(&mut self, previous: Option<Arrival>) {
-        // A turn lasts until a gap is longer than the delay, or the delayed arrival would hold up the next one.
-        let earliest_us = previous.map_or(0, |previous| self.find_delayed_us(previous.due_us));
-        let Some(arrival) = self.next.filter(|arrival| arrival.due_us >= earliest_us) else { return };
-        let turn = self.first_turn.wrapping_add(arrival.index / STAGGER_TURN);
-        self.later_side = if place_of(turn, 2) == 1 { Side::New } else { Side::Old };
-    }
-
-    /// When an arrival is due on the later side.
-    fn find_delayed_us(&self, due_us: u64) -> u64 {
-        let half_gap_us =
-            |at_us| ((500_000.0 / self.source.plan().rate_at(at_us).as_per_second()) as u64).min(STAGGER_MAX_US);
-        // Before a step to a higher rate, a long delay would hold up the arrivals behind it.
-        let delay_us = half_gap_us(due_us);
-        due_us.saturating_add(delay_us.min(half_gap_us(due_us.saturating_add(delay_us))))
+    /// The load ends now, so a delayed arrival waits no longer.
+    pub fn end_staggering(&mut self, now_us: u64) {
+        self.stagger.iter_mut().for_each(|stagger| stagger.end(now_us));
     }
 
     /// The next arrival, as it is served: before the end, and before a change that follows it.
     fn peek(&self) -> Option<Arrival> {
-        let is_later = self.staggered_side == Some(self.later_side);
-        let Some(arrival) = self.next.filter(|_| is_later) else { return self.next };
+        let Some(stagger) = &self.stagger else { return self.next };
         let latest_us = self.next_change_us().unwrap_or(u64::MAX).min(self.ends_at_us).saturating_sub(1);
-        let due_us = self.find_delayed_us(arrival.due_us).min(latest_us);
-        Some(Arrival { due_us: due_us.max(arrival.due_us), ..arrival })
+        self.next.map(|arrival| stagger.delay(arrival, latest_us))
     }
 
     /// From an instant of plan time on the worker has these slots.
@@ -246,7 +216,7 @@ impl OpenLoad {
             let change_us = self.next_change_us();
             let is_before = |arrival: &Arrival| change_us.is_none_or(|change_us| arrival.due_us < change_us);
             if let Some(arrival) = self.peek().filter(|arrival| arrival.due_us <= now_us && is_before(arrival)) {
-                self.given_until_us = self.given_until_us.max(self.next.map_or(0, |planned| planned.due_us + 1));
+                self.given_until_us = self.given_until_us.max(arrival.due_us - arrival.stagger_us + 1);
                 self.advance();
                 // Classes repeat when only fixed counts are given: then these are their shares.
                 let index = self.classes.users_max().map_or(arrival.index, |fixed| arrival.index % fixed.max(1));
@@ -293,10 +263,9 @@ impl OpenLoad {
     }
 
     fn advance(&mut self) {
-        let previous = self.next;
         self.next = self.source.next(&mut self.random).filter(|arrival| arrival.due_us < self.ends_at_us);
-        if self.staggered_side.is_some() {
-            self.choose_later_side(previous);
+        if let (Some(stagger), Some(arrival)) = (&mut self.stagger, self.next) {
+            stagger.advance(arrival, self.source.plan());
         }
     }
 

@@ -90,6 +90,8 @@ pub struct Arrival {
     pub index: u64,
     /// When it is due, in plan time.
     pub due_us: u64,
+    /// How much later than planned that is, on one side of a paired run.
+    pub stagger_us: u64,
 }
 
 impl ArrivalRate {

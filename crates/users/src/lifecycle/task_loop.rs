@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use akrida_http::observe::Event;
 use akrida_model::plan::arrivals::Arrival;
+use akrida_model::plan::mixed::mixed;
 use akrida_scenario::model::{Iterations, WaitTime};
 use tokio::time::Instant;
 
@@ -94,12 +95,16 @@ impl Runner {
         let mut picks = Picks::new(set.order);
         let mut is_first = true;
         while let Some(arrival) = self.next_arrival().await {
+            let seed = self.context.side.map(|_| self.context.seeds.for_paired_task(self.spec.class, arrival));
+            // Rows get a seed of their own, because a user's first task draws none.
+            self.reseed(seed.map(mixed));
             if let Err(flow) = self.prepare_to_serve(std::mem::replace(&mut is_first, false)).await {
                 self.context.recorder.borrow_mut().count_arrivals_dropped(1);
                 return flow;
             }
             self.lag_us = Some(self.context.clock.now_us().saturating_sub(arrival.due_us));
             self.line.index = arrival.index;
+            self.reseed(seed);
             self.session.client.begin_arrival(self.spec.class);
             self.context.recorder.borrow_mut().count_arrival_started();
             let next = self.pick(&mut picks, set);
@@ -112,6 +117,12 @@ impl Runner {
             self.leave_if_others_need_it();
         }
         Flow::Cut
+    }
+
+    fn reseed(&mut self, seed: Option<u64>) {
+        if let Some(seed) = seed {
+            self.session.random().seed(seed);
+        }
     }
 
     /// Stops when another class is to have the place of this user.

@@ -118,7 +118,7 @@ mod tests {
     const WAIT_US: u64 = LATE_ARRIVAL_WAIT.as_micros() as u64;
 
     fn arrival(due_us: u64) -> Arrival {
-        Arrival { index: 0, due_us }
+        Arrival { index: 0, due_us, stagger_us: 0 }
     }
 
     #[test]

@@ -261,7 +261,7 @@ mod tests {
     use super::*;
 
     fn arrival(index: u64) -> Arrival {
-        Arrival { index, due_us: index * 1_000_000 }
+        Arrival { index, due_us: index * 1_000_000, stagger_us: 0 }
     }
 
     #[test]

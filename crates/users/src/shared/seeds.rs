@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use akrida_model::assignment::Assignment;
 use akrida_model::ids::UserIndex;
+use akrida_model::plan::arrivals::Arrival;
 use akrida_model::plan::mixed::finalised;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::settings::SEED;
@@ -45,6 +46,11 @@ impl UserSeeds {
     /// In an open model, each user has a new index.
     pub(crate) fn for_open(&self, user: UserIndex) -> u64 {
         self.derive(&[user.0, 0, self.position])
+    }
+
+    /// The same on both sides of a paired run, whichever user serves the arrival. Its index alone can repeat after an edit.
+    pub(crate) fn for_paired_task(&self, class: usize, arrival: Arrival) -> u64 {
+        self.derive(&[self.position, class as u64, arrival.index, arrival.due_us - arrival.stagger_us])
     }
 
     /// The seed of the gaps between the arrivals of an arbiter.

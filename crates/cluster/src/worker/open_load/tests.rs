@@ -205,7 +205,7 @@ fn who_launches_with_the_run_serves_all_and_who_joins_leaves_what_is_due_to_othe
 
 fn list_staggered_us(assignment: &Assignment, side: Side) -> Vec<u64> {
     let place = ArbiterPosition { arbiter: 0, arbiters: 1 };
-    let mut load = OpenLoad::new(assignment, place, 1).expect("an open model").staggered(side);
+    let mut load = OpenLoad::new(assignment, place, 1).expect("an open model").staggered(side, assignment.run);
     load.move_to(assignment.slots.clone(), 0);
     std::iter::from_fn(|| load.take_due(u64::MAX)).map(|(arrival, _)| arrival.due_us).collect()
 }
@@ -227,7 +227,37 @@ fn with_random_gaps_the_sides_take_turns_too_and_no_arrival_holds_up_another() {
     assert!(new.len() == old.len() && new.is_sorted() && old.is_sorted());
     let pairs = || new.iter().zip(&old).take(900);
     assert!(pairs().all(|(new, old)| new.abs_diff(*old) == 5_000));
-    assert!((405..=495).contains(&pairs().filter(|(new, old)| new > old).count()));
+    assert!((440..=460).contains(&pairs().filter(|(new, old)| new > old).count()));
+}
+
+#[test]
+fn each_side_is_the_later_one_in_half_of_a_few_bursts() {
+    let assignment = assignment(10, 0, 1);
+    let plan = assignment.plan.arrivals().expect("an open model");
+    for run in (0..100).map(RunId) {
+        let mut stagger = Stagger::new(Side::New, run);
+        let is_delayed = |&index: &u64| {
+            let arrival = Arrival { index, due_us: index / 40 * 200_000 + index, stagger_us: 0 };
+            stagger.advance(arrival, plan);
+            stagger.delay(arrival, u64::MAX).stagger_us > 0
+        };
+        assert_eq!((0..160).filter(is_delayed).count(), 80);
+    }
+}
+
+#[test]
+fn a_delayed_arrival_is_due_when_the_load_ends_and_its_delay_is_no_lag() {
+    let assignment = assignment(10, 0, 1);
+    let list_us = |side| {
+        let place = ArbiterPosition { arbiter: 0, arbiters: 1 };
+        let mut load = OpenLoad::new(&assignment, place, 1).expect("an open model").staggered(side, assignment.run);
+        load.move_to(assignment.slots.clone(), 0);
+        load.end_staggering(3_000);
+        std::iter::from_fn(move || load.take_due(3_000)).map(|(arrival, _)| arrival.due_us)
+    };
+    let mut due_us = Vec::from_iter([Side::New, Side::Old].into_iter().flat_map(list_us));
+    due_us.sort_unstable();
+    assert_eq!(due_us, [0, 3_000]);
 }
 
 #[test]

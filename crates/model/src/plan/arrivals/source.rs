@@ -126,7 +126,7 @@ impl ArrivalSource {
             None | Some(Err(_)) => self.plan.instant_of(u128::from(index) * ARRIVAL)?,
         };
         self.next_index += 1;
-        Some(Arrival { index, due_us })
+        Some(Arrival { index, due_us, stagger_us: 0 })
     }
 
     fn count_before(&mut self, at_us: u64) -> u64 {
@@ -145,6 +145,6 @@ impl ArrivalSource {
         let due_us = self.plan.instant_of(self.level)?;
         let index = self.next_index;
         self.next_index = index.wrapping_add(1);
-        Some(Arrival { index, due_us })
+        Some(Arrival { index, due_us, stagger_us: 0 })
     }
 }

@@ -85,7 +85,7 @@ fn many_edits_make_no_endless_plan_and_lose_no_arrival() {
     let share = ArrivalShare { slots: SlotSet::all(), arbiter: 0, arbiters: 1 };
     let mut source = ArrivalSource::new(plan.edited(end_us, rate(1.0), 10), share, end_us + 1, 0);
     let next = source.next(&mut fastrand::Rng::with_seed(1));
-    assert_eq!(next, Some(Arrival { index: due, due_us: end_us + 1_000_000 }));
+    assert_eq!(next, Some(Arrival { index: due, due_us: end_us + 1_000_000, stagger_us: 0 }));
 }
 
 fn instants(plan: &ArrivalPlan, until_us: u64) -> Vec<u64> {
