@@ -57,7 +57,10 @@ class Channel:
                 body = bytes(self.unread[HEADER.size : end])
                 del self.unread[:end]
                 yield address, body
-            data = self.socket.recv(READ_BYTES)
+            try:
+                data = self.socket.recv(READ_BYTES)
+            except ConnectionResetError:
+                data = b""
             if not data:
                 raise SystemExit(1)
             self.unread += data
@@ -67,7 +70,11 @@ class Channel:
             self.has_output.wait()
             self.has_output.clear()
             data, self.unwritten = self.unwritten, bytearray()
-            self.socket.sendall(data)
+            try:
+                self.socket.sendall(data)
+            except OSError:
+                # The other end has closed the socket, and needs nothing more.
+                return
             if not self.unwritten:
                 self.is_flushed.set()
 

@@ -36,8 +36,7 @@ class RunLink(Channel):
 
     def write_forever(self) -> None:
         self.writer = gevent.getcurrent()
-        with suppress(OSError):
-            super().write_forever()
+        super().write_forever()
 
     def read_until_closed(self) -> None:
         handlers: dict[str, Callable[[Any], None]] = {"row": self.rows.take_answer, "no_row": self.rows.take_answer}
