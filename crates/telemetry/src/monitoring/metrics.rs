@@ -21,6 +21,8 @@ pub enum NodeMetrics {
 pub struct MasterMetrics {
     /// Whether it leads.
     pub is_leader: bool,
+    /// Whether it has won the election, even if it cannot act yet.
+    pub is_elected: bool,
     /// Whether it knows of a leader, itself included.
     pub has_leader: bool,
     /// The term that it knows.

@@ -59,7 +59,7 @@ async fn report(watched: Arc<dyn Watched>, watchdog: Option<Duration>) {
 
 fn state_of(figures: &NodeMetrics) -> &'static str {
     match figures {
-        NodeMetrics::Master(master) if master.is_leader => "leads",
+        NodeMetrics::Master(master) if master.is_elected => "leads",
         NodeMetrics::Master(master) if master.has_leader => "follows",
         NodeMetrics::Master(_) => "waiting for other masters",
         NodeMetrics::Worker(worker) if worker.is_connected => "connected to the masters",

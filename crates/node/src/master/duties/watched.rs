@@ -93,6 +93,7 @@ impl WatchedMaster {
         let resource_usage = self.control.resource_usage();
         MasterMetrics {
             is_leader: leads,
+            is_elected: raft.leader().is_some_and(|leader| leader.id == raft.id),
             has_leader: raft.leader().is_some(),
             term: group.map_or(0, |group| group.term),
             last_index: group.map_or(0, |group| group.last_index),
