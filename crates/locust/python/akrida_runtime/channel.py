@@ -30,7 +30,7 @@ class Channel:
         self.has_output, self.is_flushed = Event(), Event()
         self.is_flushed.set()
         # One writer: a sender that is killed in mid-frame would corrupt the stream.
-        gevent.spawn(self.write_forever)
+        self.writer = gevent.spawn(self.write_forever)
 
     def send(self, address: int, body: bytes) -> None:
         if len(self.unwritten) > BUFFER_BYTES_MAX:

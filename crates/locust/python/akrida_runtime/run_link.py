@@ -25,7 +25,6 @@ class RunLink(Channel):
             connecting.connect(address if address.startswith("/") else "\0" + address)
             super().__init__(connecting.detach())
         self.is_closed = False
-        self.writer: Any = None
         self.rows = Rows(self, recorder.environment.runner)
         self.pool = ArrivalPool(self, self.rows, recorder, on_error) if options["is_open"] else None
         gevent.spawn(self.read_until_closed)
@@ -33,10 +32,6 @@ class RunLink(Channel):
     def emit(self, event: str, value: object) -> None:
         if not self.is_closed:
             super().emit(event, value)
-
-    def write_forever(self) -> None:
-        self.writer = gevent.getcurrent()
-        super().write_forever()
 
     def read_until_closed(self) -> None:
         handlers: dict[str, Callable[[Any], None]] = {"row": self.rows.take_answer, "no_row": self.rows.take_answer}
