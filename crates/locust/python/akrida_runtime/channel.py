@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import struct
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import Any
 
 import gevent
@@ -70,11 +71,9 @@ class Channel:
             self.has_output.wait()
             self.has_output.clear()
             data, self.unwritten = self.unwritten, bytearray()
-            try:
+            # Once the other end has closed the socket, output is dropped, so that no `flush` waits forever.
+            with suppress(OSError):
                 self.socket.sendall(data)
-            except OSError:
-                # The other end has closed the socket, and needs nothing more.
-                return
             if not self.unwritten:
                 self.is_flushed.set()
 
