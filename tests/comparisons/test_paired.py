@@ -95,6 +95,13 @@ def test_thresholds_and_totals_describe_only_the_new_side(tmp_path, target, old)
     assert median["interval"][0] < median["change"] < median["interval"][1] < -0.5
 
 
+def test_an_old_side_that_is_not_valid_is_shown_with_its_reason(tmp_path, target, old):
+    old.routes["pay"] = after(3)
+    summary = pair(tmp_path, target, old, single(load={**arrivals(10, 4), "max_users": 12}), "--stop-timeout", "1")
+    notes = summary["comparison"]["notes"]
+    assert any(re.match("the old side is (DEGRADED|INVALID): .*dropped", note) for note in notes), notes
+
+
 def test_users_that_take_longer_to_finish_on_the_slower_side_are_no_other_load(tmp_path, target, old):
     target.routes["pay"] = after(1)
     summary = pair(tmp_path, target, old, closed(*["GET /pay"] * 7), *CLOSED)

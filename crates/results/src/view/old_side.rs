@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::analysis::measure;
 use super::{ErrorView, HistoryPoint, RunView};
 use crate::pair_caveats;
+use crate::validity::{Validity, Verdict};
 
 /// The live feed repeats all points each second.
 const POINTS_MAX: usize = 120;
@@ -100,7 +101,14 @@ pub(super) fn compare(run: &Run, view: &RunView, rules: &Rules) -> Option<Compar
     of_names.ignored.retain(|name| !servers.contains(&name.to_ascii_lowercase()));
     let mut comparison = pair.compare(&of_names);
     comparison.notes.extend(pair_caveats::describe_hosts(&old_run, run));
+    comparison.notes.extend(describe_validity(&old.validity, &view.validity));
     Some(comparison)
+}
+
+/// Why the old side is not VALID, without the reasons that the run's own validity gives.
+fn describe_validity(old: &Validity, new: &Validity) -> impl Iterator<Item = String> {
+    let own = old.reasons.iter().filter(|reason| reason.0 != Verdict::Valid && !new.reasons.contains(reason));
+    own.map(|(verdict, text)| format!("the old side is {}: {text}", verdict.as_str()))
 }
 
 /// That of the aggregate alone, since it is made every second.
