@@ -27,9 +27,10 @@ readonly OLDEST_LOCUST_VERSION=2.15.1
 readonly CLIENT_LIBRARIES=(geventhttpclient==2.7.0 requests==2.34.2 urllib3==2.8.1)
 readonly OLDER_GEVENTHTTPCLIENT_VERSION=2.6.2
 readonly LOCUST_PLUGINS_VERSION=5.0.3
-readonly VERDICT_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 h2==4.4.1 wsproto==1.3.2)
+readonly PYTEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0)
+readonly VERDICT_TEST_PACKAGES=("${PYTEST_PACKAGES[@]}" h2==4.4.1 wsproto==1.3.2)
 readonly COMPARISON_TEST_PACKAGES=(cmarkgfm==2025.10.22 jsonschema==4.26.0 pyyaml==6.0.5)
-readonly CREDENTIAL_TEST_PACKAGES=(pytest==9.2.0 pytest-xdist==3.9.0 botocore==1.45.8 cryptography==51.0.1 oauthlib==4.0.1 pyjwt==2.15.1)
+readonly CREDENTIAL_TEST_PACKAGES=("${PYTEST_PACKAGES[@]}" botocore==1.45.8 cryptography==51.0.1 oauthlib==4.0.1 pyjwt==2.15.1)
 readonly K6_VERSION=1.2.3
 readonly OPENSEARCH_VERSION=3.5.0
 readonly ACTIONLINT_VERSION=1.7.12
@@ -261,7 +262,7 @@ check_toolchain
 wanted=("${PACKAGES[@]}")
 if "$is_full"; then wanted+=("${FULL_PACKAGES[@]}"); fi
 install_packages "${wanted[@]}"
-install_python locust "locust==$LOCUST_VERSION" "${CLIENT_LIBRARIES[@]}"
+install_python locust "locust==$LOCUST_VERSION" "${CLIENT_LIBRARIES[@]}" "${PYTEST_PACKAGES[@]}"
 install_oldest_locust
 install_python verdicts "${VERDICT_TEST_PACKAGES[@]}"
 install_python comparisons "${VERDICT_TEST_PACKAGES[@]}" "${COMPARISON_TEST_PACKAGES[@]}"

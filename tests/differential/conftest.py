@@ -26,6 +26,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "extended: runs only with --full")
+    config.addinivalue_line("markers", "pooled: shares the runs of the pool, so pytest-xdist would repeat them")
     program = os.environ.get("AKRIDA", "")
     if program != "locust" and not (os.path.isfile(program) and os.access(program, os.X_OK)):
         raise pytest.UsageError(

@@ -28,7 +28,12 @@ VIRTUAL_ENVIRONMENTS = {
 }
 
 # Below the ephemeral range, so that no outgoing connection takes a port between the check and its use.
-_PORTS = range(20000, 32000)
+# Each process of pytest-xdist has its own.
+_PORTS = range(
+    20000 + int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")),
+    32000,
+    int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1")),
+)
 _port_numbers = itertools.count(random.randrange(len(_PORTS)))
 
 

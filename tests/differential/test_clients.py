@@ -111,6 +111,7 @@ def client_runs(request, runs):
     return started
 
 
+@pytest.mark.pooled
 @pytest.mark.parametrize("client_case", list(parameters()))
 def test_same_as_locust(client_case, client_runs, runs):
     directory, futures = client_runs[client_case]

@@ -12,6 +12,7 @@ from scenarios import CASES
 COVERING = ("lifecycle", "attributes", "methods", "restart", "messages", "web")
 
 
+@pytest.mark.pooled
 @pytest.mark.parametrize("version", ["newest", pytest.param("oldest", marks=pytest.mark.extended)])
 def test_public_interface_is_covered(version, runs):
     python = VIRTUAL_ENVIRONMENTS[version] / "bin/python"

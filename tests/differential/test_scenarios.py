@@ -13,6 +13,7 @@ def parameter(case):
     return pytest.param(case, id=case.id, marks=[] if case.is_quick else [pytest.mark.extended])
 
 
+@pytest.mark.pooled
 @pytest.mark.parametrize("case", [parameter(case) for case in CASES])
 def test_same_as_locust(case, runs):
     locust, akrida = runs.oracle(case).result(), runs.subject(case).result()
