@@ -50,6 +50,14 @@ def arrivals(rate, seconds):
     return {"arrival_rate": f"{rate}/s", "for": f"{seconds}s"}
 
 
+# A SLOW target still has arrivals of the burst to serve when the warm-up ends. A HEALTHY one has none.
+BURST_IN_WARM_UP = {
+    "arrival_rate": [{"rate": "160/s", "for": "1s"}, {"rate": "5/s", "for": "6s"}],
+    "max_users": 24,
+    "warm_up": "3s",
+}
+
+
 def single(*steps, load=None, **top):
     """The text of a scenario with one task."""
     users = {"U": {"tasks": {"t": steps or [{"get": "/pay"}]}}}

@@ -6,7 +6,7 @@ import shutil
 import pytest
 from clusters import GRACEFUL, wait_for
 from outputs import assert_exported, compare, figures, finding, refusal
-from shops import HEALTHY, LOCUSTFILE, SLOW, TOLERANT, arrivals, run, scenario, single
+from shops import BURST_IN_WARM_UP, HEALTHY, LOCUSTFILE, SLOW, TOLERANT, arrivals, run, scenario, single
 
 extended = pytest.mark.extended
 
@@ -40,6 +40,15 @@ def test_an_inconclusive_comparison_fails_only_a_strict_run(recorded, target, tm
     summary = run(tmp_path, target, scenario(load=arrivals(80, 1)), *comparing, *options)
     assert outcome(summary) == (code, "inconclusive")
     assert any("inconclusive" in text for text in summary["verdict"][key])
+
+
+def test_arrivals_that_are_left_from_the_warm_up_neither_cause_a_regression_nor_hide_one(target, tmp_path):
+    for name, route in (("slow", SLOW), ("fast", HEALTHY)):
+        target.routes["pay"] = route
+        run(tmp_path / name, target, single(load=BURST_IN_WARM_UP))
+    slow, fast = (tmp_path / name / "summary.json" for name in ("slow", "fast"))
+    assert "since the warm-up had" in compare(slow, fast, code=0)["message"]
+    assert not figures(compare(fast, slow, code=1), "improved")
 
 
 def test_a_strict_run_passes_on_the_first_day(target, tmp_path):

@@ -13,7 +13,7 @@ from broken_target import Target, answer, hang, refuse
 from clusters import GRACEFUL, QUEUED, WITH_LOCUST, lost_workers, wait_for
 from outputs import assert_exported
 from runs import finish, start
-from shops import FAILING, HEALTHY, SLOW, TOLERANT, Shop, after, arrivals, run, scenario, single
+from shops import BURST_IN_WARM_UP, FAILING, HEALTHY, SLOW, TOLERANT, Shop, after, arrivals, run, scenario, single
 
 CLOSED = ("-u", "10", "-r", "100", "-t", "4s")
 LOCUSTFILE = """
@@ -149,6 +149,12 @@ def test_a_warm_up_is_left_out_on_both_sides(tmp_path, target, old):
     assert (len(old.received), summary["arrivals"]["due"]) == (200, 120)
     # On a busy machine, one that is due in the warm-up may be sent after it.
     assert 120 <= summary["old_side"]["requests"] < 130 and 120 <= summary["totals"]["requests"] < 130
+
+
+def test_arrivals_that_a_slow_old_side_has_left_from_the_warm_up_are_no_higher_rate(tmp_path, target, old):
+    old.routes["pay"] = SLOW
+    comparison = pair(tmp_path, target, old, single(load=BURST_IN_WARM_UP), "--tolerance", "10%")["comparison"]
+    assert comparison["result"] == "inconclusive" and "since the warm-up had" in " ".join(comparison["caveats"])
 
 
 def test_neither_side_is_always_second_on_a_server_that_takes_one_request_at_a_time(tmp_path, target):

@@ -1131,6 +1131,10 @@ export type RunSummary = {
       "is_occasional"?: boolean;
       "phases_us": Array<number> | null;
       "mean_bytes"?: number | null;
+      "warm_up"?: {
+        "length_ms": number;
+        "requests": number;
+      } | null;
       "figures": Record<string, {
         "value": number;
         "lower": number | null;

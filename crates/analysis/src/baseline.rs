@@ -7,6 +7,7 @@ use libm::hypot;
 use crate::distributions::{critical_t, critical_z, square};
 use crate::estimates::{Estimate, Estimates, Figure, RunFacts, Subject, SubjectKind};
 use crate::variation::PRIOR_FREEDOM;
+use crate::warm_up::WarmUp;
 
 const RUN_EFFECT_ENDPOINTS_MIN: usize = 5;
 
@@ -88,6 +89,8 @@ fn pool_subject(all: &[&Subject], z: f64, run_effect: f64) -> Subject {
         count: mean(all.iter().map(|one| one.count as f64)) as u64,
         phases_us: phases.map(|phases| std::array::from_fn(|at| mean(phases.iter().map(|one| one[at])))),
         mean_bytes: Some(mean(all.iter().filter_map(|one| one.mean_bytes))).filter(|bytes| bytes.is_finite()),
+        warm_up: WarmUp::sum(all.iter().map(|one| one.warm_up))
+            .map(|sum| WarmUp { requests: sum.requests / all.len() as u64, ..sum }),
         figures: figures
             .into_iter()
             .map(|(figure, estimates)| {

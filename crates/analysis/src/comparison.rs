@@ -15,6 +15,7 @@ use crate::estimates::{Estimate, Estimates, Figure, Subject, SubjectKind, is_nam
 use crate::figure_change::{FigureChange, Outcome};
 use crate::findings::{self, Finding};
 use crate::intervals::Estimator;
+use crate::warm_up::describe_shift;
 
 /// Maximum number of compared statistics that a run's result keeps.
 const NOTABLE_MAX: usize = 100;
@@ -185,6 +186,8 @@ impl Comparison {
         let (named, has_windows) =
             ([base.by_name(), new.by_name()], [base, new].map(|side| side.runs.iter().all(|run| run.has_windows)));
         let zero_rate = Estimator::new(base.figure_count(), []).zero_rate(new.elapsed_s());
+        // Many names may have the same cause, so one of each kind is named.
+        let (mut lower_rate, mut higher_rate) = (None, None);
         for subject in new.subjects.iter().chain(base.subjects.iter().filter(|one| !named[1].contains_key(&one.key())))
         {
             let sides = named.each_ref().map(|side| side.get(&subject.key()).copied());
@@ -207,6 +210,11 @@ impl Comparison {
                     let is_higher_better = rules.prefers_higher(subject, figure);
                     change.judge([before, now], count, rules.tolerance(), is_higher_better, self.is_paired);
                 }
+                if let Some(shift) = describe_shift(&change, sides) {
+                    let named = if change.is_suspect { &mut lower_rate } else { &mut higher_rate };
+                    named.get_or_insert(shift);
+                    change.clear_result();
+                }
                 self.figures.push(change);
             }
             if is_judged && sides[0].is_some() && self.figures[first..].iter().all(|one| one.result.is_none()) {
@@ -214,6 +222,8 @@ impl Comparison {
                 self.caveats.push(format!("the new {new} has no comparable values of {}", subject.name));
             }
         }
+        self.caveats.extend(lower_rate);
+        self.notes.extend(higher_rate);
     }
 
     pub(crate) fn conclude(&mut self, base: &Estimates, new: &Estimates) {

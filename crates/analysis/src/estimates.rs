@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::load::PlannedLoad;
+use crate::warm_up::WarmUp;
 
 /// The input of comparisons: a run's statistics, with intervals that hold jointly at 98 % confidence.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -82,6 +83,9 @@ pub struct Subject {
     /// The mean size of its responses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mean_bytes: Option<f64>,
+    /// Its requests in the warm-up, if the run has one, and arrivals or iterations.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warm_up: Option<WarmUp>,
     /// Keyed by the name of the statistic.
     #[schemars(with = "BTreeMap<String, Estimate>")]
     pub figures: BTreeMap<Figure, Estimate>,
@@ -166,6 +170,7 @@ impl Subject {
             is_occasional: false,
             phases_us: None,
             mean_bytes: None,
+            warm_up: None,
             figures: BTreeMap::new(),
         }
     }

@@ -193,6 +193,10 @@ impl FigureChange {
         };
     }
 
+    pub(crate) fn clear_result(&mut self) {
+        (self.result, self.regression, self.is_decisive, self.looks_worse) = (None, false, false, false);
+    }
+
     /// Twice those that give a bounded interval.
     fn samples_min(&self) -> f64 {
         match self.figure {

@@ -19,4 +19,5 @@ pub mod measured;
 pub mod paired;
 pub mod summary_file;
 mod variation;
+pub mod warm_up;
 mod windows;

@@ -13,6 +13,7 @@ use crate::estimates::{Estimates, Figure, RunFacts, Subject, SubjectKind, split_
 use crate::intervals::{Edge, Estimator, count_below_median, find_edges};
 use crate::load::{Stage, find_stages};
 use crate::variation::{Batch, Variation, join_transitions};
+use crate::warm_up::WarmUp;
 use crate::windows::{Windows, select};
 
 /// The measurements of a run.
@@ -50,6 +51,7 @@ pub struct MeasuredLine<'a> {
     pub per_s: f64,
     /// The mean size of the responses.
     pub mean_bytes: f64,
+    pub warm_up: Option<WarmUp>,
     pub latency: &'a Histogram,
     /// Connecting, TLS, the time to the first byte, and the service time.
     pub phases: [&'a Histogram; 4],
@@ -83,6 +85,7 @@ impl MeasuredRun<'_> {
             overdue: parts().map(|line| line.overdue).sum(),
             per_s: parts().map(|line| line.per_s).sum(),
             mean_bytes: parts().map(|line| line.mean_bytes * line.requests as f64 / requests.max(1) as f64).sum(),
+            warm_up: WarmUp::sum(parts().map(|line| line.warm_up)),
             latency: &latency,
             phases: phases.each_ref(),
         };
@@ -235,7 +238,7 @@ impl MeasuredLine<'_> {
             to_batches(|one, span| Batch { sum: one.requests as f64, weight: span.width_us() as f64 / 1e6 });
         let requests = Variation::measure_relative(&steady, &own, other.as_deref());
         subject.figures.insert(Figure::Rps, estimator.rate(self.requests as f64, self.per_s, requests));
-        Subject { phases_us: self.phases_us(), mean_bytes: Some(self.mean_bytes), ..subject }
+        Subject { phases_us: self.phases_us(), mean_bytes: Some(self.mean_bytes), warm_up: self.warm_up, ..subject }
     }
 }
 

@@ -273,7 +273,7 @@ fn limit_result(figure: &mut FigureChange, broken: &[&Subject], are_rates_distor
     };
     let is_distorted = broken.iter().any(is_affected) || (is_rate && are_rates_distorted);
     if is_distorted && !(figure.figure == Figure::FailRatio && figure.regression) {
-        (figure.result, figure.regression, figure.is_decisive, figure.looks_worse) = (None, false, false, false);
+        figure.clear_result();
     } else if is_unequal && matches!(figure.result, Some(Outcome::Improved | Outcome::Unchanged)) {
         figure.result = Some(Outcome::Inconclusive);
     }

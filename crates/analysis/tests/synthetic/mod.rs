@@ -102,6 +102,7 @@ impl Recorded {
         let lines = rows.iter().map(|(key, row, latency)| MeasuredLine {
             key: key.cloned(),
             overdue: 0,
+            warm_up: None,
             requests: row.requests(),
             failures: row.failures(),
             per_s: row.requests() as f64 / elapsed_s,

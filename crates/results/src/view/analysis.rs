@@ -8,6 +8,7 @@ use akrida_analysis::estimates::{Estimates, RunFacts};
 use akrida_analysis::findings::{self, Finding};
 use akrida_analysis::load::PlannedLoad;
 use akrida_analysis::measured::{MeasuredLine, MeasuredRun};
+use akrida_analysis::warm_up::WarmUp;
 use akrida_criteria::threshold::{Metric, Operator, Threshold};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_state::baseline_spec::BaselineMode;
@@ -69,7 +70,21 @@ pub(super) fn measure<'a>(run: &'a Run, view: &'a RunView) -> MeasuredRun<'a> {
     for line in &mut measured.lines {
         line.overdue = line.key.as_ref().map_or(measured.facts.overdue, |key| overdue.get(key).copied().unwrap_or(0));
     }
+    add_warm_up(&mut measured, run);
     measured
+}
+
+/// Only arrivals and iterations are work that a target can move past the end of the warm-up.
+fn add_warm_up(measured: &mut MeasuredRun<'_>, run: &Run) {
+    let (plan, length_ms) = (run.plan(), run.spec().warm_up_ms);
+    let has_fixed_work = plan.distribution().is_some() || plan.loads().iter().any(|load| load.iterations.is_some());
+    let Some(counts) = measured.breakdown.count_warm_up().filter(|_| length_ms > 0 && has_fixed_work) else { return };
+    let all =
+        counts.iter().filter(|(key, _)| !key.is_transaction()).map(|(_, count)| *count).fold(0, u64::saturating_add);
+    for line in &mut measured.lines {
+        let requests = line.key.as_ref().map_or(all, |key| counts.get(key).copied().unwrap_or(0));
+        line.warm_up = Some(WarmUp { length_ms, requests });
+    }
 }
 
 /// The names whose values have lower limits, and no others.
@@ -145,6 +160,7 @@ impl EndpointView {
             requests: self.requests,
             failures: self.failures,
             overdue: 0,
+            warm_up: None,
             per_s: self.total_rps,
             mean_bytes: self.mean_content_bytes(),
             latency: &self.latency,

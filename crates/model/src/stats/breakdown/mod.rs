@@ -172,6 +172,14 @@ impl Breakdown {
         span.segment != self.segment
     }
 
+    /// The requests of each endpoint in the warm-up; `None` before it has ended.
+    #[must_use]
+    pub fn count_warm_up(&self) -> Option<BTreeMap<&EndpointKey, u64>> {
+        let outputs = outputs_by_row(self.endpoints.values().copied().zip(0..));
+        let totals = self.endpoint_counts.sum(self.segment.checked_sub(1)?, &outputs, self.endpoints.len());
+        Some(self.endpoints.keys().zip(totals).map(|(key, counts)| (key, counts.requests)).collect())
+    }
+
     /// Seconds that a point of an endpoint covers.
     #[must_use]
     pub fn endpoint_width_s(&self) -> u64 {

@@ -1,0 +1,84 @@
+//! Rates that differ only because of where a warm-up ends.
+//!
+//! Arrivals and iterations are a fixed amount of work. A slower target does less of it in the warm-up and more afterwards,
+//! which gives it the higher rate.
+
+use akrida_model::numbers::grouped;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::estimates::{Figure, Subject};
+use crate::figure_change::{FigureChange, Outcome};
+
+/// The share of a difference that the warm-up must make up for.
+const EXPLAINED_MIN: f64 = 0.75;
+
+/// The requests of a subject in a warm-up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct WarmUp {
+    /// The planned length of the warm-up.
+    pub length_ms: u64,
+    /// Requests that ended in it, failed ones included.
+    pub requests: u64,
+}
+
+impl WarmUp {
+    /// `None` unless all have one of the same length.
+    pub(crate) fn sum(all: impl Iterator<Item = Option<Self>>) -> Option<Self> {
+        all.reduce(|sum, next| {
+            let (sum, next) = sum.zip(next).filter(|(sum, next)| sum.length_ms == next.length_ms)?;
+            Some(Self { requests: sum.requests.saturating_add(next.requests), ..sum })
+        })?
+    }
+}
+
+/// Why a rate that looks better or worse cannot be judged, if the opposite difference in the warm-up explains it.
+pub(crate) fn describe_shift(rate: &FigureChange, [base, new]: [Option<&Subject>; 2]) -> Option<String> {
+    let (before, now) = base?.warm_up.zip(new?.warm_up).filter(|(before, now)| before.length_ms == now.length_ms)?;
+    let is_telling = rate.regression || rate.looks_worse || rate.result == Some(Outcome::Improved);
+    let has_changed = rate.figure == Figure::Rps && is_telling;
+    let missing = (rate.base? / rate.new? - 1.0) * new?.count as f64;
+    (has_changed && (now.requests as f64 - before.requests as f64) / missing >= EXPLAINED_MIN).then(|| {
+        format!(
+            "{} is not judged, since the warm-up had {} of these requests instead of {}; end it while the load is steady",
+            rate.describe(),
+            grouped(now.requests),
+            grouped(before.requests)
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::comparison::{Comparison, Rules};
+    use crate::estimates::{Estimate, Estimates, RunFacts, SubjectKind};
+
+    /// A run with so many requests in its warm-up, and in the 10 s after it.
+    fn run(length_ms: u64, requests: u64, count: u64) -> Estimates {
+        let figures = [(Figure::Rps, count as f64 / 10.0), (Figure::P50Us, 5_000.0)];
+        let subject = Subject {
+            warm_up: Some(WarmUp { length_ms, requests }),
+            figures: figures.map(|(figure, value)| (figure, Estimate::from_margins(value, 1.0, 1.0))).into(),
+            ..Subject::new(SubjectKind::Request, "GET", "/", count)
+        };
+        let facts = RunFacts { elapsed_s: 10.0, requests: count, is_finished: true, ..RunFacts::default() };
+        Estimates { runs: vec![facts], subjects: vec![subject], ..Estimates::default() }
+    }
+
+    #[test]
+    fn a_rate_is_judged_unless_a_warm_up_of_the_same_length_makes_up_for_it() {
+        for (new, expected) in [
+            (run(3_000, 800, 700), Outcome::Inconclusive),
+            (run(3_000, 200, 1_300), Outcome::Unchanged),
+            (run(3_000, 600, 700), Outcome::Regressed),
+            (run(3_000, 350, 700), Outcome::Regressed),
+            (run(9_000, 800, 700), Outcome::Regressed),
+            (run(3_000, 650, 1_300), Outcome::Improved),
+            (run(3_000, 520, 980), Outcome::Unchanged),
+        ] {
+            let comparison = Comparison::between(&run(3_000, 500, 1_000), &new, &Rules::new(None));
+            assert_eq!(comparison.result, expected, "{new:?}: {}", comparison.message);
+        }
+    }
+}
