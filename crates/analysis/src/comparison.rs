@@ -15,7 +15,8 @@ use crate::estimates::{Estimate, Estimates, Figure, Subject, SubjectKind, is_nam
 use crate::figure_change::{FigureChange, Outcome};
 use crate::findings::{self, Finding};
 use crate::intervals::Estimator;
-use crate::warm_up::describe_shift;
+use crate::mix::describe_changed_mix;
+use crate::warm_up::{describe_shift, has_finished_early};
 
 /// Maximum number of compared statistics that a run's result keeps.
 const NOTABLE_MAX: usize = 100;
@@ -186,6 +187,9 @@ impl Comparison {
         let (named, has_windows) =
             ([base.by_name(), new.by_name()], [base, new].map(|side| side.runs.iter().all(|run| run.has_windows)));
         let zero_rate = Estimator::new(base.figure_count(), []).zero_rate(new.elapsed_s());
+        let is_early = has_finished_early(base, new);
+        self.caveats
+            .extend(is_early.then(|| "the removed requests were all sent in the warm-up; shorten it".to_owned()));
         // Many names may have the same cause, so one of each kind is named.
         let (mut lower_rate, mut higher_rate) = (None, None);
         for subject in new.subjects.iter().chain(base.subjects.iter().filter(|one| !named[1].contains_key(&one.key())))
@@ -205,7 +209,7 @@ impl Comparison {
                     borrow_margins(sides.map(|side| side?.figures.get(&figure).copied()), has_windows, figure);
                 let mut change = FigureChange::new(subject, figure, estimates);
                 let is_best_end = rules.prefers_higher(subject, figure) && matches!(figure, Figure::P95 | Figure::P99);
-                let now = estimates[1].or((figure == Figure::Rps).then_some(zero_rate));
+                let now = estimates[1].or((figure == Figure::Rps && !is_early).then_some(zero_rate));
                 if let Some((before, now)) = estimates[0].zip(now).filter(|_| is_judged && !is_best_end) {
                     let is_higher_better = rules.prefers_higher(subject, figure);
                     change.judge([before, now], count, rules.tolerance(), is_higher_better, self.is_paired);
@@ -224,6 +228,9 @@ impl Comparison {
         }
         self.caveats.extend(lower_rate);
         self.notes.extend(higher_rate);
+        if !self.figures.iter().any(|one| one.regression) {
+            self.notes.extend(describe_changed_mix(base, new, rules));
+        }
     }
 
     pub(crate) fn conclude(&mut self, base: &Estimates, new: &Estimates) {

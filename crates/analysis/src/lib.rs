@@ -16,6 +16,7 @@ pub mod findings;
 mod intervals;
 pub mod load;
 pub mod measured;
+mod mix;
 pub mod paired;
 pub mod summary_file;
 mod variation;

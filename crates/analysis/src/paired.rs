@@ -11,6 +11,7 @@ use crate::comparison::{Comparison, Rules};
 use crate::estimates::{Estimates, Figure, Subject, SubjectKind};
 use crate::figure_change::{FigureChange, Outcome};
 use crate::measured::MeasuredRun;
+use crate::mix::{LostShare, MIX_FACTOR, list_lost_shares};
 use crate::windows::Windows;
 
 /// A name that fails more often than this says nothing about its latency.
@@ -21,12 +22,6 @@ const MISSING_COUNT_MIN: u64 = 20;
 
 /// Fewer names that only one side has are rare ones, or new.
 const UNMATCHED_NAMES_MIN: usize = 3;
-
-/// Counts or rates that differ by this factor are of another mix of requests.
-const MIX_FACTOR: f64 = 1.25;
-
-/// A count that is lower by so many standard errors is not so by chance.
-const SHARE_STANDARD_ERRORS: f64 = 3.5;
 
 /// The sides of a paired run.
 #[derive(Debug)]
@@ -242,23 +237,8 @@ fn describe_repeated(figures: &[FigureChange]) -> Option<String> {
 
 /// While rates are not judged, a name that the new side sends less often shows only in its share of the others.
 fn describe_lost_share(old: &Estimates, new: &Estimates, rules: &Rules) -> Option<String> {
-    let is_judged = |one: &&Subject| one.kind == SubjectKind::Request && !rules.ignores(one);
-    let [all_before, all_now] =
-        [old, new].map(|side| side.subjects.iter().filter(is_judged).map(|one| one.count as f64).sum::<f64>());
-    let named = new.by_name();
-    old.subjects.iter().filter(is_judged).find_map(|one| {
-        let (before, now) = (one.count as f64, named.get(&one.key()).map_or(0, |now| now.count) as f64);
-        let expected = before / all_before * all_now;
-        let is_lost = expected >= MIX_FACTOR * now && expected - now >= SHARE_STANDARD_ERRORS * (expected + now).sqrt();
-        is_lost.then(|| {
-            format!(
-                "the new side has sent {} only {} times, and the old one {}",
-                one.name,
-                grouped(now),
-                grouped(before)
-            )
-        })
-    })
+    let LostShare { name, counts: [before, now], .. } = list_lost_shares(old, new, rules).next()?;
+    Some(format!("the new side has sent {name} only {} times, and the old one {}", grouped(now), grouped(before)))
 }
 
 fn describe_others(names: usize) -> String {

@@ -7,7 +7,7 @@ use akrida_model::numbers::grouped;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::estimates::{Figure, Subject};
+use crate::estimates::{Estimates, Figure, Subject, SubjectKind};
 use crate::figure_change::{FigureChange, Outcome};
 
 /// The share of a difference that the warm-up must make up for.
@@ -48,11 +48,31 @@ pub(crate) fn describe_shift(rate: &FigureChange, [base, new]: [Option<&Subject>
     })
 }
 
+/// Whether the requests that the new run lacks were all sent in its warm-up. Only its aggregate counts them there.
+pub(crate) fn has_finished_early(base: &Estimates, new: &Estimates) -> bool {
+    let named = new.by_name();
+    let [before, now] = [base, new].map(|side| {
+        let all = side.find_aggregate()?.warm_up?;
+        let kept = list_requests(side).filter(|one| named.contains_key(&one.key()));
+        let of_kept: f64 = kept.filter_map(|one| Some(one.warm_up?.requests as f64)).sum();
+        Some((all.length_ms, all.requests as f64 - of_kept))
+    });
+    let missing: f64 =
+        list_requests(base).filter(|one| !named.contains_key(&one.key())).map(|one| one.count as f64).sum();
+    before.zip(now).is_some_and(|((before_ms, before), (now_ms, now))| {
+        before_ms == now_ms && missing > 0.0 && now - before >= EXPLAINED_MIN * missing
+    })
+}
+
+fn list_requests(run: &Estimates) -> impl Iterator<Item = &Subject> {
+    run.subjects.iter().filter(|one| one.kind == SubjectKind::Request)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::comparison::{Comparison, Rules};
-    use crate::estimates::{Estimate, Estimates, RunFacts, SubjectKind};
+    use crate::estimates::{Estimate, RunFacts};
 
     /// A run with so many requests in its warm-up, and in the 10 s after it.
     fn run(length_ms: u64, requests: u64, count: u64) -> Estimates {
@@ -64,6 +84,21 @@ mod tests {
         };
         let facts = RunFacts { elapsed_s: 10.0, requests: count, is_finished: true, ..RunFacts::default() };
         Estimates { runs: vec![facts], subjects: vec![subject], ..Estimates::default() }
+    }
+
+    #[test]
+    fn a_name_that_has_disappeared_is_a_regression_unless_it_was_sent_in_the_warm_up() {
+        let to_aggregate = |mut run: Estimates| {
+            run.subjects[0].kind = SubjectKind::Aggregate;
+            run
+        };
+        let mut base = to_aggregate(run(3_000, 500, 10_000));
+        base.subjects.extend(run(3_000, 60, 100).subjects);
+        for (requests, expected) in [(600, Outcome::Inconclusive), (500, Outcome::Regressed), (440, Outcome::Regressed)]
+        {
+            let new = to_aggregate(run(3_000, requests, 9_900));
+            assert_eq!(Comparison::between(&base, &new, &Rules::new(None)).result, expected, "{requests}");
+        }
     }
 
     #[test]
