@@ -6,7 +6,7 @@ import shutil
 import pytest
 from clusters import GRACEFUL, wait_for
 from outputs import assert_exported, compare, figures, finding, refusal
-from shops import BURST_IN_WARM_UP, HEALTHY, LOCUSTFILE, SLOW, TOLERANT, arrivals, run, scenario, single
+from shops import BURST_IN_WARM_UP, HEALTHY, LOCUSTFILE, SLOW, TOLERANT, after, arrivals, run, scenario, single
 
 extended = pytest.mark.extended
 
@@ -49,6 +49,18 @@ def test_arrivals_that_are_left_from_the_warm_up_neither_cause_a_regression_nor_
     slow, fast = (tmp_path / name / "summary.json" for name in ("slow", "fast"))
     assert "since the warm-up had" in compare(slow, fast, code=0)["message"]
     assert not figures(compare(fast, slow, code=1), "improved")
+
+
+@extended
+def test_a_login_that_now_fits_into_the_warm_up_is_no_removed_request_and_no_redirect(target, tmp_path):
+    user = {"on_start": ["GET /login", "GET /profile"], "wait_time": "2s", "tasks": {"t": "GET /pay"}}
+    text = single(load={"users": 40, "for": "5s", "warm_up": "2s"}, users={"U": user})
+    for name, route in (("slow", after(3)), ("fast", HEALTHY)):
+        target.routes["login"] = route
+        run(tmp_path / name, target, text)
+    slow, fast = (tmp_path / name / "summary.json" for name in ("slow", "fast"))
+    caveats = " ".join(compare(slow, fast, *TOLERANT, code=0)["caveats"])
+    assert "all sent in the warm-up" in caveats and "exchanges" not in caveats
 
 
 def test_a_strict_run_passes_on_the_first_day(target, tmp_path):

@@ -188,8 +188,9 @@ impl Comparison {
             ([base.by_name(), new.by_name()], [base, new].map(|side| side.runs.iter().all(|run| run.has_windows)));
         let zero_rate = Estimator::new(base.figure_count(), []).zero_rate(new.elapsed_s());
         let is_early = has_finished_early(base, new);
-        self.caveats
-            .extend(is_early.then(|| "the removed requests were all sent in the warm-up; shorten it".to_owned()));
+        self.caveats.extend(is_early.then(|| {
+            "the removed requests were all sent in the warm-up; let it end before or after them in all runs".to_owned()
+        }));
         // Many names may have the same cause, so one of each kind is named.
         let (mut lower_rate, mut higher_rate) = (None, None);
         for subject in new.subjects.iter().chain(base.subjects.iter().filter(|one| !named[1].contains_key(&one.key())))

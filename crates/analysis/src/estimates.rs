@@ -83,7 +83,7 @@ pub struct Subject {
     /// The mean size of its responses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mean_bytes: Option<f64>,
-    /// Its requests in the warm-up, if the run has one, and arrivals or iterations.
+    /// Its requests in the warm-up, if the run has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warm_up: Option<WarmUp>,
     /// Keyed by the name of the statistic.

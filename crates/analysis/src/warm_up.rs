@@ -1,7 +1,7 @@
 //! Rates that differ only because of where a warm-up ends.
 //!
-//! Arrivals and iterations are a fixed amount of work. A slower target does less of it in the warm-up and more afterwards,
-//! which gives it the higher rate.
+//! Arrivals, iterations and logins are a fixed amount of work. A slower target does less of it in the warm-up and more
+//! afterwards, which gives it the higher rate.
 
 use akrida_model::numbers::grouped;
 use schemars::JsonSchema;

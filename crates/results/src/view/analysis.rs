@@ -70,15 +70,12 @@ pub(super) fn measure<'a>(run: &'a Run, view: &'a RunView) -> MeasuredRun<'a> {
     for line in &mut measured.lines {
         line.overdue = line.key.as_ref().map_or(measured.facts.overdue, |key| overdue.get(key).copied().unwrap_or(0));
     }
-    add_warm_up(&mut measured, run);
+    add_warm_up(&mut measured, spec.warm_up_ms);
     measured
 }
 
-/// Only arrivals and iterations are work that a target can move past the end of the warm-up.
-fn add_warm_up(measured: &mut MeasuredRun<'_>, run: &Run) {
-    let (plan, length_ms) = (run.plan(), run.spec().warm_up_ms);
-    let has_fixed_work = plan.distribution().is_some() || plan.loads().iter().any(|load| load.iterations.is_some());
-    let Some(counts) = measured.breakdown.count_warm_up().filter(|_| length_ms > 0 && has_fixed_work) else { return };
+fn add_warm_up(measured: &mut MeasuredRun<'_>, length_ms: u64) {
+    let Some(counts) = measured.breakdown.count_warm_up().filter(|_| length_ms > 0) else { return };
     let all =
         counts.iter().filter(|(key, _)| !key.is_transaction()).map(|(_, count)| *count).fold(0, u64::saturating_add);
     for line in &mut measured.lines {
