@@ -61,6 +61,9 @@ class Project:
             "AKRIDA_DATA_DIR": "data",
             "TERM": "xterm",
         }
+        if program == "stock":
+            # With --processes it listens on its default port, which tests that run side by side cannot share.
+            variables |= dict.fromkeys(["LOCUST_MASTER_BIND_PORT", "LOCUST_MASTER_NODE_PORT"], str(free_port()))
         command = [self.programs[program], *line.split()]
         self.processes.append(
             psutil.Popen(command, cwd=self.directory, env=variables, stdin=subprocess.DEVNULL, **more)
