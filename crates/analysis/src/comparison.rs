@@ -108,6 +108,10 @@ impl Rules {
         self.ignored.iter().any(|name| is_named(&subject.name, name))
     }
 
+    pub(crate) fn judges(&self, subject: &Subject) -> bool {
+        !self.ignores(subject) && !subject.is_occasional
+    }
+
     /// Whether a request or a transaction is not judged.
     #[must_use]
     pub fn ignores_endpoint(&self, key: &EndpointKey) -> bool {
@@ -187,7 +191,7 @@ impl Comparison {
         let (named, has_windows) =
             ([base.by_name(), new.by_name()], [base, new].map(|side| side.runs.iter().all(|run| run.has_windows)));
         let zero_rate = Estimator::new(base.figure_count(), []).zero_rate(new.elapsed_s());
-        let is_early = has_finished_early(base, new);
+        let is_early = has_finished_early(base, new, rules);
         self.caveats.extend(is_early.then(|| {
             "the removed requests were all sent in the warm-up; let it end before or after them in all runs".to_owned()
         }));
@@ -196,7 +200,7 @@ impl Comparison {
         for subject in new.subjects.iter().chain(base.subjects.iter().filter(|one| !named[1].contains_key(&one.key())))
         {
             let sides = named.each_ref().map(|side| side.get(&subject.key()).copied());
-            let is_judged = !rules.ignores(subject) && !subject.is_occasional;
+            let is_judged = rules.judges(subject);
             match sides {
                 _ if subject.kind == SubjectKind::Aggregate => {}
                 [None, _] => self.added.push(subject.name.clone()),

@@ -7,6 +7,7 @@ use akrida_model::numbers::grouped;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::comparison::Rules;
 use crate::estimates::{Estimates, Figure, Subject, SubjectKind};
 use crate::figure_change::{FigureChange, Outcome};
 
@@ -48,17 +49,21 @@ pub(crate) fn describe_shift(rate: &FigureChange, [base, new]: [Option<&Subject>
     })
 }
 
-/// Whether the requests that the new run lacks were all sent in its warm-up. Only its aggregate counts them there.
-pub(crate) fn has_finished_early(base: &Estimates, new: &Estimates) -> bool {
+/// Whether the new run lacks a judged request, and sent all that it lacks in its warm-up. Only its aggregate counts them
+/// there.
+pub(crate) fn has_finished_early(base: &Estimates, new: &Estimates, rules: &Rules) -> bool {
     let named = new.by_name();
+    let removed = Vec::from_iter(list_requests(base).filter(|one| !named.contains_key(&one.key())));
+    if !removed.iter().any(|one| rules.judges(one)) {
+        return false;
+    }
     let [before, now] = [base, new].map(|side| {
         let all = side.find_aggregate()?.warm_up?;
         let kept = list_requests(side).filter(|one| named.contains_key(&one.key()));
         let of_kept: f64 = kept.filter_map(|one| Some(one.warm_up?.requests as f64)).sum();
         Some((all.length_ms, all.requests as f64 - of_kept))
     });
-    let missing: f64 =
-        list_requests(base).filter(|one| !named.contains_key(&one.key())).map(|one| one.count as f64).sum();
+    let missing: f64 = removed.iter().map(|one| one.count as f64).sum();
     before.zip(now).is_some_and(|((before_ms, before), (now_ms, now))| {
         before_ms == now_ms && missing > 0.0 && now - before >= EXPLAINED_MIN * missing
     })
@@ -71,7 +76,7 @@ fn list_requests(run: &Estimates) -> impl Iterator<Item = &Subject> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::comparison::{Comparison, Rules};
+    use crate::comparison::Comparison;
     use crate::estimates::{Estimate, RunFacts};
 
     /// A run with so many requests in its warm-up, and in the 10 s after it.
@@ -86,12 +91,24 @@ mod tests {
         Estimates { runs: vec![facts], subjects: vec![subject], ..Estimates::default() }
     }
 
+    fn to_aggregate(mut run: Estimates) -> Estimates {
+        (run.subjects[0].kind, run.subjects[0].name) = (SubjectKind::Aggregate, "Aggregated".to_owned());
+        run
+    }
+
+    #[test]
+    fn a_name_that_is_not_judged_may_move_into_the_warm_up() {
+        for (ignored, is_occasional) in [(vec!["GET /".to_owned()], false), (Vec::new(), true)] {
+            let mut base = to_aggregate(run(3_000, 500, 10_000));
+            base.subjects.push(Subject { is_occasional, ..run(3_000, 60, 100).subjects.remove(0) });
+            let new = to_aggregate(run(3_000, 600, 9_900));
+            let comparison = Comparison::between(&base, &new, &Rules { ignored, ..Rules::new(None) });
+            assert_eq!(comparison.result, Outcome::Unchanged, "{}", comparison.message);
+        }
+    }
+
     #[test]
     fn a_name_that_has_disappeared_is_a_regression_unless_it_was_sent_in_the_warm_up() {
-        let to_aggregate = |mut run: Estimates| {
-            run.subjects[0].kind = SubjectKind::Aggregate;
-            run
-        };
         let mut base = to_aggregate(run(3_000, 500, 10_000));
         base.subjects.extend(run(3_000, 60, 100).subjects);
         for (requests, expected) in [(600, Outcome::Inconclusive), (500, Outcome::Regressed), (440, Outcome::Regressed)]
