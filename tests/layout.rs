@@ -4,6 +4,7 @@ mod imports;
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use toml_edit::DocumentMut;
 
@@ -149,4 +150,16 @@ fn packages_optimise_every_crate() {
         let level = &dist.get(name).unwrap_or(inherited)["opt-level"];
         assert_ne!(level.as_integer(), Some(0), "{name}");
     }
+}
+
+/// A dependency of the tests can enable a feature that a release then lacks.
+#[test]
+fn a_release_reads_json_as_the_tests_do() {
+    let [released, tested] = [&["--edges=normal"][..], &["--workspace"]].map(|selection| {
+        let tree = ["tree", "--locked", "--invert=serde_json", "--depth=0", "--format={f}"];
+        let output = Command::new(env!("CARGO")).current_dir(root()).args(tree).args(selection).output().unwrap();
+        assert!(output.status.success() && !output.stdout.is_empty(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap().lines().next().map(str::to_owned)
+    });
+    assert_eq!(released, tested);
 }
