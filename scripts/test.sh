@@ -183,6 +183,9 @@ full_steps() {
   check release-trial bash scripts/release.sh --trial ci
   tests seeds "${seeds_command[@]}" --locked --package akrida-sim --test seeds --no-fail-fast many_seeds::
   check release-build cargo build --locked --release
+  # The dependencies of tests enable features that a release lacks, so its results can differ.
+  tests release-results env AKRIDA=target/release/akrida target/tools/verdicts/bin/pytest tests/verdicts --quiet
+  tests release-results env AKRIDA=target/release/akrida target/tools/comparisons/bin/pytest tests/comparisons --quiet
   # A count, not a time: the same on a busy machine.
   check instructions bash benches/instructions.sh "$INSTRUCTIONS_PER_REQUEST_MAX" --akrida target/release/akrida
 }
@@ -209,7 +212,7 @@ complete_selection() {
       tests | differential | verdicts | unattended | comparisons | replay | api | kubernetes | pods | credentials | networks | k6 | manual)
         needed+=(build)
         ;;
-      instructions) needed+=(release-build) ;;
+      release-results | instructions) needed+=(release-build) ;;
     esac
   done
   selected+=("${needed[@]}")
