@@ -1,9 +1,11 @@
 """A comparison as part of a run's verdict."""
 
+import itertools
 import json
 import shutil
 
 import pytest
+from broken_target import Target, answer
 from clusters import GRACEFUL, wait_for
 from outputs import assert_exported, compare, figures, finding, refusal
 from shops import BURST_IN_WARM_UP, HEALTHY, LOCUSTFILE, SLOW, TOLERANT, after, arrivals, run, scenario, single
@@ -61,6 +63,31 @@ def test_a_login_that_now_fits_into_the_warm_up_is_no_removed_request_and_no_red
     slow, fast = (tmp_path / name / "summary.json" for name in ("slow", "fast"))
     caveats = " ".join(compare(slow, fast, *TOLERANT, code=0)["caveats"])
     assert "all sent in the warm-up" in caveats and "exchanges" not in caveats
+
+
+@extended
+def test_a_backlog_from_the_warm_up_does_not_make_up_for_skipped_requests(tmp_path):
+    steps = {"get": "/cart", "extract": {"items": "$.items"}}, {"if": "items", "then": ["GET /pay"]}
+    text = single(*steps, load={**arrivals(80, 8), "max_users": 400, "warm_up": "3s"})
+
+    def record(name, cold_s, items):
+        carts = itertools.cycle(items)
+
+        def send_cart(reply):
+            reply.body = b'{"items": %d}' % next(carts)
+            answer(reply)
+
+        def route(name, age_s):
+            return after(3.3 if age_s < cold_s else 0.2, send_cart) if name == "cart" else HEALTHY
+
+        with Target(route) as target:
+            run(tmp_path / name, target, text)
+        return tmp_path / name / "summary.json"
+
+    base = record("base", 0, [1])
+    assert not compare(base, record("cold", 2.6, [1]), *TOLERANT, code=0)["caveats"]
+    skipping = compare(base, record("skipping", 2.6, [1, 0]), *TOLERANT, code=0)
+    assert skipping["result"] == "inconclusive" and "backlog" in skipping["message"]
 
 
 def test_a_strict_run_passes_on_the_first_day(target, tmp_path):

@@ -8,6 +8,7 @@ use akrida_model::stats::metrics::StreamMetric;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::backlog::describe_hidden_loss;
 use crate::caveats::{
     find_caveats, find_changed_metrics, find_changed_sizes, find_changed_statuses, find_changed_streams, find_notes,
 };
@@ -234,6 +235,7 @@ impl Comparison {
         self.caveats.extend(lower_rate);
         self.notes.extend(higher_rate);
         if !self.figures.iter().any(|one| one.regression) {
+            self.caveats.extend(describe_hidden_loss(base, new, rules));
             self.notes.extend(describe_changed_mix(base, new, rules));
         }
     }

@@ -6,6 +6,7 @@
 //! else. `docs/internals/comparisons.md` describes the method. Functions come from `libm`, so all platforms get the
 //! same result.
 
+mod backlog;
 pub mod baseline;
 mod caveats;
 pub mod comparison;
