@@ -7,18 +7,31 @@ use akrida_model::numbers::whole;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 
 use crate::comparison::Rules;
+use crate::distributions::critical_z;
 use crate::estimates::{Estimates, Figure, SubjectKind};
-use crate::mix::is_clearly_fewer;
 
-/// How often a request was sent in the baseline and in the new run.
-struct Counts {
+/// Maximum number of requests that a caveat names.
+const NAMES_MAX: usize = 3;
+
+/// The requests of a baseline and a new run whose warm-ups are equally long.
+pub(crate) struct RunCounts<'e> {
+    runs: [&'e Estimates; 2],
+    requests: Vec<RequestCounts<'e>>,
+    is_work_fixed: bool,
+    tolerance: f64,
+    /// Standard errors by which counts may differ by chance.
+    z: f64,
+}
+
+struct RequestCounts<'e> {
+    name: &'e str,
     is_judged: bool,
     warm_up: [f64; 2],
     /// That of the baseline is scaled to the new run's length.
     measured: [f64; 2],
 }
 
-impl Counts {
+impl RequestCounts<'_> {
     fn total(&self, side: usize) -> f64 {
         self.warm_up[side] + self.measured[side]
     }
@@ -26,58 +39,99 @@ impl Counts {
     fn missing(&self) -> f64 {
         self.total(0) - self.total(1)
     }
-
-    fn is_notable(&self, missing: f64, tolerance: f64) -> bool {
-        missing > tolerance * self.measured[0] && is_clearly_fewer(self.total(0) - missing, self.total(0))
-    }
-
-    /// Whether one run has fewer in the warm-up, and more after it.
-    fn has_moved(&self) -> bool {
-        [(0, 1), (1, 0)].into_iter().any(|(late, other)| {
-            is_clearly_fewer(self.warm_up[late], self.warm_up[other])
-                && is_clearly_fewer(self.measured[other], self.measured[late])
-        })
-    }
 }
 
-/// A caveat and no regression, since the requests may have been lost to failures or dropped arrivals in the warm-up.
-pub(crate) fn describe_hidden_loss(base: &Estimates, new: &Estimates, rules: &Rules) -> Option<String> {
-    let (all, tolerance) = (list_counts(base, new, rules)?, rules.tolerance());
-    let has_backlog = all.iter().any(Counts::has_moved) || [base, new].into_iter().any(has_many_in_flight);
-    let fewer = Vec::from_iter(all.iter().filter(|one| one.is_notable(one.missing(), tolerance)));
-    // Requests in flight are not counted by name, so any of these names may be the one that lacks the rest.
-    let in_flight = (count_in_flight(new) - count_in_flight(base)).max(0.0);
-    let missing = fewer.iter().map(|one| one.missing()).sum::<f64>() - in_flight;
-    (has_backlog && fewer.iter().any(|one| one.is_judged && one.is_notable(missing, tolerance))).then(|| {
-        format!(
-            "about {} requests are missing, warm-up included, and a backlog at its end hides that in the rates; \
-             make the warm-up longer",
-            whole(missing)
-        )
-    })
-}
-
-/// `None` if the amount of work depends on the target's speed.
-fn list_counts(base: &Estimates, new: &Estimates, rules: &Rules) -> Option<Vec<Counts>> {
-    let load = &new.runs.first()?.load;
-    let scale = if load.means.is_empty() {
-        // It has iterations.
-        1.0
-    } else {
+impl<'e> RunCounts<'e> {
+    pub(crate) fn new(base: &'e Estimates, new: &'e Estimates, rules: &Rules) -> Self {
+        let has_iterations = new.runs.iter().all(|run| run.load.means.is_empty());
         let base_s = base.runs.iter().map(|run| run.elapsed_s).sum::<f64>() / base.runs.len() as f64;
-        (load.arrivals_per_s > 0.0).then(|| new.elapsed_s() / base_s)?
-    };
-    let named = new.by_name();
-    let counts = base.subjects.iter().filter(|one| one.kind == SubjectKind::Request).filter_map(|before| {
-        let now = named.get(&before.key())?;
-        let warm_ups = [before.warm_up?, now.warm_up?];
-        (warm_ups[0].length_ms == warm_ups[1].length_ms).then(|| Counts {
-            is_judged: rules.judges(before),
-            warm_up: warm_ups.map(|one| one.requests as f64),
-            measured: [before.count as f64 * scale, now.count as f64],
+        let scale = if has_iterations { 1.0 } else { new.elapsed_s() / base_s };
+        let named = new.by_name();
+        let requests = base.subjects.iter().filter(|one| one.kind == SubjectKind::Request).filter_map(|before| {
+            let now = named.get(&before.key())?;
+            let warm_ups = [before.warm_up?, now.warm_up?];
+            (warm_ups[0].length_ms == warm_ups[1].length_ms).then(|| RequestCounts {
+                name: &before.name,
+                is_judged: rules.judges(before),
+                warm_up: warm_ups.map(|one| one.requests as f64),
+                measured: [before.count as f64 * scale, now.count as f64],
+            })
+        });
+        let requests: Vec<_> = requests.collect();
+        Self {
+            runs: [base, new],
+            is_work_fixed: has_iterations || new.runs.iter().all(|run| run.load.arrivals_per_s > 0.0),
+            tolerance: rules.tolerance(),
+            z: critical_z(requests.len()),
+            requests,
+        }
+    }
+
+    /// Whether either run shows a backlog at the end of its warm-up.
+    pub(crate) fn has_backlog(&self) -> bool {
+        [0, 1].into_iter().any(|side| {
+            let has_moved = |one: &RequestCounts<'_>| {
+                self.is_late(one, side) && one.measured[side] > (1.0 + self.tolerance) * one.measured[1 - side]
+            };
+            self.requests.iter().any(has_moved) || self.has_many_in_flight(self.runs[side])
         })
-    });
-    Some(counts.collect())
+    }
+
+    /// A caveat and no regression, since failures or dropped arrivals in the warm-up lose requests too.
+    pub(crate) fn describe_loss(&self) -> Option<String> {
+        let mut fewer =
+            Vec::from_iter(self.requests.iter().filter(|one| self.is_notable(one, one.missing(), one.total(0))));
+        // Requests in flight are not counted by name, so any of these names may be the one that lacks the rest.
+        let [before, now] = self.runs.map(count_in_flight);
+        let missing = fewer.iter().map(|one| one.missing()).sum::<f64>() - (now - before).max(0.0);
+        fewer.retain(|one| one.is_judged);
+        let is_lost = fewer.iter().any(|one| self.is_notable(one, missing, one.total(0)));
+        (is_lost && self.is_work_fixed && self.has_backlog()).then(|| {
+            let others = (fewer.len() > NAMES_MAX).then_some("others");
+            let names = Vec::from_iter(fewer.iter().take(NAMES_MAX).map(|one| one.name).chain(others));
+            format!(
+                "about {} requests of {} are missing, warm-up included, and a backlog at its end hides that in the rates; \
+                 make the warm-up longer",
+                whole(missing),
+                names.join(" or ")
+            )
+        })
+    }
+
+    /// A note for what the counts cannot decide: a loss within chance, or one that equals the backlog.
+    pub(crate) fn describe_delay(&self) -> Option<String> {
+        let gain = |one: &RequestCounts<'_>| one.measured[1] / one.measured[0];
+        let late = self.requests.iter().filter(|one| one.is_judged && self.is_late(one, 1));
+        let RequestCounts { name, warm_up, .. } = late.max_by(|one, other| gain(one).total_cmp(&gain(other)))?;
+        (self.is_work_fixed || self.has_backlog()).then(|| {
+            let [before, now] = warm_up.map(whole);
+            format!(
+                "the warm-up had {now} of {name} instead of {before}; \
+                 any that were put off until after it raise the rates, and can hide skipped requests"
+            )
+        })
+    }
+
+    /// Whether this side has sent fewer in its warm-up.
+    fn is_late(&self, request: &RequestCounts<'_>, side: usize) -> bool {
+        let expected = request.warm_up[1 - side];
+        self.is_notable(request, expected - request.warm_up[side], expected)
+    }
+
+    fn is_notable(&self, request: &RequestCounts<'_>, missing: f64, expected: f64) -> bool {
+        missing > self.tolerance * request.measured[0] && self.is_clearly_fewer((expected - missing).max(0.0), expected)
+    }
+
+    fn is_clearly_fewer(&self, count: f64, expected: f64) -> bool {
+        expected - count > self.z * (expected + count).sqrt()
+    }
+
+    /// Whether the warm-up ended with more requests in flight than the run had on average, by Little's law.
+    fn has_many_in_flight(&self, run: &Estimates) -> bool {
+        let read = |figure| Some(run.find_aggregate()?.figures.get(&figure)?.value);
+        let average = read(Figure::Rps).zip(read(Figure::Mean)).map(|(per_s, mean_us)| per_s * mean_us / 1e6);
+        average.is_some_and(|average| self.is_clearly_fewer(average, count_in_flight(run)))
+    }
 }
 
 /// At the end of the warm-up.
@@ -85,16 +139,10 @@ fn count_in_flight(run: &Estimates) -> f64 {
     run.other_metrics.get(SENT_BEFORE_RESET.name()).and_then(|(_, count)| *count).unwrap_or(0.0)
 }
 
-/// Whether the warm-up ended with more requests in flight than the run had on average, by Little's law.
-fn has_many_in_flight(run: &Estimates) -> bool {
-    let read = |figure| Some(run.find_aggregate()?.figures.get(&figure)?.value);
-    let average = read(Figure::Rps).zip(read(Figure::Mean)).map(|(per_s, mean_us)| per_s * mean_us / 1e6);
-    average.is_some_and(|average| is_clearly_fewer(average, count_in_flight(run)))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::comparison::Comparison;
     use crate::estimates::{Estimate, RunFacts, Subject};
     use crate::load::PlannedLoad;
     use crate::warm_up::WarmUp;
@@ -127,7 +175,7 @@ mod tests {
     }
 
     fn describe(base: &Estimates, new: &Estimates) -> Option<String> {
-        describe_hidden_loss(base, new, &Rules::new(None))
+        RunCounts::new(base, new, &Rules::new(None)).describe_loss()
     }
 
     #[test]
@@ -153,10 +201,20 @@ mod tests {
     }
 
     #[test]
+    fn a_request_that_may_have_been_put_off_is_noted_and_lowers_no_share() {
+        let notes = |new| Comparison::between(&steady(), &new, &Rules::new(None)).notes.join("\n");
+        for measured in [1_000, 1_600] {
+            let notes = notes(run([500, 1_000], [0, measured], 20));
+            assert!(notes.contains("had 0 of GET /pay instead of 500") && !notes.contains("/cart"), "{notes}");
+        }
+        assert!(!notes(run([480, 1_020], [450, 1_050], 30)).contains("warm-up"));
+    }
+
+    #[test]
     fn only_judged_requests_of_a_fixed_amount_of_work_count() {
         let mut new = run([100, 1_400], [70, 980], 20);
         for rules in [Rules { ignored: vec!["/pay".to_owned()], ..Rules::new(None) }, Rules::new(Some(0.5))] {
-            assert_eq!(describe_hidden_loss(&steady(), &new, &rules), None);
+            assert_eq!(RunCounts::new(&steady(), &new, &rules).describe_loss(), None);
         }
         new.runs[0].load = PlannedLoad::from_peak(20, None);
         assert!(describe(&steady(), &new).is_some(), "iterations");

@@ -8,7 +8,7 @@ use akrida_model::stats::metrics::StreamMetric;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::backlog::describe_hidden_loss;
+use crate::backlog::RunCounts;
 use crate::caveats::{
     find_caveats, find_changed_metrics, find_changed_sizes, find_changed_statuses, find_changed_streams, find_notes,
 };
@@ -235,8 +235,18 @@ impl Comparison {
         self.caveats.extend(lower_rate);
         self.notes.extend(higher_rate);
         if !self.figures.iter().any(|one| one.regression) {
-            self.caveats.extend(describe_hidden_loss(base, new, rules));
-            self.notes.extend(describe_changed_mix(base, new, rules));
+            self.add_skipped_requests(base, new, rules);
+        }
+    }
+
+    /// Signs of skipped requests that the rates do not show.
+    fn add_skipped_requests(&mut self, base: &Estimates, new: &Estimates, rules: &Rules) {
+        let counts = RunCounts::new(base, new, rules);
+        match (counts.describe_loss(), counts.describe_delay()) {
+            (Some(loss), _) => self.caveats.push(loss),
+            // A backlog of one request lowers the shares of the others.
+            (None, Some(delay)) if counts.has_backlog() => self.notes.push(delay),
+            (None, delay) => self.notes.extend(describe_changed_mix(base, new, rules).or(delay)),
         }
     }
 

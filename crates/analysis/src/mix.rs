@@ -7,17 +7,13 @@ use crate::estimates::{Estimates, Figure, Subject, SubjectKind};
 pub(crate) const MIX_FACTOR: f64 = 1.25;
 
 /// A count that is lower by so many standard errors is not so by chance.
-const STANDARD_ERRORS: f64 = 3.5;
+const SHARE_STANDARD_ERRORS: f64 = 3.5;
 
 /// A request in the baseline and in the new run.
 pub(crate) struct LostShare<'e> {
     pub(crate) name: &'e str,
     pub(crate) counts: [u64; 2],
     shares: [f64; 2],
-}
-
-pub(crate) fn is_clearly_fewer(count: f64, expected: f64) -> bool {
-    expected - count > STANDARD_ERRORS * (expected + count.max(0.0)).sqrt()
 }
 
 pub(crate) fn list_lost_shares<'e>(
@@ -33,7 +29,7 @@ pub(crate) fn list_lost_shares<'e>(
         let counts = [one.count, named.get(&one.key()).map_or(0, |now| now.count)];
         let shares = [0, 1].map(|at| counts[at] as f64 / totals[at]);
         let (expected, now) = (shares[0] * totals[1], counts[1] as f64);
-        let is_lost = expected >= MIX_FACTOR * now && is_clearly_fewer(now, expected);
+        let is_lost = expected >= MIX_FACTOR * now && expected - now >= SHARE_STANDARD_ERRORS * (expected + now).sqrt();
         is_lost.then_some(LostShare { name: &one.name, counts, shares })
     })
 }
