@@ -90,6 +90,20 @@ def test_a_backlog_from_the_warm_up_does_not_make_up_for_skipped_requests(tmp_pa
     assert skipping["result"] == "inconclusive" and "backlog" in skipping["message"]
 
 
+@extended
+def test_users_that_lose_time_in_the_warm_up_skip_nothing_beside_a_class_with_arrivals(tmp_path):
+    users = {
+        "Open": {"load": arrivals(20, 6), "tasks": {"t": "GET /cart"}},
+        "Closed": {"load": {"users": 40, "for": "6s"}, "wait_time": "300ms", "tasks": {"t": "GET /home"}},
+    }
+    text = single(load={"warm_up": "3s"}, users=users)
+    for name, first in (("base", HEALTHY), ("cold", after(3.4))):
+        with Target(lambda _, age_s, first=first: first if age_s < 2.6 else HEALTHY) as target:
+            run(tmp_path / name, target, text)
+    comparison = compare(*(tmp_path / name / "summary.json" for name in ("base", "cold")), *TOLERANT, code=0)
+    assert not comparison["caveats"] and "ended in the warm-up" in " ".join(comparison["notes"])
+
+
 def test_a_strict_run_passes_on_the_first_day(target, tmp_path):
     (tmp_path / "baselines").mkdir()
     assert run(tmp_path, target, single(), "-t", "1s", "--baseline", "baselines", "--strict")["verdict"]["passed"]

@@ -1112,6 +1112,7 @@ export type RunSummary = {
         "users": number;
         "arrivals_per_s": number;
         "means": Array<number>;
+        "is_mixed"?: boolean;
       };
       "elapsed_s": number;
       "requests": number;

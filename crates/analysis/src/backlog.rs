@@ -10,14 +10,14 @@ use crate::comparison::Rules;
 use crate::distributions::critical_z;
 use crate::estimates::{Estimates, Figure, SubjectKind};
 
-/// Maximum number of requests that a caveat names.
+/// Maximum number of requests that a message names.
 const NAMES_MAX: usize = 3;
 
 /// The requests of a baseline and a new run whose warm-ups are equally long.
 pub(crate) struct RunCounts<'e> {
     runs: [&'e Estimates; 2],
     requests: Vec<RequestCounts<'e>>,
-    is_work_fixed: bool,
+    has_fixed_work: bool,
     tolerance: f64,
     /// Standard errors by which counts may differ by chance.
     z: f64,
@@ -60,7 +60,7 @@ impl<'e> RunCounts<'e> {
         let requests: Vec<_> = requests.collect();
         Self {
             runs: [base, new],
-            is_work_fixed: has_iterations || new.runs.iter().all(|run| run.load.arrivals_per_s > 0.0),
+            has_fixed_work: has_iterations || new.runs.iter().all(|run| run.load.arrivals_per_s > 0.0),
             tolerance: rules.tolerance(),
             z: critical_z(requests.len()),
             requests,
@@ -79,37 +79,37 @@ impl<'e> RunCounts<'e> {
 
     /// A caveat and no regression, since failures or dropped arrivals in the warm-up lose requests too.
     pub(crate) fn describe_loss(&self) -> Option<String> {
-        let mut fewer =
-            Vec::from_iter(self.requests.iter().filter(|one| self.is_notable(one, one.missing(), one.total(0))));
+        let fewer = self.list_judged(|one| self.is_notable(one, one.missing(), one.total(0)));
         // Requests in flight are not counted by name, so any of these names may be the one that lacks the rest.
         let [before, now] = self.runs.map(count_in_flight);
         let missing = fewer.iter().map(|one| one.missing()).sum::<f64>() - (now - before).max(0.0);
-        fewer.retain(|one| one.is_judged);
         let is_lost = fewer.iter().any(|one| self.is_notable(one, missing, one.total(0)));
-        (is_lost && self.is_work_fixed && self.has_backlog()).then(|| {
-            let others = (fewer.len() > NAMES_MAX).then_some("others");
-            let names = Vec::from_iter(fewer.iter().take(NAMES_MAX).map(|one| one.name).chain(others));
+        let is_all_fixed = self.has_fixed_work && !self.runs[1].runs.iter().any(|run| run.load.is_mixed);
+        (is_lost && is_all_fixed && self.has_backlog()).then(|| {
             format!(
                 "about {} requests of {} are missing, warm-up included, and a backlog at its end hides that in the rates; \
                  make the warm-up longer",
                 whole(missing),
-                names.join(" or ")
+                join_names(&fewer)
             )
         })
     }
 
     /// A note for what the counts cannot decide: a loss within chance, or one that equals the backlog.
     pub(crate) fn describe_delay(&self) -> Option<String> {
-        let gain = |one: &RequestCounts<'_>| one.measured[1] / one.measured[0];
-        let late = self.requests.iter().filter(|one| one.is_judged && self.is_late(one, 1));
-        let RequestCounts { name, warm_up, .. } = late.max_by(|one, other| gain(one).total_cmp(&gain(other)))?;
-        (self.is_work_fixed || self.has_backlog()).then(|| {
-            let [before, now] = warm_up.map(whole);
+        let late = self.list_judged(|one| self.is_late(one, 1));
+        (!late.is_empty() && (self.has_fixed_work || self.has_backlog())).then(|| {
+            let [before, now] = [0, 1].map(|side| whole(late.iter().map(|one| one.warm_up[side]).sum::<f64>()));
             format!(
-                "the warm-up had {now} of {name} instead of {before}; \
-                 any that were put off until after it raise the rates, and can hide skipped requests"
+                "{now} instead of {before} requests of {} ended in the warm-up; \
+                 any that were put off raise the rates, and can hide skipped requests",
+                join_names(&late)
             )
         })
+    }
+
+    fn list_judged(&self, is_wanted: impl Fn(&RequestCounts<'_>) -> bool) -> Vec<&RequestCounts<'e>> {
+        self.requests.iter().filter(|one| one.is_judged && is_wanted(one)).collect()
     }
 
     /// Whether this side has sent fewer in its warm-up.
@@ -132,6 +132,11 @@ impl<'e> RunCounts<'e> {
         let average = read(Figure::Rps).zip(read(Figure::Mean)).map(|(per_s, mean_us)| per_s * mean_us / 1e6);
         average.is_some_and(|average| self.is_clearly_fewer(average, count_in_flight(run)))
     }
+}
+
+fn join_names(requests: &[&RequestCounts<'_>]) -> String {
+    let others = (requests.len() > NAMES_MAX).then_some("others");
+    Vec::from_iter(requests.iter().take(NAMES_MAX).map(|one| one.name).chain(others)).join(" or ")
 }
 
 /// At the end of the warm-up.
@@ -158,7 +163,7 @@ mod tests {
             warm_up: Some(WarmUp { length_ms: 5_000, requests }),
             ..Subject::new(SubjectKind::Request, "GET", name, count)
         });
-        let load = PlannedLoad { users: 0, arrivals_per_s: 100.0, means: vec![100.0] };
+        let load = PlannedLoad { means: vec![100.0], ..PlannedLoad::from_peak(0, Some(100.0)) };
         Estimates {
             runs: vec![RunFacts { load, elapsed_s: 10.0, ..RunFacts::default() }],
             subjects: vec![aggregate, cart, pay],
@@ -205,17 +210,19 @@ mod tests {
         let notes = |new| Comparison::between(&steady(), &new, &Rules::new(None)).notes.join("\n");
         for measured in [1_000, 1_600] {
             let notes = notes(run([500, 1_000], [0, measured], 20));
-            assert!(notes.contains("had 0 of GET /pay instead of 500") && !notes.contains("/cart"), "{notes}");
+            assert!(notes.contains("0 instead of 500 requests of GET /pay") && !notes.contains("/cart"), "{notes}");
         }
         assert!(!notes(run([480, 1_020], [450, 1_050], 30)).contains("warm-up"));
     }
 
     #[test]
     fn only_judged_requests_of_a_fixed_amount_of_work_count() {
-        let mut new = run([100, 1_400], [70, 980], 20);
+        let mut new = run([100, 1_000], [70, 980], 420);
         for rules in [Rules { ignored: vec!["/pay".to_owned()], ..Rules::new(None) }, Rules::new(Some(0.5))] {
             assert_eq!(RunCounts::new(&steady(), &new, &rules).describe_loss(), None);
         }
+        new.runs[0].load.is_mixed = true;
+        assert_eq!(describe(&steady(), &new), None, "arrivals beside users for a time");
         new.runs[0].load = PlannedLoad::from_peak(20, None);
         assert!(describe(&steady(), &new).is_some(), "iterations");
         new.runs[0].load.means = vec![20.0];

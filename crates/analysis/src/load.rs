@@ -20,6 +20,9 @@ pub struct PlannedLoad {
     pub arrivals_per_s: f64,
     /// The average of each load over the measured time, in users or arrivals per second; empty if not known.
     pub means: Vec<f64>,
+    /// Present if some classes have arrivals or iterations, and others have users for a time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_mixed: bool,
 }
 
 impl PlannedLoad {
@@ -29,7 +32,7 @@ impl PlannedLoad {
         Self {
             users: arrivals_per_s.map_or(users, |_| 0),
             arrivals_per_s: arrivals_per_s.unwrap_or(0.0),
-            means: Vec::new(),
+            ..Self::default()
         }
     }
 
@@ -42,7 +45,9 @@ impl PlannedLoad {
         let mean = |plan| times_us.clone().map(|at_us| level(plan, at_us)).sum::<f64>() / STEPS as f64;
         // How long iterations take is a result, and not planned.
         let is_timed = plan.loads().iter().all(|load| load.iterations.is_none());
-        Self { means: plan.plain_plans().filter(|_| is_timed).map(mean).collect(), ..self }
+        let fixed = plan.loads().iter().filter(|load| load.iterations.is_some() || load.plan().arrivals().is_some());
+        let is_mixed = (1..plan.loads().len()).contains(&fixed.count());
+        Self { means: plan.plain_plans().filter(|_| is_timed).map(mean).collect(), is_mixed, ..self }
     }
 
     /// Both loads in words, if they differ.

@@ -131,7 +131,7 @@ impl Summary {
         let facts = RunFacts {
             id: self.run.id,
             scenario: self.run.scenario,
-            load: PlannedLoad { means: known.load.means, ..peak },
+            load: PlannedLoad { means: known.load.means, is_mixed: known.load.is_mixed, ..peak },
             elapsed_s: self.run.elapsed_s,
             requests: self.totals.requests,
             failures: self.totals.failures,
