@@ -16,7 +16,7 @@ use crate::estimates::{Estimate, Estimates, Figure, Subject, SubjectKind, is_nam
 use crate::figure_change::{FigureChange, Outcome};
 use crate::findings::{self, Finding};
 use crate::intervals::Estimator;
-use crate::mix::describe_changed_mix;
+use crate::mix::{describe_changed_mix, describe_lower_rate};
 use crate::warm_up::{describe_shift, has_finished_early};
 
 /// Maximum number of compared statistics that a run's result keeps.
@@ -246,7 +246,10 @@ impl Comparison {
             (Some(loss), _) => self.caveats.push(loss),
             // A backlog of one request lowers the shares of the others.
             (None, Some(delay)) if counts.has_backlog() => self.notes.push(delay),
-            (None, delay) => self.notes.extend(describe_changed_mix(base, new, rules).or(delay)),
+            (None, delay) => {
+                let lower_rate = || describe_lower_rate(&self.figures, new.elapsed_s());
+                self.notes.extend(describe_changed_mix(base, new, rules).or_else(lower_rate).or(delay));
+            }
         }
     }
 

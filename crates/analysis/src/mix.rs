@@ -2,12 +2,16 @@
 
 use crate::comparison::Rules;
 use crate::estimates::{Estimates, Figure, Subject, SubjectKind};
+use crate::figure_change::{FigureChange, Outcome};
 
 /// Counts or rates that differ by this factor are of another mix of requests.
 pub(crate) const MIX_FACTOR: f64 = 1.25;
 
 /// A count that is lower by so many standard errors is not so by chance.
 const SHARE_STANDARD_ERRORS: f64 = 3.5;
+
+/// From so many on, a lower count is worth a look.
+const SUSPECT_STANDARD_ERRORS: f64 = 2.0;
 
 /// A request in the baseline and in the new run.
 pub(crate) struct LostShare<'e> {
@@ -41,16 +45,42 @@ pub(crate) fn describe_changed_mix(base: &Estimates, new: &Estimates, rules: &Ru
     Some(format!("{name} is {now} of the requests instead of {before}; check that users do not skip it"))
 }
 
+/// A much lower rate of one request that is too rare or too uneven to judge. It does not decide the result.
+pub(crate) fn describe_lower_rate(figures: &[FigureChange], elapsed_s: f64) -> Option<String> {
+    let rates = figures.iter().filter(|one| one.kind == SubjectKind::Request && one.figure == Figure::Rps);
+    let lower = rates.filter(|one| one.is_suspect && one.result == Some(Outcome::Inconclusive)).filter_map(|one| {
+        let (expected, now) = (one.base? * elapsed_s, one.new? * elapsed_s);
+        let errors = (expected - now) / (expected + now).sqrt();
+        (expected >= MIX_FACTOR * now && errors >= SUSPECT_STANDARD_ERRORS).then_some((errors, one))
+    });
+    let (_, rate) = lower.max_by(|one, other| one.0.total_cmp(&other.0))?;
+    Some(format!("{}, which may be chance; check that users do not skip it", rate.describe()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::comparison::Comparison;
-    use crate::estimates::RunFacts;
+    use crate::estimates::{Estimate, RunFacts};
 
     fn run([a, b]: [u64; 2]) -> Estimates {
         let subjects =
             [("/a", a), ("/b", b)].map(|(name, count)| Subject::new(SubjectKind::Request, "GET", name, count));
         Estimates { runs: vec![RunFacts::default()], subjects: subjects.into(), ..Estimates::default() }
+    }
+
+    #[test]
+    fn a_much_lower_rate_with_a_wide_interval_is_named() {
+        let uneven = |count| {
+            let mut run = run([1_000, count]);
+            run.runs[0].elapsed_s = 1.0;
+            run.subjects[1].figures.insert(Figure::Rps, Estimate::from_margins(count as f64, 5.0, 100.0));
+            run
+        };
+        for (before, now, is_named) in [(157, 118, true), (157, 140, false), (20, 12, false)] {
+            let notes = Comparison::between(&uneven(before), &uneven(now), &Rules::new(None)).notes.join("\n");
+            assert_eq!(notes.contains("GET /b: rate"), is_named, "{notes}");
+        }
     }
 
     #[test]
