@@ -79,19 +79,22 @@ impl<'e> RunCounts<'e> {
 
     /// A caveat and no regression, since failures or dropped arrivals in the warm-up lose requests too.
     pub(crate) fn describe_loss(&self) -> Option<String> {
+        let is_mixed = self.runs[1].runs.iter().any(|run| run.load.is_mixed);
+        let missing = self.describe_missing().filter(|_| !is_mixed && self.has_backlog())?;
+        Some(format!("{missing}, and a backlog at its end hides that in the rates; make the warm-up longer"))
+    }
+
+    /// What the new run lacks as a whole, whatever the cause.
+    pub(crate) fn describe_missing(&self) -> Option<String> {
         let fewer = self.list_judged(|one| self.is_notable(one, one.missing(), one.total(0)));
-        // Requests in flight are not counted by name, so any of these names may be the one that lacks the rest.
+        // Requests in flight are not counted by name. Those of the baseline show as a surplus if theirs was another.
         let [before, now] = self.runs.map(count_in_flight);
-        let missing = fewer.iter().map(|one| one.missing()).sum::<f64>() - (now - before).max(0.0);
-        let is_lost = fewer.iter().any(|one| self.is_notable(one, missing, one.total(0)));
-        let is_all_fixed = self.has_fixed_work && !self.runs[1].runs.iter().any(|run| run.load.is_mixed);
-        (is_lost && is_all_fixed && self.has_backlog()).then(|| {
-            format!(
-                "about {} requests of {} are missing, warm-up included, and a backlog at its end hides that in the rates; \
-                 make the warm-up longer",
-                whole(missing),
-                join_names(&fewer)
-            )
+        let surplus: f64 = self.requests.iter().map(|one| (-one.missing()).max(0.0)).sum();
+        let in_flight = (now - before + surplus.min(before)).max(0.0);
+        let missing = fewer.iter().map(|one| one.missing()).sum::<f64>() - in_flight;
+        (self.has_fixed_work && fewer.iter().any(|one| self.is_notable(one, missing, one.total(0)))).then(|| {
+            let names = join_names(&fewer, self.has_many_in_flight(self.runs[0]));
+            format!("about {} requests of {names} are missing, warm-up included", whole(missing))
         })
     }
 
@@ -103,7 +106,7 @@ impl<'e> RunCounts<'e> {
             format!(
                 "{now} instead of {before} requests of {} ended in the warm-up; \
                  any that were put off raise the rates, and can hide skipped requests",
-                join_names(&late)
+                join_names(&late, false)
             )
         })
     }
@@ -134,8 +137,8 @@ impl<'e> RunCounts<'e> {
     }
 }
 
-fn join_names(requests: &[&RequestCounts<'_>]) -> String {
-    let others = (requests.len() > NAMES_MAX).then_some("others");
+fn join_names(requests: &[&RequestCounts<'_>], is_incomplete: bool) -> String {
+    let others = (is_incomplete || requests.len() > NAMES_MAX).then_some("others");
     Vec::from_iter(requests.iter().take(NAMES_MAX).map(|one| one.name).chain(others)).join(" or ")
 }
 
@@ -203,6 +206,13 @@ mod tests {
             assert_eq!(describe(&steady(), &new), None, "{new:?}");
         }
         assert_eq!(describe(&cold(), &steady()), None);
+        assert_eq!(describe(&cold(), &run([500, 1_000], [100, 1_000], 420)), None, "another request is in flight");
+    }
+
+    #[test]
+    fn a_loss_that_shows_only_in_the_whole_run_is_noted() {
+        let notes = Comparison::between(&steady(), &run([500, 1_000], [410, 910], 20), &Rules::new(None)).notes;
+        assert!(notes.iter().any(|note| note.starts_with("about 180 requests of GET /pay")), "{notes:?}");
     }
 
     #[test]

@@ -248,7 +248,8 @@ impl Comparison {
             (None, Some(delay)) if counts.has_backlog() => self.notes.push(delay),
             (None, delay) => {
                 let lower_rate = || describe_lower_rate(&self.figures, new.elapsed_s());
-                self.notes.extend(describe_changed_mix(base, new, rules).or_else(lower_rate).or(delay));
+                let note = describe_changed_mix(base, new, rules).or_else(lower_rate).or(delay);
+                self.notes.extend(note.or_else(|| counts.describe_missing()));
             }
         }
     }
