@@ -4,10 +4,9 @@
 //! the counts of the whole run still show what is missing.
 
 use akrida_model::numbers::whole;
-use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 
 use crate::comparison::Rules;
-use crate::distributions::critical_z;
+use crate::distributions::{count_errors_below, critical_z};
 use crate::estimates::{Estimates, Figure, SubjectKind};
 
 /// Maximum number of requests that a message names.
@@ -88,7 +87,7 @@ impl<'e> RunCounts<'e> {
     pub(crate) fn describe_missing(&self) -> Option<String> {
         let fewer = self.list_judged(|one| self.is_notable(one, one.missing(), one.total(0)));
         // Requests in flight are not counted by name. Those of the baseline show as a surplus if theirs was another.
-        let [before, now] = self.runs.map(count_in_flight);
+        let [before, now] = self.runs.map(Estimates::count_sent_before_reset);
         let surplus: f64 = self.requests.iter().map(|one| (-one.missing()).max(0.0)).sum();
         let in_flight = (now - before + surplus.min(before)).max(0.0);
         let missing = fewer.iter().map(|one| one.missing()).sum::<f64>() - in_flight;
@@ -126,14 +125,14 @@ impl<'e> RunCounts<'e> {
     }
 
     fn is_clearly_fewer(&self, count: f64, expected: f64) -> bool {
-        expected - count > self.z * (expected + count).sqrt()
+        count_errors_below(count, expected) > self.z
     }
 
     /// Whether the warm-up ended with more requests in flight than the run had on average, by Little's law.
     fn has_many_in_flight(&self, run: &Estimates) -> bool {
         let read = |figure| Some(run.find_aggregate()?.figures.get(&figure)?.value);
         let average = read(Figure::Rps).zip(read(Figure::Mean)).map(|(per_s, mean_us)| per_s * mean_us / 1e6);
-        average.is_some_and(|average| self.is_clearly_fewer(average, count_in_flight(run)))
+        average.is_some_and(|average| self.is_clearly_fewer(average, run.count_sent_before_reset()))
     }
 }
 
@@ -142,13 +141,10 @@ fn join_names(requests: &[&RequestCounts<'_>], is_incomplete: bool) -> String {
     Vec::from_iter(requests.iter().take(NAMES_MAX).map(|one| one.name).chain(others)).join(" or ")
 }
 
-/// At the end of the warm-up.
-fn count_in_flight(run: &Estimates) -> f64 {
-    run.other_metrics.get(SENT_BEFORE_RESET.name()).and_then(|(_, count)| *count).unwrap_or(0.0)
-}
-
 #[cfg(test)]
 mod tests {
+    use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
+
     use super::*;
     use crate::comparison::Comparison;
     use crate::estimates::{Estimate, RunFacts, Subject};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use akrida_model::numbers::{grouped, whole};
 use akrida_model::scenario_name::is_same_scenario;
 use akrida_model::stats::metrics::StreamMetric;
-use akrida_model::stats::metrics::builtin::{Builtin, HTTP_EXCHANGES, RESPONSES_NOT_200, SENT_BEFORE_RESET};
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, RESPONSES_NOT_200};
 
 use crate::baseline::leaves_out_outliers;
 use crate::comparison::{ListedMetric, Rules};
@@ -98,10 +98,8 @@ pub(crate) fn find_changed_sizes(base: &Estimates, new: &Estimates, rules: &Rule
 /// Other statuses or redirects, over all names. A paired run knows those of each name instead.
 pub(crate) fn find_changed_statuses(base: &Estimates, new: &Estimates) -> Option<String> {
     let fail_ratio = |side: &Estimates| Some(side.find_aggregate()?.figures.get(&Figure::FailRatio)?.value);
-    let count = |side: &Estimates, counter: &Builtin| side.other_metrics.get(counter.name())?.1;
     // What was in flight at the end of the warm-up has an exchange, and is no request.
-    let exchanges =
-        |side: &Estimates| Some(count(side, &HTTP_EXCHANGES)? - count(side, &SENT_BEFORE_RESET).unwrap_or(0.0));
+    let exchanges = |side: &Estimates| Some(side.find_count(&HTTP_EXCHANGES)? - side.count_sent_before_reset());
     // A connection that is refused has no exchange.
     let explained = (fail_ratio(new)? - fail_ratio(base)?).abs();
     let redirects = find_changed_share([base, new], exchanges);
@@ -113,7 +111,7 @@ pub(crate) fn find_changed_statuses(base: &Estimates, new: &Estimates) -> Option
         });
     // Failures have their own figure.
     let accepted = |side: &Estimates| {
-        let all = count(side, &RESPONSES_NOT_200).unwrap_or(0.0);
+        let all = side.find_count(&RESPONSES_NOT_200).unwrap_or(0.0);
         Some((all - fail_ratio(side)? * side.find_aggregate()?.count as f64).max(0.0))
     };
     let statuses = find_changed_share([base, new], accepted).map(|shares| {

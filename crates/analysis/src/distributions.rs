@@ -22,6 +22,11 @@ pub(crate) fn deviance(count: f64, seen: f64, expected: f64) -> f64 {
     2.0 * count * (term(seen, expected) + term(1.0 - seen, 1.0 - expected))
 }
 
+/// By how many standard errors one Poisson count is below another.
+pub(crate) fn count_errors_below(count: f64, other: f64) -> f64 {
+    if count + other > 0.0 { (other - count) / (other + count).sqrt() } else { 0.0 }
+}
+
 /// The last point on the way from `inside` to `outside` at which a condition holds.
 pub(crate) fn bisect(mut inside: f64, mut outside: f64, holds: impl Fn(f64) -> bool) -> f64 {
     for _ in 0..36 {
@@ -45,6 +50,13 @@ mod tests {
         assert!((z - 3.0902).abs() < 1e-4, "{z}");
         for (freedom, t) in [(5.0, 5.893), (10.0, 4.144), (30.0, 3.385)] {
             assert!((critical_t(z, freedom) / t - 1.0).abs() < 0.03, "{freedom}");
+        }
+    }
+
+    #[test]
+    fn counts_differ_by_standard_errors_and_two_zeros_do_not_differ() {
+        for (count, other, errors) in [(30.0, 70.0, 4.0), (70.0, 30.0, -4.0), (0.0, 0.0, 0.0)] {
+            assert!((count_errors_below(count, other) - errors).abs() < 1e-12, "{count} against {other}");
         }
     }
 }

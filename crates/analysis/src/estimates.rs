@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use akrida_model::numbers::{grouped, ms, percent, rate};
+use akrida_model::stats::metrics::builtin::{Builtin, SENT_BEFORE_RESET};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -148,6 +149,15 @@ impl Estimates {
 
     pub(crate) fn find_aggregate(&self) -> Option<&Subject> {
         self.subjects.iter().find(|one| one.kind == SubjectKind::Aggregate)
+    }
+
+    pub(crate) fn find_count(&self, counter: &Builtin) -> Option<f64> {
+        self.other_metrics.get(counter.name())?.1
+    }
+
+    /// The requests that were in flight at the end of the warm-up.
+    pub(crate) fn count_sent_before_reset(&self) -> f64 {
+        self.find_count(&SENT_BEFORE_RESET).unwrap_or(0.0)
     }
 
     pub(crate) fn figure_count(&self) -> usize {

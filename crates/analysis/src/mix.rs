@@ -1,6 +1,7 @@
 //! Requests that have become a smaller share of all. In a closed model, a faster target can hide that in their rate.
 
 use crate::comparison::Rules;
+use crate::distributions::count_errors_below;
 use crate::estimates::{Estimates, Figure, Subject, SubjectKind};
 use crate::figure_change::{FigureChange, Outcome};
 
@@ -33,7 +34,8 @@ pub(crate) fn list_lost_shares<'e>(
         let counts = [one.count, named.get(&one.key()).map_or(0, |now| now.count)];
         let shares = [0, 1].map(|at| counts[at] as f64 / totals[at]);
         let (expected, now) = (shares[0] * totals[1], counts[1] as f64);
-        let is_lost = expected >= MIX_FACTOR * now && expected - now >= SHARE_STANDARD_ERRORS * (expected + now).sqrt();
+        let is_lower = expected >= MIX_FACTOR * now && count_errors_below(now, expected) >= SHARE_STANDARD_ERRORS;
+        let is_lost = is_lower || (counts[0] > 0 && totals[1] == 0.0);
         is_lost.then_some(LostShare { name: &one.name, counts, shares })
     })
 }
@@ -50,7 +52,7 @@ pub(crate) fn describe_lower_rate(figures: &[FigureChange], elapsed_s: f64) -> O
     let rates = figures.iter().filter(|one| one.kind == SubjectKind::Request && one.figure == Figure::Rps);
     let lower = rates.filter(|one| one.is_suspect && one.result == Some(Outcome::Inconclusive)).filter_map(|one| {
         let (expected, now) = (one.base? * elapsed_s, one.new? * elapsed_s);
-        let errors = (expected - now) / (expected + now).sqrt();
+        let errors = count_errors_below(now, expected);
         (expected >= MIX_FACTOR * now && errors >= SUSPECT_STANDARD_ERRORS).then_some((errors, one))
     });
     let (_, rate) = lower.max_by(|one, other| one.0.total_cmp(&other.0))?;
@@ -88,5 +90,11 @@ mod tests {
         let notes = |counts| Comparison::between(&run([350, 350]), &run(counts), &Rules::new(None)).notes.join("\n");
         assert!(notes([650, 350]).contains("GET /b is 35.0 % of the requests instead of 50.0 %"));
         assert!([[650, 650], [13, 7]].into_iter().all(|counts| !notes(counts).contains("GET /b")));
+    }
+
+    #[test]
+    fn a_run_without_requests_has_lost_every_share() {
+        let (base, new, rules) = (run([350, 0]), run([0, 0]), Rules::new(None));
+        assert_eq!(Vec::from_iter(list_lost_shares(&base, &new, &rules).map(|one| one.name)), ["GET /a"]);
     }
 }
