@@ -138,7 +138,6 @@ async fn serve(stream: TcpStream, connection: ConnectionId, events: &Recipient<E
     let (sender, queue) = mpsc::channel(limits::QUEUE_MAX);
     let answers = sender.downgrade();
     emit(events, Event::Joined { connection, identity, sender }).await?;
-    let writing = write(writer, queue);
     let reading = async {
         loop {
             let (flags, body) = read(&mut reader, limits::MESSAGE_BYTES_MAX).await?;
@@ -151,7 +150,8 @@ async fn serve(stream: TcpStream, connection: ConnectionId, events: &Recipient<E
     };
     tokio::select! {
         ended = reading => ended,
-        ended = writing => ended.map_err(Disconnection::from),
+        // After a failed write, reading goes on: a peer that has exited may have left its last report.
+        Ok(()) = write(writer, queue) => Ok(()),
     }
 }
 
@@ -208,6 +208,8 @@ mod tests {
 
     use super::*;
 
+    const READY: &[u8] = b"\x04\x2a\x05READY\x0bSocket-Type\x00\x00\x00\x06DEALER\x08Identity\x00\x00\x00\x01a";
+
     /// Passes on what happens on a socket.
     struct Listener(mpsc::Sender<Event>);
 
@@ -224,7 +226,7 @@ mod tests {
     }
 
     async fn opened() -> (Router, mpsc::Receiver<Event>) {
-        let (sender, events) = mpsc::channel(10);
+        let (sender, events) = mpsc::channel(1_000);
         let router = Router::open("127.0.0.1:0", Listener(sender).start().recipient()).await;
         (router.expect("a free port"), events)
     }
@@ -260,11 +262,30 @@ mod tests {
     }
 
     #[actix::test]
+    async fn the_last_messages_of_a_worker_are_read_although_answers_to_it_fail() {
+        const MESSAGES: usize = 100;
+        let (router, mut events) = opened().await;
+        let mut stream = TcpStream::connect(router.address()).await.expect("it listens");
+        stream.write_all(&[&frame::greeting()[..], READY].concat()).await.expect("it reads");
+        let Some(Event::Joined { sender, .. }) = events.recv().await else { panic!("nobody joined") };
+        stream.set_nodelay(true).expect("a socket");
+        stream.write_all(&frame::message(b"report").repeat(MESSAGES)).await.expect("it reads");
+        // With the handshake unread, this resets the connection.
+        drop(stream);
+        sender.try_send(frame::message(b"answer")).expect("there is room");
+
+        let mut received = 0;
+        while let Some(Event::Says { .. }) = events.recv().await {
+            received += 1;
+        }
+        assert_eq!(received, MESSAGES);
+    }
+
+    #[actix::test]
     async fn a_worker_is_heard_answered_and_missed_once_it_says_too_much() {
         let (router, mut events) = opened().await;
         let mut stream = TcpStream::connect(router.address()).await.expect("it listens");
-        let ready = b"\x04\x2a\x05READY\x0bSocket-Type\x00\x00\x00\x06DEALER\x08Identity\x00\x00\x00\x01a";
-        stream.write_all(&[&frame::greeting()[..], ready, &frame::message(b"hello")].concat()).await.expect("it reads");
+        stream.write_all(&[&frame::greeting()[..], READY, &frame::message(b"hello")].concat()).await.expect("it reads");
         let Some(Event::Joined { identity, sender, .. }) = events.recv().await else { panic!("nobody joined") };
         assert_eq!(identity, "a");
         let Some(Event::Says { body, .. }) = events.recv().await else { panic!("nobody spoke") };
