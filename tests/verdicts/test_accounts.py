@@ -272,6 +272,33 @@ def test_a_reset_that_waits_for_a_paused_process_is_a_gap(tmp_path):
     assert "reset_late" in codes(json.loads((tmp_path / "summary.json").read_text()), "gap"), output
 
 
+LAST_REPORT_IN_PAUSE = """
+import os, signal, subprocess, sys
+from locust import HttpUser, constant, task
+
+class U(HttpUser):
+    wait_time = constant(0.1)
+
+    @task
+    def get(self):
+        self.client.get("/")
+
+    def on_stop(self):
+        # More than the sockets hold, so it is still in ZeroMQ's queue when the process is about to exit.
+        self.environment.events.report_to_master.add_listener(lambda data, **_: data.update(padding=bytes(16 << 20)))
+        self.environment.events.quit.add_listener(lambda **_: EXIT(0))
+        os.kill(os.getppid(), signal.SIGSTOP)
+        subprocess.Popen(f"sleep 2; kill -CONT {os.getppid()}", shell=True)
+"""
+
+
+@pytest.mark.parametrize("call", ["sys.exit", pytest.param("os._exit", marks=pytest.mark.extended)])
+def test_the_last_report_of_a_process_arrives_although_its_worker_reads_late(cluster, tmp_path, call):
+    with serve({}) as target:
+        summary = cluster.run(tmp_path, target, LAST_REPORT_IN_PAUSE.replace("EXIT", call), "-u", "1", "-t", "2s")
+    assert (summary["totals"]["requests"], summary["generator_errors"]) == (len(target.received), [])
+
+
 def test_a_class_that_a_shape_chooses_in_vain_is_named(tmp_path):
     text = SHAPE.replace("(12, 1)", "(2, 100, [U])").replace("else (2, 100)", "else (2, 100, [V])")
     with serve({}) as target:

@@ -13,6 +13,9 @@ JOB = "akrida_job"
 USERS_STOPPED = "akrida_users_stopped"
 MASTER_STOPPED = "akrida_master_stopped"
 WARNING = "akrida_warning"
+# `message/from_worker.rs` describes these two.
+FLUSH = "akrida_flush"
+FLUSHED = "akrida_flushed"
 # `samples.rs` describes this one.
 SAMPLES = "akrida_samples"
 RESET_SAMPLES = "akrida_reset_samples"

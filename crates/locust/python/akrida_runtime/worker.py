@@ -9,10 +9,12 @@ import os
 import signal
 import sys
 from collections import deque
+from contextlib import suppress
 from typing import Any, Callable
 
 import gevent
 import locust
+import zmq
 from gevent.event import Event
 from locust import argument_parser, env, log, main, runners
 from locust.rpc import Message, zmqrpc
@@ -32,6 +34,8 @@ from .users import STOP_GRACE_S, exit_if_user, let_requests_finish
 
 # How long test_stop waits for the master's. A lost master side must not hold up the end.
 MASTER_STOP_WAIT_S = 5.0
+# How long an exiting process waits for the bridge to read its last messages.
+FLUSH_WAIT_MS = 10_000
 # Locust keeps a count for each second, and each error text, for as long as it runs. Rates need the last 12 seconds.
 SECONDS_KEPT = 20
 ERRORS_KEPT = 1_000
@@ -49,8 +53,11 @@ END_EVENTS = ("test_stopping", "test_stop", "quitting", "quit")
 
 def run(configuration: dict[str, Any]) -> None:
     try:
-        Worker(configuration)
-        main.main()
+        worker = Worker(configuration)
+        try:
+            main.main()
+        finally:
+            worker.flush()
     except UsageError as error:
         sys.exit(str(error))
 
@@ -59,6 +66,7 @@ class Worker:
     def __init__(self, configuration: dict[str, Any]) -> None:
         self.configuration = configuration
         self.runner: Any = None
+        self.process_id = os.getpid()
         self.stopper: Any = None
         self.deadline: Any = None
         self.link_options = json.loads(os.environ.pop(LINK_VARIABLE, "null"))
@@ -118,7 +126,6 @@ class Worker:
         self.stock_quit = runner.quit
         wrap(runner, "quit", self.quit)
         wrap(gevent.get_hub(), "handle_system_error", self.handle_system_error)
-        self.process_id = os.getpid()
         wrap(os, "_exit", self.exit_at_once)
         fire(environment=environment, **arguments)
         # Older versions would go on.
@@ -203,6 +210,20 @@ class Worker:
         except Exception:
             logging.exception("the bridge cannot be reached")
 
+    def flush(self) -> None:
+        """Waits until the bridge has read all messages. ZeroMQ sends from a thread, and drops its queue at the exit."""
+        if self.runner is None or self.runner.client.socket.closed or os.getpid() != self.process_id:
+            return
+        # Without gevent, so that the locustfile's greenlets do not go on.
+        socket: zmq.Socket[bytes] = zmq.Socket.shadow(self.runner.client.socket.underlying)
+        # After a timeout, the bridge reports what it lacks.
+        with suppress(zmq.ZMQError):
+            socket.setsockopt(zmq.SNDTIMEO, FLUSH_WAIT_MS)
+            socket.setsockopt(zmq.RCVTIMEO, FLUSH_WAIT_MS)
+            socket.send(Message(messages.FLUSH, None, self.runner.client_id).serialize())
+            while Message.unserialize(socket.recv()).type != messages.FLUSHED:
+                pass
+
     def warn(self, text: str) -> None:
         if text not in self.warnings and len(self.warnings) < ERRORS_KEPT:
             self.warnings.add(text)
@@ -282,6 +303,7 @@ class Worker:
         is_running = os.getpid() == self.process_id and self.is_initialized.is_set() and self.stopper is None
         if is_running and is_of_project(sys._getframe(2)):
             raise SystemExit(code)
+        self.flush()
         exit_process(code)
 
     def exit(self, error: SystemExit) -> None:

@@ -70,6 +70,7 @@ impl Bridge {
             | FromWorker::Index(_)
             | FromWorker::Warning(_)
             | FromWorker::Captured(_)
+            | FromWorker::Flush
             | FromWorker::Other(_) => {}
         }
     }

@@ -39,6 +39,8 @@ pub enum FromWorker {
     Warning(String),
     /// Samples and lines of the request log. Sent by workers that we start.
     Captured(Box<Captured>),
+    /// The process is about to exit, and waits for `Flushed`. Sent by workers that we start.
+    Flush,
     /// A custom message from the locustfile's code.
     Other(String),
 }
@@ -293,6 +295,7 @@ impl<'de> Visitor<'de> for Parts {
                     "spawning" => FromWorker::Spawning,
                     "client_stopped" => FromWorker::ClientStopped,
                     "quit" => FromWorker::Quit,
+                    "akrida_flush" => FromWorker::Flush,
                     "locustfile" => FromWorker::Locustfile,
                     _ => FromWorker::Other(kind),
                 }

@@ -28,6 +28,8 @@ pub enum ToWorker {
     Quit,
     /// The statistics of the run were reset, so samples are selected again. Only for workers that we start.
     ResetSamples,
+    /// The answer to `Flush`: all earlier messages have been read.
+    Flushed,
     /// The locustfile that was asked for.
     Locustfile(Locustfile),
 }
@@ -94,6 +96,7 @@ impl ToWorker {
             Self::SpawningComplete { user_count } => message("spawning_complete", one("user_count", *user_count), node),
             Self::Stop => message("stop", (), node),
             Self::ResetSamples => message("akrida_reset_samples", (), node),
+            Self::Flushed => message("akrida_flushed", (), node),
             Self::Quit => message("quit", (), node),
             Self::Locustfile(locustfile) => message("locustfile", locustfile, node),
         }

@@ -73,6 +73,7 @@ impl Session {
                 (peer.ending, peer.ready_since) = (Ending::Over, None);
                 None
             }
+            FromWorker::Flush => Some(ToWorker::Flushed),
             FromWorker::Locustfile => Some(ToWorker::Locustfile(self.manners.locustfile())),
             // What our own processes log is read where they write it.
             FromWorker::Logs(lines) if is_stranger => {
