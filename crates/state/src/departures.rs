@@ -163,11 +163,13 @@ impl Run {
     /// A worker is missing after the run time. It may have been gone for long, and its silence has only now lasted long
     /// enough.
     pub(super) fn fail_by_late_loss(&mut self) {
-        let is_over =
-            matches!(self.stop_reason, Some(StopReason::RunTime | StopReason::DataExhausted | StopReason::Iterations));
-        if is_over && matches!(self.spec.distribution.on_loss, LossPolicy::Fail) {
+        if self.has_reached_its_end() && matches!(self.spec.distribution.on_loss, LossPolicy::Fail) {
             self.stop_reason = Some(StopReason::WorkerLost);
         }
+    }
+
+    fn has_reached_its_end(&self) -> bool {
+        matches!(self.stop_reason, Some(StopReason::RunTime | StopReason::DataExhausted | StopReason::Iterations))
     }
 
     fn pass_on(&mut self, position: usize, to_others: bool) -> Vec<Effect> {
@@ -186,9 +188,15 @@ impl Run {
         if self.participants.iter().any(goes_on) || self.phase() == RunPhase::Ended {
             return Vec::new();
         }
+        let has_lost_last_worker =
+            !is_through && self.losses.last().is_some_and(|loss| loss.reason != LossReason::Goodbye);
         match self.phase() {
             RunPhase::Preparing => _ = self.stop_reason.get_or_insert(StopReason::NoWorkerReady),
             RunPhase::Active if !is_through => _ = self.stop_reason.get_or_insert(StopReason::WorkerLost),
+            // The verdict must not depend on whether the timeout expires before or after the run time.
+            RunPhase::Stopping if has_lost_last_worker && self.has_reached_its_end() && self.keeps_accounts() => {
+                self.stop_reason = Some(StopReason::WorkerLost);
+            }
             RunPhase::Active | RunPhase::Stopping | RunPhase::Ended => {}
         }
         self.end(time_ms, &[])

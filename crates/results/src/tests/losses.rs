@@ -87,6 +87,31 @@ fn a_run_ends_when_its_last_worker_is_lost() {
 }
 
 #[test]
+fn a_run_fails_when_the_loss_of_its_last_worker_is_noticed_after_its_time() {
+    let stop_reason = |version, has_other_finished, loss| {
+        let mut log = Log::with_workers(&["a", "b"]);
+        log.apply(Command::RaiseVersion(version)).expect("raises");
+        log.start(spec(LossPolicy::Replace)).expect("starts");
+        log.apply(Command::LaunchRun { run: RUN }).expect("launches");
+        log.apply(Command::StopRun { run: RUN, at_us: 5, reason: StopReason::RunTime }).expect("stops");
+        if has_other_finished {
+            log.apply(batch(vec![last_part("a", 1)])).expect("continues");
+        } else {
+            log.lose("a", LossReason::Silence);
+        }
+        log.lose("b", loss);
+        assert_eq!(log.run().phase(), RunPhase::Ended);
+        log.run().stop_reason().expect("ended")
+    };
+    let version = cluster_version::RELEASE_0_4;
+    assert_eq!(stop_reason(version, false, LossReason::Silence), StopReason::WorkerLost);
+    assert_eq!(stop_reason(version, false, LossReason::Died), StopReason::WorkerLost);
+    assert_eq!(stop_reason(version, false, LossReason::Goodbye), StopReason::RunTime);
+    assert_eq!(stop_reason(version, true, LossReason::Silence), StopReason::RunTime);
+    assert_eq!(stop_reason(version - 1, false, LossReason::Silence), StopReason::RunTime, "as masters of 0.3 decide");
+}
+
+#[test]
 fn who_gets_ready_takes_over_from_the_last_worker_and_is_not_waited_for_in_vain() {
     let without_others = || {
         let mut log = Log::running(&["a"], spec(LossPolicy::Replace));
