@@ -220,15 +220,6 @@ class Visitor(Visitor):
     assert project.notes("init").count("WorkerRunner None") == 2
 
 
-def test_workers_that_exit_with_0_at_the_end_fail_nothing(project):
-    code = """
-import sys
-from locust.runners import WorkerRunner
-events.test_stop.add_listener(lambda environment, **_: isinstance(environment.runner, WorkerRunner) and sys.exit(0))
-"""
-    assert run(project, "akrida", code, "-u 2 -r 10 -t 2 --processes 2")[0] == 0
-
-
 @BOTH
 @pytest.mark.parametrize("more", ["", pytest.param("--processes 2", marks=pytest.mark.extended)])
 def test_a_figure_that_is_logged_to_one_entry_stays_out_of_the_total(project, program, more):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import struct
 from collections.abc import Iterator
 from contextlib import suppress
@@ -11,6 +12,8 @@ from typing import Any
 import gevent
 from gevent import socket
 from gevent.event import Event
+
+from .forks import block_if_forked
 
 # The body is a command or an event, in JSON.
 CONTROL = 0xFFFFFFFF
@@ -26,6 +29,7 @@ BUFFER_BYTES_MAX = 16 * 1024 * 1024
 class Channel:
     def __init__(self, descriptor: int) -> None:
         self.socket = socket.socket(fileno=descriptor)
+        os.register_at_fork(after_in_child=self.socket.close)
         self.unread = bytearray()
         self.unwritten = bytearray()
         self.has_output, self.is_flushed = Event(), Event()
@@ -62,6 +66,9 @@ class Channel:
                 data = self.socket.recv(READ_BYTES)
             except ConnectionResetError:
                 data = b""
+            except OSError:
+                block_if_forked()
+                raise
             if not data:
                 raise SystemExit(1)
             self.unread += data

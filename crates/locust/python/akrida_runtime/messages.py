@@ -13,7 +13,7 @@ JOB = "akrida_job"
 USERS_STOPPED = "akrida_users_stopped"
 MASTER_STOPPED = "akrida_master_stopped"
 WARNING = "akrida_warning"
-# `message/from_worker.rs` describes these two.
+# `message/from_worker.rs` and `message/to_worker.rs` describe these two.
 FLUSH = "akrida_flush"
 FLUSHED = "akrida_flushed"
 # `samples.rs` describes this one.

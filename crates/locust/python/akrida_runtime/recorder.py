@@ -19,6 +19,7 @@ from .client.link import link
 from .client.tally import tally
 from .deferred_stats import Batch, Failures, batches, has_logged_in
 from .entry_changes import REPORT_KEY, SideEntries
+from .forks import warn_of_requests_in_children
 from .loop_lag import LoopLag
 from .pairing import pairing
 from .patching import module_of
@@ -72,6 +73,7 @@ class Recorder:
         self.hook_statistics()
         self.methods = read_methods(stats)
         self.hook_request_event()
+        warn_of_requests_in_children(environment)
 
     def begin_arrival(self, late_s: float, delay_s: float) -> None:
         """The current greenlet starts the task of an arrival. Its first request takes the lateness on.
@@ -269,6 +271,9 @@ class Recorder:
         }
         for name, function in hooks.items():
             setattr(stats.RequestStats, name, function)
+
+    def has_unreported(self) -> bool:
+        return bool(self.samples or self.errors)
 
     def drop_unreported(self) -> None:
         self.samples.clear()

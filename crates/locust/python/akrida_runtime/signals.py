@@ -25,6 +25,7 @@ class SignalHandlers:
         self.is_initialized = False
         wrap(signal, "signal", self.set_handler)
         wrap(gevent, "signal_handler", self.add_watcher)
+        os.register_at_fork(after_in_child=restore_sigterm)
 
     def set_handler(self, install: Callable[..., Any], number: int, handler: Any) -> Any:
         previous = install(number, handler)
@@ -53,7 +54,17 @@ class SignalHandlers:
 
 def ignore_sigterm() -> Any:
     """A service manager signals all processes. This one exits with its parent, which first needs its results."""
-    return signal.signal(signal.SIGTERM, lambda *_: None)
+    return signal.signal(signal.SIGTERM, do_nothing)
+
+
+def do_nothing(*_: object) -> None:
+    pass
+
+
+def restore_sigterm() -> None:
+    """For a forked child, which `multiprocessing` ends with this signal."""
+    if signal.getsignal(signal.SIGTERM) is do_nothing:
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
 
 
 def is_of_file(number: int) -> bool:

@@ -9,12 +9,10 @@ import os
 import signal
 import sys
 from collections import deque
-from contextlib import suppress
 from typing import Any, Callable
 
 import gevent
 import locust
-import zmq
 from gevent.event import Event
 from locust import argument_parser, env, log, main, runners
 from locust.rpc import Message, zmqrpc
@@ -23,6 +21,8 @@ from . import listeners, messages
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
 from .client import real_sockets
+from .flush import flush
+from .forks import block_if_forked, is_forked
 from .local_modules import is_of_project
 from .patching import module_of, wrap
 from .recorder import Recorder
@@ -34,8 +34,6 @@ from .users import STOP_GRACE_S, exit_if_user, let_requests_finish
 
 # How long test_stop waits for the master's. A lost master side must not hold up the end.
 MASTER_STOP_WAIT_S = 5.0
-# How long an exiting process waits for the bridge to read its last messages.
-FLUSH_WAIT_MS = 10_000
 # Locust keeps a count for each second, and each error text, for as long as it runs. Rates need the last 12 seconds.
 SECONDS_KEPT = 20
 ERRORS_KEPT = 1_000
@@ -49,6 +47,8 @@ LINK_VARIABLE = "AKRIDA_RUN_LINK"
 STOCK_KINDS = ("ack", "spawn", "stop", "reconnect", "heartbeat", "update_user_class", "spawning_complete")
 # The master's listeners decide the exit code at the end of a run.
 END_EVENTS = ("test_stopping", "test_stop", "quitting", "quit")
+# Locust's, after an exception that has been reported already.
+UNHANDLED_EXCEPTION_EXIT_CODE = 2
 
 
 def run(configuration: dict[str, Any]) -> None:
@@ -56,8 +56,13 @@ def run(configuration: dict[str, Any]) -> None:
         worker = Worker(configuration)
         try:
             main.main()
+        except SystemExit as error:
+            worker.warn_of_exit_code(error.code)
+            raise
         finally:
-            worker.flush()
+            worker.finish()
+            if worker.deferred_exit:
+                worker.deferred_exit()
     except UsageError as error:
         sys.exit(str(error))
 
@@ -66,8 +71,11 @@ class Worker:
     def __init__(self, configuration: dict[str, Any]) -> None:
         self.configuration = configuration
         self.runner: Any = None
-        self.process_id = os.getpid()
+        self.reader: Any = None
         self.stopper: Any = None
+        self.has_sent_last_report = self.has_sent_quit = False
+        # Set by an `os._exit` that had to wait for the last report.
+        self.deferred_exit: Callable[[], None] | None = None
         self.deadline: Any = None
         self.link_options = json.loads(os.environ.pop(LINK_VARIABLE, "null"))
         # The users of an open model.
@@ -127,6 +135,9 @@ class Worker:
         wrap(runner, "quit", self.quit)
         wrap(gevent.get_hub(), "handle_system_error", self.handle_system_error)
         wrap(os, "_exit", self.exit_at_once)
+        for event in (environment.events.test_stopping, environment.events.test_stop):
+            wrap(event, "fire", self.fire_during_stop)
+        os.register_at_fork(after_in_child=self.disconnect_child)
         fire(environment=environment, **arguments)
         # Older versions would go on.
         if log.unhandled_greenlet_exception:
@@ -166,6 +177,9 @@ class Worker:
     # The transport.
 
     def send(self, send: Callable[[Any, Any], None], client: Any, message: Any) -> None:
+        if is_forked():
+            return
+        self.has_sent_quit |= message.type == "quit"
         if message.type == "client_ready":
             send(client, Message(messages.INDEX, self.configuration["index"], message.node_id))
         body = message.serialize()
@@ -177,7 +191,9 @@ class Worker:
         send(client, message)
 
     def receive(self, receive: Callable[[Any], Any], client: Any) -> Any:
+        self.reader = gevent.getcurrent()
         while True:
+            block_if_forked()
             is_early = not self.is_initialized.is_set()
             message = receive(client) if is_early or not self.early_messages else self.early_messages.popleft()
             kind = message.type
@@ -204,25 +220,17 @@ class Worker:
             else:
                 self.warn(f"the master sent the message {kind!r}, for which this worker has no handler")
 
+    def disconnect_child(self) -> None:
+        """In a forked child, a ZeroMQ call on the inherited socket spins forever."""
+        if self.reader is not gevent.getcurrent():
+            gevent.kill(self.reader)
+        self.runner.client.close()
+
     def notify(self, kind: str, data: object) -> None:
         try:
             self.runner.client.send(Message(kind, data, self.runner.client_id))
         except Exception:
             logging.exception("the bridge cannot be reached")
-
-    def flush(self) -> None:
-        """Waits until the bridge has read all messages. ZeroMQ sends from a thread, and drops its queue at the exit."""
-        if self.runner is None or self.runner.client.socket.closed or os.getpid() != self.process_id:
-            return
-        # Without gevent, so that the locustfile's greenlets do not go on.
-        socket: zmq.Socket[bytes] = zmq.Socket.shadow(self.runner.client.socket.underlying)
-        # After a timeout, the bridge reports what it lacks.
-        with suppress(zmq.ZMQError):
-            socket.setsockopt(zmq.SNDTIMEO, FLUSH_WAIT_MS)
-            socket.setsockopt(zmq.RCVTIMEO, FLUSH_WAIT_MS)
-            socket.send(Message(messages.FLUSH, None, self.runner.client_id).serialize())
-            while Message.unserialize(socket.recv()).type != messages.FLUSHED:
-                pass
 
     def warn(self, text: str) -> None:
         if text not in self.warnings and len(self.warnings) < ERRORS_KEPT:
@@ -272,6 +280,7 @@ class Worker:
             gevent.sleep(0)
             self.runner.stop()
             self.runner._send_stats()
+            self.has_sent_last_report = True
             if not self.recorder.side_entries.add_up():
                 self.warn(
                     "the locustfile has changed single entries of a worker's environment.stats: no report shows that"
@@ -293,17 +302,28 @@ class Worker:
 
     def handle_system_error(self, handle: Callable[..., None], kind: type, error: Any, *more: Any) -> None:
         """After `sys.exit` the process would count as dead, and its successor would exit again."""
-        if isinstance(error, SystemExit) and self.is_initialized.is_set():
+        if isinstance(error, SystemExit) and self.is_initialized.is_set() and not is_forked():
             gevent.spawn(self.exit, error)
         else:
             handle(kind, error, *more)
 
+    def fire_during_stop(self, fire: Callable[..., None], **keywords: Any) -> None:
+        """A listener's `sys.exit` must not end the stop before the last report."""
+        try:
+            fire(**keywords)
+        except SystemExit as error:
+            if is_forked():
+                raise
+            self.exit(error)
+
     def exit_at_once(self, exit_process: Callable[[int], None], code: int) -> None:
-        """The same for `os._exit`."""
-        is_running = os.getpid() == self.process_id and self.is_initialized.is_set() and self.stopper is None
+        """Until the last report, `os._exit` acts as `sys.exit`."""
+        is_running = self.is_initialized.is_set() and not self.has_sent_last_report and not is_forked()
         if is_running and is_of_project(sys._getframe(2)):
+            self.deferred_exit = lambda: exit_process(code)
             raise SystemExit(code)
-        self.flush()
+        self.warn_of_exit_code(code)
+        self.finish()
         exit_process(code)
 
     def exit(self, error: SystemExit) -> None:
@@ -312,6 +332,24 @@ class Worker:
         if error.code or self.stopper is None:
             self.notify("exception", {**listeners.exception_message(error), "msg": text})
         self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
+
+    def warn_of_exit_code(self, code: object) -> None:
+        """As in Locust, it does not count: a listener that judges the statistics sees only a part of them here."""
+        is_of_exception = log.unhandled_greenlet_exception and code == UNHANDLED_EXCEPTION_EXIT_CODE
+        if code and self.has_sent_last_report and not is_of_exception:
+            self.warn(f"the locustfile set the exit code {code!r} on a worker, which does not change the run's")
+
+    def finish(self) -> None:
+        """The last thing that this process does."""
+        if self.runner is None or is_forked() or self.runner.client.socket.closed:
+            return
+        if self.has_sent_last_report:
+            if self.recorder.has_unreported():
+                self.warn("requests after a worker's test_stop, as in a listener of quitting, are in no report")
+            if not self.has_sent_quit:
+                # A listener has exited before Locust's own.
+                self.notify("quit", None)
+        flush(self.runner)
 
 
 def skip_sigterm(install: Callable[..., Any], number: int, *handler: Any, **keywords: Any) -> Any:

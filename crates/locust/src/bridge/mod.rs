@@ -37,6 +37,9 @@ use crate::session::assignment::Counts;
 use crate::session::{Send, Session, SessionOptions};
 use crate::zmtp::router::{ConnectionId, Event, Router};
 
+const NOT_EXITED: &str = "a Locust process did not exit after the run, and is killed; \
+    a listener, a thread or a child process of the locustfile may keep it alive";
+
 /// Serves Locust processes for a worker.
 #[derive(Debug)]
 pub struct Bridge {
@@ -246,6 +249,9 @@ impl Bridge {
                 // The caller may have stopped waiting.
                 Some(outcome) => {
                     if waiting.what == Awaited::Over {
+                        if self.processes.are_running() {
+                            self.warn(NOT_EXITED.to_owned());
+                        }
                         (self.master_side, self.warnings) = (None, None);
                     }
                     _ = waiting.done.send(outcome);

@@ -92,6 +92,8 @@ impl Handler<HasEnded> for Bridge {
             context.run_later(limits::RESTART_AFTER, move |bridge, context| {
                 bridge.replace(number, &failure, &context.address());
             });
+        } else if let Some(status) = ended.status.ok().filter(|status| status.code().is_none()) {
+            tracing::warn!(%status, "a Locust process was killed");
         }
         self.go_on(context);
     }

@@ -50,6 +50,8 @@ pub(super) fn runtime() -> serde_json::Value {
         "debug_exchanges",
         "deferred_stats",
         "entry_changes",
+        "flush",
+        "forks",
         "initialization",
         "listeners",
         "loading",

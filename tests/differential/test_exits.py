@@ -1,0 +1,169 @@
+"""How the Python processes of a run end, and what becomes of the children that a locustfile forks."""
+
+import json
+import os
+
+import psutil
+import pytest
+from projects import run, until
+
+pytestmark = pytest.mark.skipif(os.environ.get("AKRIDA") == "locust", reason="they choose the program themselves")
+LOAD = "-u 2 -r 100 -t 2"
+REQUESTS = """
+import multiprocessing, os, sys, threading, time
+from locust.runners import WorkerRunner
+
+def request(environment):
+    note("request", os.getpid())
+    environment.events.request.fire(request_type="GET", name="/", response_time=1, response_length=0)
+
+class Visitor(User):
+    wait_time = constant(0.1)
+
+    @task
+    def visit(self):
+        request(self.environment)
+"""
+ON_WORKER = """
+@events.init.add_listener
+def listen(environment, **_):
+    def act(**_):
+        {action}
+
+    if isinstance(environment.runner, WorkerRunner):
+        environment.events.{event}.add_listener(act)
+"""
+FORKING = """
+@events.test_start.add_listener
+def fork(environment, **_):
+    note("parent", os.getpid())
+    {action}
+"""
+
+
+def extended(*values):
+    return pytest.param(*values, marks=pytest.mark.extended)
+
+
+def run_with_workers(project, event, action):
+    """Returns the exit code, the log and the summary."""
+    code = REQUESTS + ON_WORKER.format(event=event, action=action)
+    exit_code, log = run(project, "akrida", code, f"{LOAD} --processes 2 --summary-json summary.json")
+    return exit_code, log, json.loads((project.directory / "summary.json").read_text())
+
+
+def is_alive(process_id):
+    try:
+        return psutil.Process(process_id).status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return False
+
+
+@pytest.mark.parametrize(
+    ("event", "call"),
+    [
+        ("test_stop", "os._exit"),
+        extended("test_stop", "sys.exit"),
+        extended("test_stopping", "sys.exit"),
+        extended("test_stopping", "os._exit"),
+    ],
+)
+def test_a_worker_that_exits_with_0_during_the_stop_loses_nothing(project, event, call):
+    exit_code, _, summary = run_with_workers(project, event, f"request(environment), {call}(0)")
+    assert (exit_code, summary["generator_errors"]) == (0, [])
+    assert summary["totals"]["requests"] == len(project.notes("request"))
+
+
+@pytest.mark.extended
+def test_a_worker_that_exits_with_an_error_during_the_stop_fails_the_run(project):
+    exit_code, log, _ = run_with_workers(project, "test_stop", "os._exit(3)")
+    assert (exit_code, "sys.exit(3) on a worker" in log) == (1, True)
+
+
+@pytest.mark.extended
+def test_os_exit_waits_for_no_thread(project):
+    action = "threading.Thread(target=time.sleep, args=(80,), daemon=False).start(), os._exit(0)"
+    exit_code, log, _ = run_with_workers(project, "test_stop", action)
+    assert (exit_code, "did not exit" in log) == (0, False)
+
+
+@pytest.mark.extended
+def test_a_process_that_does_not_exit_is_warned_of(project):
+    exit_code, log, _ = run_with_workers(
+        project, "test_stop", "threading.Thread(target=time.sleep, args=(80,), daemon=False).start()"
+    )
+    assert (exit_code, "a Locust process did not exit after the run" in log) == (0, True)
+
+
+@pytest.mark.parametrize(
+    "action", ["sys.exit(3)", extended("os._exit(3)"), extended("environment.process_exit_code = 3")]
+)
+def test_the_exit_code_of_a_worker_is_warned_of(project, action):
+    exit_code, log, summary = run_with_workers(project, "quitting", action)
+    assert (exit_code, summary["generator_errors"]) == (0, [])
+    assert "set the exit code 3 on a worker" in log
+
+
+@pytest.mark.extended
+def test_locust_ignores_the_exit_code_of_a_worker(project):
+    code = REQUESTS + ON_WORKER.format(event="quitting", action="note('exit', 3), sys.exit(3)")
+    assert run(project, "stock", code, f"{LOAD} --processes 2")[0] == 0
+    assert project.notes("exit")
+
+
+@pytest.mark.parametrize(("event", "missing"), [("quitting", 2), extended("test_stop", 0)])
+def test_requests_after_the_last_report_are_warned_of(project, event, missing):
+    _, log, summary = run_with_workers(project, event, "request(environment)")
+    assert summary["totals"]["requests"] == len(project.notes("request")) - missing
+    assert ("are in no report" in log) == bool(missing)
+
+
+# With workers, Locust's children never exit.
+@pytest.mark.parametrize(
+    ("program", "more"), [("akrida", ""), extended("stock", ""), extended("akrida", "--processes 2")]
+)
+def test_a_forked_child_exits_alone(project, program, more):
+    action = "os.fork() or (note('child', os.getpid()), sys.exit(0))"
+    exit_code, _ = run(project, program, REQUESTS + FORKING.format(action=action), f"{LOAD} {more} --json-file out")
+    (entry,) = json.loads((project.directory / "out.json").read_text())
+    assert (exit_code, entry["num_requests"] > 10, len(project.notes("child"))) == (
+        0,
+        True,
+        len(project.notes("parent")),
+    )
+    until(lambda: not any(is_alive(int(child)) for child in project.notes("child")))
+
+
+@pytest.mark.parametrize("more", ["", extended("--processes 2")])
+def test_a_daemon_child_ends_with_the_run_and_its_requests_are_warned_of(project, more):
+    action = """
+    def work():
+        note("child", os.getpid())
+        request(environment)
+        time.sleep(200)
+
+    multiprocessing.get_context("fork").Process(target=work, daemon=True).start()
+"""
+    line = f"{LOAD} {more} --summary-json summary.json"
+    exit_code, log = run(project, "akrida", REQUESTS + FORKING.format(action=action), line)
+    assert (exit_code, "did not exit" in log, "has forked sends requests" in log) == (0, False, True)
+    of_parents = [one for one in project.notes("request") if one in project.notes("parent")]
+    assert json.loads((project.directory / "summary.json").read_text())["totals"]["requests"] == len(of_parents)
+    until(lambda: not any(is_alive(int(child)) for child in project.notes("child")))
+
+
+@pytest.mark.extended
+def test_a_child_of_a_task_on_a_worker_runs_to_its_end(project):
+    code = """
+def work():
+    time.sleep(0.5)
+    note("child", os.getpid())
+
+class Visitor(Visitor):
+    def on_start(self):
+        child = multiprocessing.get_context("fork").Process(target=work)
+        child.start()
+        child.join()
+"""
+    assert run(project, "akrida", REQUESTS + code, f"{LOAD} --processes 2")[0] == 0
+    assert len(project.notes("child")) == 2
