@@ -167,3 +167,45 @@ class Visitor(Visitor):
 """
     assert run(project, "akrida", REQUESTS + code, f"{LOAD} --processes 2")[0] == 0
     assert len(project.notes("child")) == 2
+
+
+@pytest.mark.parametrize(
+    ("program", "more", "action"),
+    [
+        ("akrida", "", "os.kill(os.getpid(), signal.SIGTERM)"),
+        extended("akrida", "", "signal.raise_signal(signal.SIGINT)"),
+        extended("akrida", "", "raise KeyboardInterrupt"),
+        extended("akrida", "--processes 2", "os.kill(os.getpid(), signal.SIGTERM)"),
+        extended("akrida", "--processes 2", "os.killpg(0, signal.SIGINT)"),
+        extended("akrida", "--processes 2", "raise KeyboardInterrupt"),
+        extended("stock", "", "os.kill(os.getpid(), signal.SIGTERM)"),
+        extended("stock", "", "raise KeyboardInterrupt"),
+    ],
+)
+def test_a_signal_to_the_own_process_ends_the_run_with_its_requests(project, program, more, action):
+    code = f"""
+import signal
+
+class Visitor(Visitor):
+    def on_start(self):
+        for _ in range(5):
+            request(self.environment)
+            time.sleep(0.2)
+        {action}
+"""
+    exit_code, _ = run(project, program, REQUESTS + code, f"-u 1 -t 1000 {more} --json-file out")
+    (entry,) = json.loads((project.directory / "out.json").read_text())
+    assert (exit_code, entry["num_requests"]) == (0, len(project.notes("request")))
+
+
+@pytest.mark.parametrize("program", ["akrida", extended("stock")])
+def test_a_file_that_fails_to_load_leaves_no_daemon_child(project, program):
+    code = """
+child = multiprocessing.get_context("fork").Process(target=time.sleep, args=(200,), daemon=True)
+child.start()
+note("child", child.pid)
+open("missing.csv")
+"""
+    assert "missing.csv" in run(project, program, REQUESTS + code, LOAD)[1]
+    (child,) = project.notes("child")
+    until(lambda: not is_alive(int(child)))

@@ -5,8 +5,10 @@ from __future__ import annotations
 import functools
 import logging
 import os
+import sys
 from typing import Any
 
+from gevent import monkey
 from gevent.event import Event
 
 PROCESS_ID = os.getpid()
@@ -20,6 +22,26 @@ def block_if_forked() -> None:
     """For a greenlet that reads the messages of the parent. An exception could end the child."""
     if is_forked():
         Event().wait()
+
+
+def end_children_with_this_process() -> None:
+    """`multiprocessing` ends its children in an exit handler, but this process may be killed when it is not needed."""
+
+    def in_child() -> None:
+        if util := sys.modules.get("multiprocessing.util"):
+            util.register_after_fork(util, exit_with_parent)
+
+    os.register_at_fork(after_in_child=in_child)
+
+
+def exit_with_parent(_: object) -> None:
+    sentinel = sys.modules["multiprocessing"].parent_process().sentinel
+
+    def wait() -> None:
+        os.read(sentinel, 1)
+        os._exit(1)
+
+    monkey.get_original("_thread", "start_new_thread")(wait, ())
 
 
 def warn_of_requests_in_children(environment: Any) -> None:

@@ -88,6 +88,7 @@ class Loader:
         controller: Controller = (MasterController if is_master else LocalController)(self.channel, environment)
         controller.ignores_run_time = self.request["ignores_run_time"]
         controller.deliver_signal = self.signals.deliver
+        self.signals.quit_on_own_signal(environment.runner)
         Debugger(controller)
         controller.serve(
             lambda: self.init(controller, settings, lambda: fire_init(environment=environment, **arguments))

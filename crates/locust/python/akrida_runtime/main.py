@@ -23,8 +23,9 @@ def main(parent: int, configuration: dict[str, Any]) -> None:
         body = json.dumps(answer).encode()
         os.write(parent, struct.pack(">II", len(body), 0xFFFFFFFF) + body)
         return
-    from . import client
+    from . import client, forks
 
+    forks.end_children_with_this_process()
     client.install(configuration["client"])
     from .pairing import pairing
 

@@ -9,6 +9,7 @@ from typing import Any, Callable
 
 import gevent
 
+from .forks import is_forked
 from .local_modules import is_of_project
 from .patching import wrap
 
@@ -46,6 +47,38 @@ class SignalHandlers:
         if signal.SIGTERM not in self.watched:
             ignore_sigterm()
         self.is_initialized = True
+
+    def quit_on_own_signal(self, runner: Any) -> None:
+        """Code ends Locust with a signal to its own process, or a `KeyboardInterrupt`. Here that is `runner.quit()`."""
+        defaults = (do_nothing, signal.default_int_handler)
+
+        def quit_runner() -> None:
+            runner.quit()
+
+        def raise_signal(send: Callable[[int], None], number: int) -> None:
+            is_default = number in (signal.SIGINT, signal.SIGTERM) and signal.getsignal(number) in defaults
+            if is_default and number not in self.watched and not is_forked():
+                gevent.spawn(quit_runner)
+            else:
+                send(number)
+
+        def kill(send: Callable[[int, int], None], process_id: int, number: int) -> None:
+            # The process leads its group.
+            if abs(process_id) in (0, os.getpid()):
+                raise_signal(lambda _: send(process_id, number), number)
+            else:
+                send(process_id, number)
+
+        def handle_system_error(handle: Callable[..., None], kind: type, *more: Any) -> None:
+            if kind is KeyboardInterrupt and gevent.getcurrent() in runner.user_greenlets and not is_forked():
+                gevent.spawn(quit_runner)
+            else:
+                handle(kind, *more)
+
+        wrap(signal, "raise_signal", raise_signal)
+        wrap(os, "kill", kill)
+        wrap(os, "killpg", kill)
+        wrap(gevent.get_hub(), "handle_system_error", handle_system_error)
 
     def deliver(self, number: int) -> None:
         if number in self.watched or (number in self.handlers and signal.getsignal(number) is self.handlers[number]):

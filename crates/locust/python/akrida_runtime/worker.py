@@ -135,6 +135,7 @@ class Worker:
         wrap(runner, "quit", self.quit)
         wrap(gevent.get_hub(), "handle_system_error", self.handle_system_error)
         wrap(os, "_exit", self.exit_at_once)
+        self.signals.quit_on_own_signal(runner)
         for event in (environment.events.test_stopping, environment.events.test_stop):
             wrap(event, "fire", self.fire_during_stop)
         os.register_at_fork(after_in_child=self.disconnect_child)
