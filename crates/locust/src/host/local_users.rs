@@ -13,7 +13,7 @@ use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::samples::Samples;
 use akrida_model::side::Side;
-use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements};
 use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
 use akrida_users::clock::PlanClock;
@@ -26,7 +26,6 @@ use super::old_side::OldSideRunner;
 use super::{Host, Request};
 use crate::extensions::Extensions;
 use crate::message::from_worker::{FromWorker, Vitals};
-use crate::session::LOST;
 use crate::stall_detector::StallDetector;
 use crate::{limits, report, samples};
 
@@ -87,7 +86,7 @@ impl LocalReports {
     /// No user is left. `is_complete` unless the process has died with unreported requests.
     pub(super) fn mark_stopped(&mut self, is_complete: bool) {
         if !is_complete && !self.has_stopped && self.clock.is_some() {
-            self.measured.generator_errors.insert(LOST.into(), self.users.iter().sum::<u64>().max(1));
+            self.measured.generator_errors.insert(LOST_WITH_PROCESS.into(), self.users.iter().sum::<u64>().max(1));
         }
         self.users.fill(0);
         self.has_stopped = true;
@@ -196,7 +195,10 @@ impl UserPool for LocalUsers {
         Box::pin(async move {
             host.send(Request::StopUsers).await;
             if timeout(wait, stopped(reports.subscribe())).await.is_err() {
-                tracing::error!("on_stop or a listener of test_stop has not returned after {} s", wait.as_secs());
+                tracing::error!(
+                    "a task, on_stop or a listener of test_stop has not returned after {} s",
+                    wait.as_secs()
+                );
                 reports.send_modify(|reports| reports.mark_stopped(false));
             }
         })

@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_model::stats::measurements::Measurements;
+use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements};
 use serde_json::Value;
 
 use crate::limits;
@@ -32,9 +32,6 @@ use assignment::Counts;
 use class_settings::ClassSettings;
 use command_times::CommandTimes;
 use peer::{Ending, Peer};
-
-/// What the report of a run calls requests that were lost with a Locust process.
-pub(crate) const LOST: &str = "lost with a Locust process";
 
 /// How Locust processes are treated.
 #[derive(Clone, Debug, PartialEq)]
@@ -452,7 +449,7 @@ impl Session {
 
     /// Counts a process's unreported requests as lost, at least one per user, so that the run's report shows the gap.
     fn count_lost(&mut self, peer: &Peer) {
-        let lost = self.measured.generator_errors.entry(LOST.into()).or_default();
+        let lost = self.measured.generator_errors.entry(LOST_WITH_PROCESS.into()).or_default();
         *lost += peer.reported.iter().sum::<u64>().max(1);
     }
 }

@@ -31,6 +31,9 @@ pub const NO_MEMORY_FOR_USERS: &str = "no memory left for users";
 /// The kind of generator error for an interval whose statistics were lost in a panic.
 pub const STATISTICS_LOST: &str = "statistics were lost";
 
+/// The kind of generator error for requests that a Locust process has not reported. It is estimated as one for each user.
+pub const LOST_WITH_PROCESS: &str = "lost with a Locust process";
+
 /// Everything that was measured in a span.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(from = "StoredMeasurements<'static>")]

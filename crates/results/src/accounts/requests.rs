@@ -6,7 +6,7 @@ use akrida_model::limits::{ENDPOINTS_MAX, OTHER};
 use akrida_model::numbers::grouped;
 use akrida_model::script_rules::STORED;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
-use akrida_model::stats::measurements::{Measurements, NO_MEMORY_FOR_USERS, STATISTICS_LOST};
+use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements, NO_MEMORY_FOR_USERS, STATISTICS_LOST};
 use akrida_model::stats::metrics::builtin::{
     AUTH_RETRIES, BUSY_LOOP_PAUSES, INTERRUPTED, INTERRUPTED_ITERATIONS, ITERATION_STALLS, REJECTED_REFRESHES,
 };
@@ -49,6 +49,7 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let unsent = list_generator_errors(total)
         .map(|(_, count)| count)
         .fold(total.omissions.count_unsent(|_| true), u64::saturating_add);
+    let unreported = count_unreported(total);
     let sent = ended.saturating_add(unanswered);
     // A script reports only whole iterations as interrupted, and not the requests that they had in flight.
     let verb = if run.spec().is_segmented() { "ended" } else { "sent" };
@@ -60,12 +61,15 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
             "iterations interrupted",
             run.spec().is_segmented() && !run.has_older_worker(),
         ),
-        (unsent, "unsent", unsent > 0),
+        (unsent.saturating_sub(unreported), "unsent", unsent > unreported),
         (total.count(&AUTH_RETRIES), "more rejected for their credentials", total.count(&AUTH_RETRIES) > 0),
     ];
     text.extend(
         rest.iter().filter(|(.., is_shown)| *is_shown).map(|(count, what, _)| format!(", {} {what}", grouped(count))),
     );
+    if unreported > 0 {
+        text += "; more may be unreported";
+    }
     if run.stats().segment > 0 {
         text += &format!("; only those after {:.1} s count", to_s(run.stats().since_us));
     }
@@ -78,6 +82,10 @@ fn list_generator_errors(total: &Measurements) -> impl Iterator<Item = (&str, u6
     errors.filter(|(kind, _)| ![NO_MEMORY_FOR_USERS, STATISTICS_LOST].contains(kind))
 }
 
+fn count_unreported(total: &Measurements) -> u64 {
+    total.generator_errors.get(LOST_WITH_PROCESS).copied().unwrap_or(0)
+}
+
 /// What the generator lost, or could not send for lack of file descriptors or ports.
 fn check_generator(total: &Measurements) -> impl Iterator<Item = Check> {
     let lost = total
@@ -88,12 +96,20 @@ fn check_generator(total: &Measurements) -> impl Iterator<Item = Check> {
     let unsent = (count > 0).then(|| {
         let attempted = total.requests().saturating_add(count);
         let status = judge_loss(count, attempted, GENERATOR_ERRORS_INVALID_PERMILLE * 1_000);
-        let kinds: Vec<_> =
-            list_generator_errors(total).map(|(kind, count)| format!("{kind} ({})", grouped(count))).collect();
-        let text = format!("the generator could not send {}: {}", count_of(count, "request"), kinds.join(", "));
-        Check::new(Code::GeneratorLimit, status, text).with_counts(0, count)
+        Check::new(Code::GeneratorLimit, status, describe_generator_errors(total, count)).with_counts(0, count)
     });
     lost.into_iter().chain(unsent)
+}
+
+fn describe_generator_errors(total: &Measurements, count: u64) -> String {
+    let unreported = count_unreported(total);
+    let of_unsent = (count > unreported).then(|| {
+        let kinds = list_generator_errors(total).filter(|(kind, _)| *kind != LOST_WITH_PROCESS);
+        let kinds: Vec<_> = kinds.map(|(kind, count)| format!("{kind} ({})", grouped(count))).collect();
+        format!("the generator could not send {}: {}", count_of(count - unreported, "request"), kinds.join(", "))
+    });
+    let of_unreported = (unreported > 0).then(|| format!("an unknown number of requests was {LOST_WITH_PROCESS}"));
+    Vec::from_iter(of_unsent.into_iter().chain(of_unreported)).join("; ")
 }
 
 /// Requests that could not be built fail a run as failed ones do. In a busy loop they would break any threshold, had their
@@ -250,5 +266,7 @@ mod tests {
         let lost = "a worker lost statistics to a panic: see its log";
         assert_eq!(check_error(STATISTICS_LOST), [(Status::Invalid, lost.to_owned())]);
         assert_eq!(check_error(NO_MEMORY_FOR_USERS), []);
+        let unreported = "an unknown number of requests was lost with a Locust process";
+        assert_eq!(check_error(LOST_WITH_PROCESS), [(Status::Invalid, unreported.to_owned())]);
     }
 }
