@@ -209,3 +209,39 @@ open("missing.csv")
     assert "missing.csv" in run(project, program, REQUESTS + code, LOAD)[1]
     (child,) = project.notes("child")
     until(lambda: not is_alive(int(child)))
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("name", ["SIGTERM", "SIGINT"])
+def test_a_signal_to_the_own_group_reaches_the_children(project, name):
+    code = f"""
+import signal, subprocess
+
+class Visitor(Visitor):
+    def on_start(self):
+        child = subprocess.Popen(["sleep", "200"])
+        note("child", child.pid)
+        os.killpg(os.getpgid(child.pid), signal.{name})
+"""
+    assert run(project, "akrida", REQUESTS + code, "-u 1 -t 1000")[0] == 0
+    (child,) = project.notes("child")
+    until(lambda: not is_alive(int(child)))
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", "--processes 2"])
+def test_a_task_that_catches_its_kill_is_named(project, more):
+    code = """
+class Visitor(User):
+    @task
+    def persist(self):
+        while time.monotonic() < deadline:
+            try:
+                request(self.environment)
+                time.sleep(0.1)
+            except:
+                pass
+
+deadline = time.monotonic() + 30
+"""
+    assert "persist (" in run(project, "akrida", REQUESTS + code, f"{LOAD} {more}")[1]

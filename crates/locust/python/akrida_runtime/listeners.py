@@ -11,7 +11,9 @@ import gevent
 import locust
 from locust.event import EventHook
 
+from .local_modules import is_of_project
 from .patching import frames, wrap
+from .users import is_in_on_stop
 
 # Ends the traceback of an exception that a listener raised. `verdict::OF_LISTENER` in Rust is the same.
 OF_LISTENER = "raised by a listener of the locustfile"
@@ -110,3 +112,26 @@ def on_slow_listener(callback: Callable[[str], None]) -> None:
 
     for event in LIFECYCLE_EVENTS:
         wrap(getattr(locust.events, event), "fire", watching(event))
+
+
+def on_slow_task(callback: Callable[[str], None]) -> None:
+    """Calls back with a text that names a task which goes on after it was killed. The stop waits for it."""
+
+    def watch(environment: Any, users: list[Any]) -> None:
+        gevent.sleep((environment.stop_timeout or 0) + SLOW_LISTENER_S)
+        for user in users:
+            task = next(filter(is_of_project, frames(user.gr_frame)), None)
+            if task is not None and not is_in_on_stop(user.gr_frame):
+                place = f"{task.f_code.co_name} ({task.f_code.co_filename})"
+                callback(
+                    f"{place} still runs {SLOW_LISTENER_S} s after its user was stopped; "
+                    "a bare `except:` also catches the GreenletExit that ends a task"
+                )
+                return
+
+    def fire(original: Callable[..., None], environment: Any, **keywords: Any) -> None:
+        original(environment=environment, **keywords)
+        if users := list(environment.runner.user_greenlets):
+            gevent.spawn(watch, environment, users)
+
+    wrap(locust.events.test_stopping, "fire", fire)

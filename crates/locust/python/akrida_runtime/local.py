@@ -36,6 +36,7 @@ class LocalController(Controller):
         self.deadline: Any = None
         exempt_startup(self.runner)
         let_requests_finish()
+        listeners.on_slow_task(self.warn)
         wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
 

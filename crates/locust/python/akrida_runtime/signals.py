@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import signal
 import sys
+from contextlib import suppress
 from typing import Any, Callable
 
 import gevent
@@ -59,6 +60,9 @@ class SignalHandlers:
             is_default = number in (signal.SIGINT, signal.SIGTERM) and signal.getsignal(number) in defaults
             if is_default and number not in self.watched and not is_forked():
                 gevent.spawn(quit_runner)
+                # It may be meant for the other processes of the group, too.
+                with suppress(KeyboardInterrupt):
+                    send(number)
             else:
                 send(number)
 

@@ -108,6 +108,7 @@ class Worker:
         wrap(locust.events.init, "fire", self.init)
         listeners.on_listener_error(self.on_listener_error)
         listeners.on_slow_listener(self.warn)
+        listeners.on_slow_task(self.warn)
         let_requests_finish()
 
     def init(self, fire: Callable[..., None], environment: Any, **arguments: Any) -> None:
