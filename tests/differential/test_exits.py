@@ -245,3 +245,29 @@ class Visitor(User):
 deadline = time.monotonic() + 30
 """
     assert "persist (" in run(project, "akrida", REQUESTS + code, f"{LOAD} {more}")[1]
+
+
+@pytest.mark.parametrize(
+    ("program", "more"), [("akrida", ""), extended("akrida", "--processes 2"), extended("stock", "")]
+)
+def test_an_exit_handler_can_fail_the_run(project, program, more):
+    code = """
+import atexit
+
+@events.init.add_listener
+def register(environment, **_):
+    if not isinstance(environment.runner, WorkerRunner):
+        atexit.register(os._exit, 7)
+"""
+    assert run(project, program, REQUESTS + code, f"{LOAD} {more}")[0] == 7
+
+
+@pytest.mark.parametrize("more", ["", extended("--processes 2")])
+def test_requests_of_a_thread_that_outlasts_the_run_are_warned_of(project, more):
+    code = """
+class Visitor(Visitor):
+    def on_stop(self):
+        threading.Thread(target=lambda: (time.sleep(3), request(self.environment)), daemon=False).start()
+"""
+    exit_code, log = run(project, "akrida", REQUESTS + code, f"{LOAD} {more}")
+    assert (exit_code, "in a thread, are in no report" in log) == (0, True)

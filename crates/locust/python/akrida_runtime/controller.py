@@ -6,6 +6,7 @@ Commands of the parent call the runner's own methods. Calls by the locustfile's 
 
 from __future__ import annotations
 
+import atexit
 import logging
 import sys
 from abc import ABC, abstractmethod
@@ -18,9 +19,10 @@ from locust import log, stats
 
 from . import entry_changes, listeners
 from .channel import CONTROL, Channel, parse_command
+from .forks import is_forked
 from .initialization import Initialization
 from .patching import is_users_frame, wrap
-from .recorder import Recorder
+from .recorder import UNREPORTED, Recorder
 from .routes import Routes
 from .settings import Settings
 from .users import exit_if_user
@@ -60,7 +62,8 @@ class Controller(ABC):
         # Whether the code has logged an exception that the run does not count.
         self.has_unreported_errors = False
         # From test_start on. Locust clears the statistics just before it, which is no reset of the run.
-        self.is_measuring = False
+        self.is_measuring = self.has_measured = False
+        atexit.register(self.warn_of_unreported)
         environment.events.test_start.add_listener(self.on_test_start)
         self.is_started = Event()
         # Stops the run; None before its stop.
@@ -248,6 +251,8 @@ class Controller(ABC):
         self.has_unreported_errors |= total.num_failures > failures
         if total.num_requests > requests or total.num_failures > failures or self.has_changed_entries():
             self.send_entries()
+            # That has warned of them.
+            self.recorder.drop_unreported()
         has_errors = bool(runner.errors or runner.exceptions or self.has_unreported_errors)
         on_error = environment.parsed_options.exit_code_on_error
         code = environment.process_exit_code
@@ -264,7 +269,12 @@ class Controller(ABC):
                 self.warn("the locustfile has cleared stats.errors, so its failed requests do not fail the run")
         runner.greenlet.kill(block=True)
         environment.events.quit.fire(exit_code=code)
-        raise UsualExit(code) if is_usual else SystemExit(code)
+        raise UsualExit if is_usual else SystemExit(code)
+
+    def warn_of_unreported(self) -> None:
+        if self.has_measured and self.recorder.has_unreported() and not is_forked():
+            self.warn(UNREPORTED)
+            self.channel.flush()
 
     def has_changed_entries(self) -> bool:
         return self.entry_resets.is_partial or not self.recorder.side_entries.add_up()
@@ -277,6 +287,7 @@ class Controller(ABC):
 
     def on_test_start(self, **_: Any) -> None:
         self.is_measuring = self.has_run
+        self.has_measured |= self.has_run
 
     def on_reset(self) -> None:
         self.entry_resets.is_partial = False

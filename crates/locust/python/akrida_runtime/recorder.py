@@ -33,6 +33,7 @@ from .report_parts import (
 )
 from .samples import Sampler
 
+UNREPORTED = "requests after test_stop, as in a listener of quitting or in a thread, are in no report"
 NO_ATTRIBUTES: dict[str, Any] = {}
 NUMBERS = (float, int)
 

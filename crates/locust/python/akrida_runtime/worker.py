@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import json
 import logging
 import math
@@ -25,7 +26,7 @@ from .flush import flush
 from .forks import block_if_forked, is_forked
 from .local_modules import is_of_project
 from .patching import module_of, wrap
-from .recorder import Recorder
+from .recorder import UNREPORTED, Recorder
 from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
 from .settings import protect_task_lists, set_options
@@ -54,6 +55,8 @@ UNHANDLED_EXCEPTION_EXIT_CODE = 2
 def run(configuration: dict[str, Any]) -> None:
     try:
         worker = Worker(configuration)
+        # Threads and exit handlers of the file may send further requests.
+        atexit.register(worker.finish)
         try:
             main.main()
         except SystemExit as error:
@@ -342,12 +345,12 @@ class Worker:
             self.warn(f"the locustfile set the exit code {code!r} on a worker, which does not change the run's")
 
     def finish(self) -> None:
-        """The last thing that this process does."""
+        """Leaves nothing unsent, so that the process can exit."""
         if self.runner is None or is_forked() or self.runner.client.socket.closed:
             return
         if self.has_sent_last_report:
             if self.recorder.has_unreported():
-                self.warn("requests after a worker's test_stop, as in a listener of quitting, are in no report")
+                self.warn(UNREPORTED)
             if not self.has_sent_quit:
                 # A listener has exited before Locust's own.
                 self.notify("quit", None)

@@ -14,6 +14,9 @@ use crate::limits;
 use crate::python::controller::Role;
 use crate::python::process::Exited;
 
+/// Python's exit code if its standard output has been closed.
+const PYTHON_FLUSH_FAILED: u8 = 120;
+
 /// A caller that waits for an exit code.
 pub(super) struct Waiter {
     ending: Ending,
@@ -156,11 +159,13 @@ impl Task {
     pub(super) async fn take_exit(&mut self, exited: Exited) {
         self.process.connection = None;
         self.routes.clear();
-        if self.process.exit.is_some() {
-            return;
-        }
         // With `os._exit`, code chooses the exit code as well.
         let code = exited.status.as_ref().ok().and_then(std::process::ExitStatus::code).map(|code| code as u8);
+        if let Some(reported) = &mut self.process.exit {
+            // An exit handler may still fail the run.
+            *reported = code.filter(|code| ![0, PYTHON_FLUSH_FAILED].contains(code)).or(*reported);
+            return;
+        }
         let status = exited.status.map_or_else(|error| error.to_string(), |status| status.to_string());
         if code.is_none() && self.request.role == Role::Master {
             tracing::error!("the process of the master-side code was lost ({status})");
