@@ -2,6 +2,7 @@
 
 import json
 import os
+import socket
 
 import psutil
 import pytest
@@ -178,11 +179,12 @@ class Visitor(Visitor):
         extended("akrida", "--processes 2", "os.kill(os.getpid(), signal.SIGTERM)"),
         extended("akrida", "--processes 2", "os.killpg(0, signal.SIGINT)"),
         extended("akrida", "--processes 2", "raise KeyboardInterrupt"),
+        extended("akrida", "--processes 2", "self.environment.runner.greenlet.kill()"),
         extended("stock", "", "os.kill(os.getpid(), signal.SIGTERM)"),
         extended("stock", "", "raise KeyboardInterrupt"),
     ],
 )
-def test_a_signal_to_the_own_process_ends_the_run_with_its_requests(project, program, more, action):
+def test_code_that_ends_its_own_process_ends_the_run_with_its_requests(project, program, more, action):
     code = f"""
 import signal
 
@@ -270,4 +272,21 @@ class Visitor(Visitor):
         threading.Thread(target=lambda: (time.sleep(3), request(self.environment)), daemon=False).start()
 """
     exit_code, log = run(project, "akrida", REQUESTS + code, f"{LOAD} {more}")
-    assert (exit_code, "in a thread, are in no report" in log) == (0, True)
+    assert (exit_code, "a thread, are in no report" in log) == (0, True)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", "--processes 2"])
+def test_a_request_of_a_greenlet_that_is_in_flight_at_the_exit_is_warned_of(project, more):
+    code = """
+import gevent
+
+class Visitor(HttpUser):
+    wait_time, tasks = constant(1), [lambda _: None]
+
+    def on_start(self):
+        gevent.spawn(self.client.get, "/")
+"""
+    with socket.create_server(("127.0.0.1", 0)) as target:
+        line = f"{LOAD} {more} -H http://127.0.0.1:{target.getsockname()[1]}"
+        assert "are in no report" in run(project, "akrida", code, line)[1]

@@ -33,7 +33,7 @@ from .report_parts import (
 )
 from .samples import Sampler
 
-UNREPORTED = "requests after test_stop, as in a listener of quitting or in a thread, are in no report"
+UNREPORTED = "requests after test_stop, as from a listener of quitting, a greenlet or a thread, are in no report"
 NO_ATTRIBUTES: dict[str, Any] = {}
 NUMBERS = (float, int)
 
@@ -274,7 +274,8 @@ class Recorder:
             setattr(stats.RequestStats, name, function)
 
     def has_unreported(self) -> bool:
-        return bool(self.samples or self.errors)
+        """Whether requests have ended since the last report, or are in flight."""
+        return bool(self.samples or self.errors or link.waiting)
 
     def drop_unreported(self) -> None:
         self.samples.clear()

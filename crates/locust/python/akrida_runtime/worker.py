@@ -142,6 +142,7 @@ class Worker:
         self.signals.quit_on_own_signal(runner)
         for event in (environment.events.test_stopping, environment.events.test_stop):
             wrap(event, "fire", self.fire_during_stop)
+        wrap(environment.events.quitting, "fire", self.fire_after_last_report)
         os.register_at_fork(after_in_child=self.disconnect_child)
         fire(environment=environment, **arguments)
         # Older versions would go on.
@@ -320,6 +321,13 @@ class Worker:
             if is_forked():
                 raise
             self.exit(error)
+
+    def fire_after_last_report(self, fire: Callable[..., None], **keywords: Any) -> None:
+        """Locust's `main` also gets here without a stop, if the file kills `runner.greenlet`."""
+        if gevent.getcurrent().parent is None and not is_forked():
+            self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
+            self.stopper.join()
+        fire(**keywords)
 
     def exit_at_once(self, exit_process: Callable[[int], None], code: int) -> None:
         """Until the last report, `os._exit` acts as `sys.exit`."""
