@@ -290,3 +290,11 @@ class Visitor(HttpUser):
     with socket.create_server(("127.0.0.1", 0)) as target:
         line = f"{LOAD} {more} -H http://127.0.0.1:{target.getsockname()[1]}"
         assert "are in no report" in run(project, "akrida", code, line)[1]
+
+
+@pytest.mark.extended
+def test_an_exception_of_a_greenlet_on_a_worker_is_warned_of(project):
+    action = "gevent.spawn(lambda: 1 / 0).link_exception(greenlet_exception_logger(logging.getLogger()))"
+    imports = "import gevent, logging; from locust.log import greenlet_exception_logger; "
+    exit_code, log, _ = run_with_workers(project, "test_start", imports + action)
+    assert (exit_code, "a greenlet raised an exception on a worker" in log) == (0, True)

@@ -48,7 +48,7 @@ LINK_VARIABLE = "AKRIDA_RUN_LINK"
 STOCK_KINDS = ("ack", "spawn", "stop", "reconnect", "heartbeat", "update_user_class", "spawning_complete")
 # The master's listeners decide the exit code at the end of a run.
 END_EVENTS = ("test_stopping", "test_stop", "quitting", "quit")
-# Locust's, after an exception that has been reported already.
+# Locust's, after an exception of a listener or a greenlet.
 UNHANDLED_EXCEPTION_EXIT_CODE = 2
 
 
@@ -76,7 +76,7 @@ class Worker:
         self.runner: Any = None
         self.reader: Any = None
         self.stopper: Any = None
-        self.has_sent_last_report = self.has_sent_quit = False
+        self.has_sent_last_report = self.has_sent_quit = self.has_reported_error = False
         # Set by an `os._exit` that had to wait for the last report.
         self.deferred_exit: Callable[[], None] | None = None
         self.deadline: Any = None
@@ -244,9 +244,11 @@ class Worker:
             self.notify(messages.WARNING, text)
 
     def report_exception(self, error: BaseException, suffix: str = "") -> None:
+        self.has_reported_error = True
         self.notify("exception", listeners.exception_message(error, suffix))
 
     def on_listener_error(self, event: str | None, error: BaseException) -> None:
+        self.has_reported_error = True
         if event is None:
             self.warn(f"a message handler raised {listeners.summarize(error)}")
         elif event in END_EVENTS:
@@ -348,9 +350,12 @@ class Worker:
 
     def warn_of_exit_code(self, code: object) -> None:
         """As in Locust, it does not count: a listener that judges the statistics sees only a part of them here."""
-        is_of_exception = log.unhandled_greenlet_exception and code == UNHANDLED_EXCEPTION_EXIT_CODE
-        if code and self.has_sent_last_report and not is_of_exception:
+        if not code or not self.has_sent_last_report:
+            return
+        if not log.unhandled_greenlet_exception or code != UNHANDLED_EXCEPTION_EXIT_CODE:
             self.warn(f"the locustfile set the exit code {code!r} on a worker, which does not change the run's")
+        elif not self.has_reported_error:
+            self.warn("a greenlet raised an exception on a worker, which does not fail the run; see the worker's log")
 
     def finish(self) -> None:
         """Leaves nothing unsent, so that the process can exit."""
