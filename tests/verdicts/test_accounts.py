@@ -272,6 +272,30 @@ def test_a_reset_that_waits_for_a_paused_process_is_a_gap(tmp_path):
     assert "reset_late" in codes(json.loads((tmp_path / "summary.json").read_text()), "gap"), output
 
 
+TIMED_OUT = """
+import gevent
+from locust import *
+
+class U(CLASS):
+    @task
+    def get(self):
+        self.client.get("/")
+        with gevent.Timeout(0.5, False):
+            self.client.get("/slow")
+"""
+
+
+@pytest.mark.parametrize(
+    ("user", "total"),
+    [("HttpUser", "interrupted"), pytest.param("FastHttpUser", "failures", marks=pytest.mark.extended)],
+)
+def test_a_request_that_a_gevent_timeout_ends_is_counted(cluster, tmp_path, user, total):
+    with serve({"/slow": after(5)}) as target:
+        totals = cluster.run(tmp_path, target, TIMED_OUT.replace("CLASS", user), "-u", "1", "-t", "3s")["totals"]
+    assert totals[total] == target.received.count("/slow") > 0
+    assert totals["requests"] + totals["interrupted"] == len(target.received)
+
+
 LAST_REPORT_IN_PAUSE = """
 import os, signal, subprocess, sys
 from locust import HttpUser, constant, task

@@ -9,7 +9,6 @@ import types
 from time import time
 from typing import Any
 
-from gevent import GreenletExit
 from geventhttpclient import url as urls
 from geventhttpclient import useragent
 from geventhttpclient.client import HTTPClientPool
@@ -133,7 +132,7 @@ def install() -> None:
                 session.request_event.fire(**meta)
                 shortcut.learn(response, meta)
             return response
-        except GreenletExit as kill:
+        except unanswered.INTERRUPTIONS as kill:
             unanswered.record(kill, session, (method, url, name, options.get("params")), start_time)
             raise
 

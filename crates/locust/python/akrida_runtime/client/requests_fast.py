@@ -7,7 +7,6 @@ import types
 from time import time
 from typing import Any, Callable
 
-from gevent import GreenletExit
 from locust import clients
 from requests import Response, models
 from requests.adapters import HTTPAdapter
@@ -137,7 +136,7 @@ def install() -> None:
             if not is_caught and not shortcut.record(response, call, sent, 0 < status < 400):
                 response.__exit__(None, None, None)
             return response
-        except GreenletExit as kill:
+        except unanswered.INTERRUPTIONS as kill:
             unanswered.record(kill, session, (method, url, name, options.get("params")), start_time)
             raise
 

@@ -1,4 +1,4 @@
-"""Records the requests whose users were killed before the answer came."""
+"""Records the requests that were abandoned before the answer came."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from time import time
 from typing import Any, Callable
 from urllib.parse import urlsplit
 
-from gevent import GreenletExit
+from gevent import GreenletExit, Timeout
 from locust.clients import HttpSession
 from locust.contrib.fasthttp import FastHttpSession
 from requests import Request
@@ -16,6 +16,8 @@ from requests.sessions import merge_setting
 
 from .tally import tally
 
+# A kill, or a `gevent.Timeout` around the call. Locust reports nothing of such a request.
+INTERRUPTIONS = (GreenletExit, Timeout)
 # Of requests and of geventhttpclient.
 FILE_ENCODERS = ("_encode_files", "_encode_multipart_formdata")
 
@@ -57,7 +59,7 @@ def watch(stock_request: Callable[..., Any]) -> Callable[..., Any]:
         start_time = time()
         try:
             return stock_request(session, method, url, name, *arguments, **options)
-        except GreenletExit as kill:
+        except INTERRUPTIONS as kill:
             record(kill, session, (method, url, name, options.get("params")), start_time)
             raise
 
