@@ -275,21 +275,40 @@ class Visitor(Visitor):
     assert (exit_code, "a thread, are in no report" in log) == (0, True)
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize("more", ["", "--processes 2"])
-def test_a_request_of_a_greenlet_that_is_in_flight_at_the_exit_is_warned_of(project, more):
-    code = """
+@pytest.mark.parametrize(
+    ("user", "more"),
+    [
+        ("HttpUser", ""),
+        extended("HttpUser", "--processes 2"),
+        extended("HttpUser", "--locust-client stock"),
+        extended("FastHttpUser", ""),
+    ],
+)
+def test_requests_of_spawned_greenlets_that_hang_fail_the_run(project, user, more):
+    code = f"""
 import gevent
 
-class Visitor(HttpUser):
-    wait_time, tasks = constant(1), [lambda _: None]
-
-    def on_start(self):
-        gevent.spawn(self.client.get, "/")
+class Visitor({user}):
+    @task
+    def visit(self):
+        gevent.spawn(self.client.get, "/hang").join()
 """
     with socket.create_server(("127.0.0.1", 0)) as target:
-        line = f"{LOAD} {more} -H http://127.0.0.1:{target.getsockname()[1]}"
-        assert "are in no report" in run(project, "akrida", code, line)[1]
+        line = f"-u 2 -r 100 -t 5 {more} -H http://127.0.0.1:{target.getsockname()[1]}"
+        exit_code, log = run(project, "akrida", code, line)
+    assert (exit_code, "GET /hang: 2 unanswered" in log, "are in no report" in log) == (1, True, False)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", "--processes 2"])
+def test_an_exception_fails_the_run_although_its_listener_quits(project, more):
+    code = """
+events.user_error.add_listener(lambda user_instance, **_: user_instance.environment.runner.quit())
+
+class Visitor(User):
+    tasks = [lambda _: 1 / 0]
+"""
+    assert run(project, "akrida", code, f"{LOAD} {more}")[0] == 1
 
 
 @pytest.mark.extended

@@ -91,7 +91,7 @@ class LocalController(Controller):
             )
             if self.reporter:
                 self.reporter.kill()
-                self.report()
+                self.report(is_last=True)
         if self.is_headless:
             self.runner.greenlet.kill(block=False)
 
@@ -109,11 +109,12 @@ class LocalController(Controller):
             self.report()
             due += REPORT_INTERVAL_S * (1 + max(time.monotonic() - due, 0) // REPORT_INTERVAL_S)
 
-    def report(self) -> None:
+    def report(self, is_last: bool = False) -> None:
         memory_bytes = self.process.memory_info().rss
         self.send("heartbeat", {"current_cpu_usage": self.process.cpu_percent(), "current_memory_usage": memory_bytes})
         self.recorder.sampler.flush(self.send)
-        self.send("stats", {**self.recorder.take_report(), "user_classes_count": self.runner.user_classes_count})
+        report = self.recorder.take_report(is_last)
+        self.send("stats", {**report, "user_classes_count": self.runner.user_classes_count})
 
     def log_exception(self, log: Callable[..., None], node_id: str, msg: str, formatted_tb: str) -> None:
         log(node_id, msg, formatted_tb)

@@ -14,7 +14,7 @@ from gevent import get_hub, getcurrent
 from locust import stats
 
 from . import deferred_stats
-from .client import features
+from .client import features, unanswered
 from .client.link import link
 from .client.tally import tally
 from .deferred_stats import Batch, Failures, batches, has_logged_in
@@ -275,7 +275,7 @@ class Recorder:
 
     def has_unreported(self) -> bool:
         """Whether requests have ended since the last report, or are in flight."""
-        return bool(self.samples or self.errors or link.waiting)
+        return bool(self.samples or self.errors) or any(one not in unanswered.recorded for one in link.waiting.values())
 
     def drop_unreported(self) -> None:
         self.samples.clear()
@@ -283,9 +283,13 @@ class Recorder:
         self.sampler.reset()
         tally.clear()
 
-    def take_report(self) -> dict[str, Any]:
+    def take_report(self, is_last: bool = False) -> dict[str, Any]:
         """Everything since the last call, as a Locust worker reports it, with further keys that masters ignore."""
         link.await_cancellations()
+        if is_last:
+            # What counts as sent must not stay in the queue.
+            link.flush()
+            unanswered.record_remaining()
         deferred_stats.flush()
         scratch = stats.RequestStats(use_response_times_cache=False)
         entries, failed, phases, side = [], [], [], []

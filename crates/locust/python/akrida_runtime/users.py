@@ -105,11 +105,12 @@ def exit_if_user(runner: Any) -> None:
     """Ends the current greenlet if it is a user's. In Locust, too, a user gets no further than its `runner.quit()`."""
     if gevent.getcurrent() not in runner.user_greenlets:
         return
-    request = runner.environment.events.request
+    events = runner.environment.events
     for frame in frames(inspect.currentframe()):
-        if frame.f_code is EventHook.fire.__code__ and frame.f_locals["self"] is request:
-            # The caller is a request listener. The one that counts the request may come after it.
-            later = request._handlers[request._handlers.index(frame.f_locals["handler"]) + 1 :]
+        if frame.f_code is EventHook.fire.__code__ and frame.f_locals["self"] in (events.request, events.user_error):
+            # The caller is a listener. The one that counts the request or the exception may come after it.
+            handlers = frame.f_locals["self"]._handlers
+            later = handlers[handlers.index(frame.f_locals["handler"]) + 1 :]
             for handler in later:
                 if module_of(handler) == "locust.runners":
                     handler(**frame.f_locals["kwargs"])

@@ -76,6 +76,8 @@ class Worker:
         self.runner: Any = None
         self.reader: Any = None
         self.stopper: Any = None
+        # The greenlet that is sending the last report.
+        self.last_reporter: Any = None
         self.has_sent_last_report = self.has_sent_quit = self.has_reported_error = False
         # Set by an `os._exit` that had to wait for the last report.
         self.deferred_exit: Callable[[], None] | None = None
@@ -166,7 +168,7 @@ class Worker:
         # The file may have raised it, and the bridge takes a process that reports less often for stalled.
         vars(runners).update(WORKER_REPORT_INTERVAL=min(runners.WORKER_REPORT_INTERVAL, REPORT_INTERVAL_S))
         self.recorder.sampler.flush(self.notify)
-        data.update(self.recorder.take_report())
+        data.update(self.recorder.take_report(is_last=gevent.getcurrent() is self.last_reporter))
         statistics = self.runner.stats
         keep_last(ERRORS_KEPT, statistics.errors)
         for entry in (statistics.total, *statistics.entries.values()):
@@ -210,7 +212,7 @@ class Worker:
                 # The bridge numbers only its own processes.
                 message.data = {"index": self.configuration["index"]}
             if kind == "quit":
-                self.stopper = self.stopper or gevent.spawn(self.end_run)
+                self.begin_stop(self.end_run)
             elif kind == messages.RESET_SAMPLES:
                 if not is_early:
                     self.report_before_reset()
@@ -269,6 +271,11 @@ class Worker:
             start(self.runner.user_classes_count)
             self.pool.set_available(True)
 
+    def begin_stop(self, stop: Callable[[], None]) -> None:
+        # Not by its truth value, which is false once it has ended.
+        if self.stopper is None:
+            self.stopper = gevent.spawn(stop)
+
     def end_run(self) -> None:
         def wait_for_master(**_: Any) -> None:
             self.runner._send_stats()
@@ -287,6 +294,7 @@ class Worker:
             # Users that have just ended are still in the group.
             gevent.sleep(0)
             self.runner.stop()
+            self.last_reporter = gevent.getcurrent()
             self.runner._send_stats()
             self.has_sent_last_report = True
             if not self.recorder.side_entries.add_up():
@@ -302,7 +310,7 @@ class Worker:
         has_users = self.runner.target_user_count or self.runner.user_count
         if is_first and not has_users and is_of_project(sys._getframe(2)):
             self.warn("the locustfile called runner.quit() in a process without users; see the worker's log")
-        self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
+        self.begin_stop(self.report_and_quit)
         exit_if_user(self.runner)
         # A later call may come from a listener that the stop is waiting for.
         if is_first:
@@ -327,7 +335,7 @@ class Worker:
     def fire_after_last_report(self, fire: Callable[..., None], **keywords: Any) -> None:
         """Locust's `main` also gets here without a stop, if the file kills `runner.greenlet`."""
         if gevent.getcurrent().parent is None and not is_forked():
-            self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
+            self.begin_stop(self.report_and_quit)
             self.stopper.join()
         fire(**keywords)
 
@@ -346,7 +354,7 @@ class Worker:
         # Listeners of the end exit with the test's result, which cuts no load short.
         if error.code or self.stopper is None:
             self.notify("exception", {**listeners.exception_message(error), "msg": text})
-        self.stopper = self.stopper or gevent.spawn(self.report_and_quit)
+        self.begin_stop(self.report_and_quit)
 
     def warn_of_exit_code(self, code: object) -> None:
         """As in Locust, it does not count: a listener that judges the statistics sees only a part of them here."""
