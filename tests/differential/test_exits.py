@@ -96,9 +96,8 @@ def test_a_process_that_does_not_exit_is_warned_of(project):
     assert (exit_code, "a Locust process did not exit after the run" in log) == (0, True)
 
 
-@pytest.mark.parametrize(
-    "action", ["sys.exit(3)", extended("os._exit(3)"), extended("environment.process_exit_code = 3")]
-)
+@pytest.mark.extended
+@pytest.mark.parametrize("action", ["sys.exit(3)", "os._exit(3)", "environment.process_exit_code = 3"])
 def test_the_exit_code_of_a_worker_is_warned_of(project, action):
     exit_code, log, summary = run_with_workers(project, "quitting", action)
     assert (exit_code, summary["generator_errors"]) == (0, [])
@@ -112,7 +111,8 @@ def test_locust_ignores_the_exit_code_of_a_worker(project):
     assert project.notes("exit")
 
 
-@pytest.mark.parametrize(("event", "missing"), [("quitting", 2), extended("test_stop", 0)])
+@pytest.mark.extended
+@pytest.mark.parametrize(("event", "missing"), [("quitting", 2), ("test_stop", 0)])
 def test_requests_after_the_last_report_are_warned_of(project, event, missing):
     _, log, summary = run_with_workers(project, event, "request(environment)")
     assert summary["totals"]["requests"] == len(project.notes("request")) - missing
@@ -135,7 +135,8 @@ def test_a_forked_child_exits_alone(project, program, more):
     until(lambda: not any(is_alive(int(child)) for child in project.notes("child")))
 
 
-@pytest.mark.parametrize("more", ["", extended("--processes 2")])
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", "--processes 2"])
 def test_a_daemon_child_ends_with_the_run_and_its_requests_are_warned_of(project, more):
     action = """
     def work():
@@ -170,18 +171,19 @@ class Visitor(Visitor):
     assert len(project.notes("child")) == 2
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("program", "more", "action"),
     [
         ("akrida", "", "os.kill(os.getpid(), signal.SIGTERM)"),
-        extended("akrida", "", "signal.raise_signal(signal.SIGINT)"),
-        extended("akrida", "", "raise KeyboardInterrupt"),
-        extended("akrida", "--processes 2", "os.kill(os.getpid(), signal.SIGTERM)"),
-        extended("akrida", "--processes 2", "os.killpg(0, signal.SIGINT)"),
-        extended("akrida", "--processes 2", "raise KeyboardInterrupt"),
-        extended("akrida", "--processes 2", "self.environment.runner.greenlet.kill()"),
-        extended("stock", "", "os.kill(os.getpid(), signal.SIGTERM)"),
-        extended("stock", "", "raise KeyboardInterrupt"),
+        ("akrida", "", "signal.raise_signal(signal.SIGINT)"),
+        ("akrida", "", "raise KeyboardInterrupt"),
+        ("akrida", "--processes 2", "os.kill(os.getpid(), signal.SIGTERM)"),
+        ("akrida", "--processes 2", "os.killpg(0, signal.SIGINT)"),
+        ("akrida", "--processes 2", "raise KeyboardInterrupt"),
+        ("akrida", "--processes 2", "self.environment.runner.greenlet.kill()"),
+        ("stock", "", "os.kill(os.getpid(), signal.SIGTERM)"),
+        ("stock", "", "raise KeyboardInterrupt"),
     ],
 )
 def test_code_that_ends_its_own_process_ends_the_run_with_its_requests(project, program, more, action):
@@ -200,7 +202,8 @@ class Visitor(Visitor):
     assert (exit_code, entry["num_requests"]) == (0, len(project.notes("request")))
 
 
-@pytest.mark.parametrize("program", ["akrida", extended("stock")])
+@pytest.mark.extended
+@pytest.mark.parametrize("program", ["akrida", "stock"])
 def test_a_file_that_fails_to_load_leaves_no_daemon_child(project, program):
     code = """
 child = multiprocessing.get_context("fork").Process(target=time.sleep, args=(200,), daemon=True)
@@ -264,7 +267,8 @@ def register(environment, **_):
     assert run(project, program, REQUESTS + code, f"{LOAD} {more}")[0] == 7
 
 
-@pytest.mark.parametrize("more", ["", extended("--processes 2")])
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", "--processes 2"])
 def test_requests_of_a_thread_that_outlasts_the_run_are_warned_of(project, more):
     code = """
 class Visitor(Visitor):
