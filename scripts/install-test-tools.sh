@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-test-tools.sh [--full | --wheel PLATFORM | --release PLATFORM...]
 #
-# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, oidc-provider, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda actionlint, OpenSearch and Kubernetes
+# --full  also what `scripts/test.sh --full` needs: more Debian packages, cargo-deny, cargo-deb, Schemathesis, newman, oidc-provider, grpcio, the OTLP and webhook libraries, maturin, zig, and with micromamba, mamba or conda Python 3.8, actionlint, OpenSearch and Kubernetes
 # --wheel, --release  only what scripts/package-wheel.sh or scripts/release.sh needs for these platforms
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -23,6 +23,9 @@ readonly DENY_VERSION=0.20.2
 readonly DEB_VERSION=3.8.0
 readonly LOCUST_VERSION=2.48.0
 readonly OLDEST_LOCUST_VERSION=2.15.1
+readonly OLDEST_PYTHON_VERSION=3.8.20
+# The last releases for that Python.
+readonly OLDEST_PYTHON_PACKAGES=(locust==2.25.0 gevent==24.2.1 geventhttpclient==2.0.12 requests==2.32.4 urllib3==2.2.3)
 # The native client reproduces these libraries, so their versions are part of what is tested.
 readonly CLIENT_LIBRARIES=(geventhttpclient==2.7.0 requests==2.34.2 urllib3==2.8.1)
 readonly OLDER_GEVENTHTTPCLIENT_VERSION=2.6.2
@@ -190,6 +193,12 @@ install_conda() {
   echo "$*" >"$prefix/installed"
 }
 
+install_oldest_python() {
+  install_conda python-oldest "python==$OLDEST_PYTHON_VERSION" pip
+  "$TOOLS/python-oldest/bin/python" -m pip install --quiet --disable-pip-version-check --prefer-binary --root-user-action ignore \
+    "${OLDEST_PYTHON_PACKAGES[@]}"
+}
+
 # unpack_packages NAME PACKAGE...: Debian packages under target/tools. Installing them would start their services.
 unpack_packages() {
   local prefix="$TOOLS/$1" package
@@ -277,6 +286,7 @@ if "$is_full"; then
   # Unpinned on purpose: it shows what the next release of Locust and its libraries does to the native client.
   install_python locust-latest locust
   "$TOOLS/locust-latest/bin/pip" install --quiet --disable-pip-version-check --upgrade --upgrade-strategy eager locust
+  install_oldest_python
   install_python grpcio "grpcio==$GRPCIO_VERSION" "grpcio-tools==$GRPCIO_VERSION" "grpcio-reflection==$GRPCIO_VERSION"
   install_python push-oracles "opentelemetry-proto==$OTLP_PROTO_VERSION" "standardwebhooks==$STANDARD_WEBHOOKS_VERSION"
   install_python credentials "${CREDENTIAL_TEST_PACKAGES[@]}" grpcio{,-tools,-reflection}"==$GRPCIO_VERSION" \

@@ -25,6 +25,7 @@ VIRTUAL_ENVIRONMENTS = {
     "oldest": TOOLS / "locust-oldest",
     "plugins": TOOLS / "locust-plugins",
     "latest": TOOLS / "locust-latest",
+    "oldest_python": TOOLS / "python-oldest",
 }
 
 # Below the ephemeral range, so that no outgoing connection takes a port between the check and its use.

@@ -25,7 +25,7 @@ class UsageError(Exception):
     """The arguments are not valid for the locustfile."""
 
 
-@functools.lru_cache(maxsize=None)  # noqa: UP033 (functools.cache is too new for the oldest Locust's Pythons)
+@functools.lru_cache(maxsize=None)
 def stock_parser() -> Any:
     """A parser of Locust's own options alone."""
     parser = argument_parser.get_empty_argument_parser(default_config_files=[])

@@ -122,7 +122,7 @@ class ArrivalPool:
         self.is_finished.set()
 
 
-@functools.lru_cache(maxsize=None)  # noqa: UP033 (functools.cache is too new for the oldest Locust's Pythons)
+@functools.lru_cache(maxsize=None)
 def hold_task_loops() -> None:
     """These run for each task, so they avoid generic wrappers."""
     stock_wait: Callable[[Any], None] = TaskSet.wait

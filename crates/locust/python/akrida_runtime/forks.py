@@ -48,7 +48,7 @@ def warn_of_requests_in_children(environment: Any) -> None:
     os.register_at_fork(after_in_child=lambda: environment.events.request.add_listener(lambda **_: warn_of_requests()))
 
 
-@functools.cache
+@functools.lru_cache(maxsize=None)
 def warn_of_requests() -> None:
     logging.warning(
         "a process that the locustfile has forked sends requests, which are in no report; "

@@ -51,7 +51,7 @@ def list_statements(node: ast.AST) -> "Iterator[ast.AST]":
             yield from list_statements(child)
 
 
-@functools.lru_cache(maxsize=None)  # noqa: UP033 (functools.cache is too new for the oldest Locust's Pythons)
+@functools.lru_cache(maxsize=None)
 def read_imports(file: str) -> "list[ast.Import | ast.ImportFrom]":
     """The import statements of a file, including those inside functions."""
     if read_imports.cache_info().currsize == MANY_MODULES:

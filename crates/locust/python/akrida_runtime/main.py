@@ -10,6 +10,9 @@ import sys
 import traceback
 from typing import Any
 
+# This module must also compile on older ones.
+OLDEST_PYTHON = (3, 8)
+
 
 def main(parent: int, configuration: dict[str, Any]) -> None:
     try:
@@ -20,9 +23,10 @@ def main(parent: int, configuration: dict[str, Any]) -> None:
             raise
         is_missing = isinstance(error, ModuleNotFoundError) and error.name == "locust"
         answer = {"no_locust": sys.version.split()[0]} if is_missing else {"error": traceback.format_exc()}
-        body = json.dumps(answer).encode()
-        os.write(parent, struct.pack(">II", len(body), 0xFFFFFFFF) + body)
-        return
+        return refuse(parent, answer)
+    if sys.version_info < OLDEST_PYTHON:
+        text = f"{sys.executable} is Python {sys.version.split()[0]}; locustfiles need Python 3.8 or later"
+        return sys.exit(text) if configuration["role"] == "worker" else refuse(parent, {"error": text})
     from . import client, forks
 
     forks.end_children_with_this_process()
@@ -40,3 +44,8 @@ def main(parent: int, configuration: dict[str, Any]) -> None:
         from . import loading
 
         loading.run(parent, configuration)
+
+
+def refuse(parent: int, answer: dict[str, str]) -> None:
+    body = json.dumps(answer).encode()
+    os.write(parent, struct.pack(">II", len(body), 0xFFFFFFFF) + body)

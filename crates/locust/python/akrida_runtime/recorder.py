@@ -328,7 +328,7 @@ class Recorder:
         }
 
 
-@functools.cache
+@functools.lru_cache(maxsize=None)
 def warn_of_negative_time() -> None:
     logging.warning("the locustfile has logged a negative response time, which counts as 0 in reports")
 

@@ -160,7 +160,7 @@ def send_as_bytes(request: Any, content: bytes, send_request: Callable[[], Any])
         request.body = file
 
 
-@functools.cache
+@functools.lru_cache(maxsize=None)
 def warn_of_slow_auth(name: str) -> None:
     logging.warning(
         f"the auth object {name} took over {SLOW_AUTH_S * 1000:.0f} ms, which response times leave out; "
