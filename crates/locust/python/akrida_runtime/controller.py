@@ -49,7 +49,7 @@ class Controller(ABC):
     def __init__(self, channel: Channel, environment: Any) -> None:
         self.channel, self.environment, self.runner = channel, environment, environment.runner
         self.settings = Settings(environment)
-        self.recorder = Recorder(environment, self.on_reset)
+        self.recorder = Recorder(environment, self.on_reset, self.warn)
         self.entry_resets = entry_changes.EntryResets(environment, self.on_last_entry_reset)
         self.routes = Routes(environment.web_ui)
         self.is_headless = environment.web_ui is None

@@ -97,7 +97,7 @@ class LocalController(Controller):
 
     def exit(self, error: SystemExit) -> NoReturn:
         if self.reporter:
-            self.report()
+            self.report(is_last=True)
         super().exit(error)
 
     def report_forever(self) -> None:

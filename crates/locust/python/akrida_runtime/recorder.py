@@ -14,7 +14,7 @@ from gevent import get_hub, getcurrent
 from locust import stats
 
 from . import deferred_stats
-from .client import features, unanswered
+from .client import blocks, features, unanswered
 from .client.link import link
 from .client.tally import tally
 from .deferred_stats import Batch, Failures, batches, has_logged_in
@@ -51,10 +51,10 @@ read_methods = operator.attrgetter(
 
 
 class Recorder:
-    def __init__(self, environment: Any, on_reset: Callable[[], None]) -> None:
+    def __init__(self, environment: Any, on_reset: Callable[[], None], warn: Callable[[str], None]) -> None:
         """`on_reset` is called when the statistics are reset while they hold requests."""
         self.environment = environment
-        self.on_reset = on_reset
+        self.on_reset, self.warn = on_reset, warn
         self.samples: dict[Any, Samples] = {}
         self.errors: dict[Any, Any] = {}
         self.sampler = Sampler()
@@ -275,7 +275,7 @@ class Recorder:
 
     def has_unreported(self) -> bool:
         """Whether requests have ended since the last report, or are in flight."""
-        return bool(self.samples or self.errors) or any(one not in unanswered.recorded for one in link.waiting.values())
+        return unanswered.has_unrecorded(sum(max(len(one.times), one.failures) for one in self.samples.values()))
 
     def drop_unreported(self) -> None:
         self.samples.clear()
@@ -290,6 +290,8 @@ class Recorder:
             # What counts as sent must not stay in the queue.
             link.flush()
             unanswered.record_remaining()
+            if text := blocks.take_warning():
+                self.warn(text)
         deferred_stats.flush()
         scratch = stats.RequestStats(use_response_times_cache=False)
         entries, failed, phases, side = [], [], [], []

@@ -126,7 +126,7 @@ class Worker:
         # Last, as these fire in reverse. A Locust worker has reported its errors by now, and exits with 0.
         environment.events.quitting._handlers.insert(0, lambda **_: runner.stats.errors.clear())
         # A worker would forget what it has reported, and code that watches the statistics would see next to nothing.
-        self.recorder = Recorder(environment, on_reset=lambda: None)
+        self.recorder = Recorder(environment, on_reset=lambda: None, warn=self.warn)
         if self.configuration["capture"]:
             self.recorder.sampler.configure(self.configuration["capture"])
         handlers = environment.events.report_to_master._handlers

@@ -13,6 +13,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "arrivals",
         "channel",
         "client/__init__",
+        "client/blocks",
         "client/caches",
         "client/call",
         "client/cookies",

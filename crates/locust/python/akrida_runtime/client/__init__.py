@@ -9,16 +9,20 @@ from __future__ import annotations
 import importlib
 from typing import Any
 
-from . import features, hosts, link, pinned, self_check, shortcut, unanswered, waits
+from . import blocks, features, hosts, link, pinned, self_check, shortcut, unanswered, waits
 
 
 def install(configuration: dict[str, Any]) -> None:
     """Call it before the locustfile is loaded, so that the file's own patches can be told from stock code."""
     pinned.install(configuration["pinned"])
     descriptor, allowed = configuration["descriptor"], configuration["allowed"]
-    if descriptor is None and allowed is None:
-        unanswered.watch_stock_clients()
-        return
+    blocks.watch_stock_clients()
+    if descriptor is not None or allowed is not None:
+        install_native(descriptor, allowed)
+    unanswered.watch_stock_clients()
+
+
+def install_native(descriptor: int | None, allowed: Any) -> None:
     link.link.open(descriptor)
     for library, switches in (("requests", features.of_requests), ("fasthttp", features.of_fasthttp)):
         try:

@@ -16,7 +16,7 @@ from geventhttpclient.header import Headers
 from locust.contrib import fasthttp
 from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
 
-from . import fast, json_body, lazy, redirects, shortcut, unanswered
+from . import blocks, fast, json_body, lazy, redirects, shortcut, unanswered
 from .caches import remember
 from .call import Call, carry_out, clock_of_greenlet
 from .cookies import Site
@@ -124,6 +124,7 @@ def install() -> None:
             if options.get("catch_response"):
                 caught: Any = object.__new__(fasthttp.ResponseContextManager)
                 caught.__dict__, caught._catch_response, caught._cached_content = attributes, True, content_of(sent)
+                blocks.begin(caught, call[:2])
                 return caught
             response = response_of(sent, attributes)
             if not shortcut.record(response, call, sent, sent.reply.status in VALID_STATUSES):
@@ -147,7 +148,8 @@ def install() -> None:
             request=lambda error, _: error.response.request,
             http_log=http_log,
         )
-    session_type.request, session_type._send_request_safe_mode = request, send_request
+    session_type._send_request_safe_mode = send_request
+    unanswered.replace_request(session_type, request)
     stock.patches = Watch(
         "geventhttpclient.HTTPClient.*",
         "geventhttpclient.useragent.UserAgent.*",

@@ -13,6 +13,7 @@ from requests.adapters import HTTPAdapter
 from requests.auth import HTTPBasicAuth
 
 from . import (
+    blocks,
     cookies,
     fast,
     json_body,
@@ -133,7 +134,9 @@ def install() -> None:
                 "_content": is_whole and sent.content,
                 "_content_consumed": is_whole,
             }
-            if not is_caught and not shortcut.record(response, call, sent, 0 < status < 400):
+            if is_caught:
+                blocks.begin(response, call[:2])
+            elif not shortcut.record(response, call, sent, 0 < status < 400):
                 response.__exit__(None, None, None)
             return response
         except unanswered.INTERRUPTIONS as kill:
@@ -150,7 +153,9 @@ def install() -> None:
     if hasattr(caught_type, "wrap_response"):
         features.offer("errors", "recording")
         shortcut.extend(caught_type, frozenset(range(200, 400)))
-        session_type.request = request
+        unanswered.replace_request(session_type, request)
+    else:
+        unanswered.replace_request(session_type)
     stock.patches = Watch(*WATCHED, also=logging_reason)
 
 

@@ -7,10 +7,9 @@ import gc
 import traceback
 from collections.abc import Iterable
 from time import time
-from types import FrameType
+from types import CodeType, FrameType
 from typing import Any, Callable
 from urllib.parse import urlsplit
-from weakref import WeakSet
 
 from gevent import GreenletExit, Timeout
 from greenlet import greenlet
@@ -26,34 +25,48 @@ from .tally import tally
 INTERRUPTIONS = (GreenletExit, Timeout)
 # Of requests and of geventhttpclient.
 FILE_ENCODERS = ("_encode_files", "_encode_multipart_formdata")
-# Greenlets whose request was in flight at a last report.
-recorded: WeakSet[Any] = WeakSet()
+# Of the functions that replace a session's `request`.
+wrapper_codes: set[CodeType] = set()
+# The calls that were in flight at the last report of a run, by their session's id and their start.
+recorded: set[tuple[int, float]] = set()
 
 
 def record(kill: BaseException, session: Any, call: tuple[Any, Any, Any, Any], start_time: float) -> None:
     """`call` has the method, URL, name and query parameters that `request` was given."""
-    if is_in_flight(frame for frame, _ in traceback.walk_tb(kill.__traceback__)):
+    called = (frame for frame, _ in traceback.walk_tb(kill.__traceback__))
+    if (id(session), start_time) not in recorded and is_in_flight(called):
         tally.count_interrupted(kill)
         record_age(session, call, start_time)
 
 
 def record_remaining() -> None:
-    """For the end of a run. The stop does not kill the greenlets that tasks have spawned, and nothing lists them."""
+    """For the end of a run. The stop does not kill the greenlets that tasks have spawned."""
+    calls = find_calls()
+    for key, given in calls.items():
+        if key not in recorded:
+            tally.interrupted += 1
+            call = (given["method"], given["url"], given["name"], given["options"].get("params"))
+            record_age(given["session"], call, given["start_time"])
+    recorded.clear()
+    recorded.update(calls)
+
+
+def has_unrecorded(ended: int) -> bool:
+    """Whether the last report lacks a call in flight, or one of the requests that have `ended` since."""
+    calls = find_calls().keys()
+    return bool(calls - recorded) or ended > len(recorded - calls)
+
+
+def find_calls() -> dict[tuple[int, float], dict[str, Any]]:
+    """The variables of each wrapper whose request is in flight. Nothing lists greenlets, so this searches the heap."""
+    calls = {}
     for waiting in [one for one in gc.get_objects() if issubclass(type(one), greenlet)]:
         stack = list(frames(waiting.gr_frame))
-        depth = next((depth for depth, frame in enumerate(stack) if is_request(frame)), None)
+        depth = next((depth for depth, frame in enumerate(stack) if frame.f_code in wrapper_codes), None)
         if depth is not None and is_in_flight(stack[:depth]):
             given = stack[depth].f_locals
-            call = (given["method"], given["url"], given["name"], given["options"].get("params"))
-            tally.interrupted += 1
-            record_age(given["session"], call, given["start_time"])
-            recorded.add(waiting)
-
-
-def is_request(frame: FrameType) -> bool:
-    """Whether it is of one of the functions that call `record`."""
-    is_ours = str(frame.f_globals.get("__name__")).startswith(str(__package__))
-    return is_ours and frame.f_code.co_name == "request" and "start_time" in frame.f_locals
+            calls[id(given["session"]), given["start_time"]] = given
+    return calls
 
 
 def is_in_flight(called: Iterable[FrameType]) -> bool:
@@ -81,11 +94,17 @@ def default_name(session: Any, url: Any, params: Any) -> Any:
         return urlsplit(str(url)).path
 
 
+def replace_request(session_type: Any, wrapper: Callable[..., Any] | None = None) -> None:
+    """A `wrapper` of the native client calls `record`, and names its variables, as that of `watch` does."""
+    if wrapper or session_type.request.__code__ not in wrapper_codes:
+        session_type.request = wrapper or watch(session_type.request)
+        wrapper_codes.add(session_type.request.__code__)
+
+
 def watch_stock_clients() -> None:
-    """The native client does the same in its own `request`."""
-    session_types: list[Any] = [HttpSession, FastHttpSession]
-    for session_type in session_types:
-        session_type.request = watch(session_type.request)
+    """Those that the native client has left as they are."""
+    replace_request(HttpSession)
+    replace_request(FastHttpSession)
 
 
 def watch(stock_request: Callable[..., Any]) -> Callable[..., Any]:
