@@ -320,4 +320,17 @@ def test_an_exception_of_a_greenlet_on_a_worker_is_warned_of(project):
     action = "gevent.spawn(lambda: 1 / 0).link_exception(greenlet_exception_logger(logging.getLogger()))"
     imports = "import gevent, logging; from locust.log import greenlet_exception_logger; "
     exit_code, log, _ = run_with_workers(project, "test_start", imports + action)
-    assert (exit_code, "a greenlet raised an exception on a worker" in log) == (0, True)
+    assert (exit_code, "a greenlet raised ZeroDivisionError" in log) == (0, True)
+
+
+@pytest.mark.extended
+def test_a_quit_in_the_test_start_of_a_master_logs_no_error(project):
+    code = """
+@events.test_start.add_listener
+def give_up(environment, **_):
+    if not isinstance(environment.runner, WorkerRunner):
+        environment.process_exit_code = 4
+        environment.runner.quit()
+"""
+    exit_code, log = run(project, "akrida", REQUESTS + code, f"{LOAD} --processes 2")
+    assert (exit_code, "Traceback" in log, project.notes("request")) == (4, False, [])

@@ -109,6 +109,9 @@ class MasterController(Controller):
         self.runner.worker_index = -1
         listeners.on_late_stop_timeout(environment, self.warn)
         wrap(self.runner, "log_exception", self.log_exception)
+        wrap(environment.events.test_start, "fire", self.fire_test_start)
+        # No user runs here.
+        UncaughtExceptions(self.runner, lambda _: None, self.warn)
         gevent.spawn(self.forward_forever)
 
     def configure(self, settings: dict[str, Any]) -> None:
@@ -201,8 +204,7 @@ class MasterController(Controller):
         if gevent.getcurrent() is self.runner.shape_greenlet:
             self.start_stage(start, users, rate, **keywords)
             return
-        if not isinstance(self.runner._users_dispatcher, PlanDispatcher):
-            self.runner._users_dispatcher = PlanDispatcher(self)
+        self.provide_dispatcher()
         self.is_in_test = True
         try:
             start(users, rate, **keywords)
@@ -211,6 +213,17 @@ class MasterController(Controller):
             if not self.is_launched.is_set():
                 self.begin_stop("quit")
             raise
+
+    def provide_dispatcher(self) -> None:
+        if not isinstance(self.runner._users_dispatcher, PlanDispatcher):
+            self.runner._users_dispatcher = PlanDispatcher(self)
+
+    def fire_test_start(self, fire: Callable[..., None], **keywords: Any) -> None:
+        """A listener's stop removes the dispatcher, which the start goes on to use."""
+        had_dispatcher = self.runner._users_dispatcher is not None
+        fire(**keywords)
+        if had_dispatcher:
+            self.provide_dispatcher()
 
     def start_stage(self, start: Callable[..., Any], users: int, rate: float, **keywords: Any) -> None:
         """Ramps beside the shape, as a `LocalRunner` does. A shape that waited for the ramp would skip stages."""
