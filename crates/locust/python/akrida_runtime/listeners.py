@@ -29,7 +29,16 @@ def exception_message(error: BaseException, suffix: str = "") -> dict[str, str]:
 
 def summarize(error: BaseException) -> str:
     place = traceback.extract_tb(error.__traceback__)[-1]
-    return f"{type(error).__name__}: {error} ({place.filename}, line {place.lineno})"
+    text = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
+    return f"{text} ({place.filename}, line {place.lineno})"
+
+
+def is_reported(error: BaseException) -> bool:
+    return "akrida_is_reported" in vars(error)
+
+
+def mark_reported(error: BaseException) -> None:
+    vars(error)["akrida_is_reported"] = True
 
 
 def on_listener_error(callback: Callable[[str | None, BaseException], None]) -> None:
@@ -55,8 +64,8 @@ def on_spawn_error(runner: Any, callback: Callable[[BaseException], None]) -> No
         try:
             return original(*arguments, **keywords)
         except Exception as error:
-            if not vars(error).get("akrida_is_reported"):
-                vars(error)["akrida_is_reported"] = True
+            if not is_reported(error):
+                mark_reported(error)
                 callback(error)
             raise
 

@@ -17,6 +17,7 @@ from .controller import Controller, load_of
 from .patching import wrap
 from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
+from .uncaught import UncaughtExceptions
 from .users import let_requests_finish
 
 # Just before the end of each second of the run, where Akrida seals its statistics.
@@ -39,6 +40,7 @@ class LocalController(Controller):
         listeners.on_slow_task(self.warn)
         wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
+        UncaughtExceptions(self.runner, lambda data: self.send("exception", data), self.warn)
 
     def command_connect(self, options: dict[str, Any]) -> None:
         # The run may have been given up.

@@ -25,6 +25,7 @@ from .option_changes import InitChanges
 from .patching import is_json, module_of, wrap
 from .ramps import Ramps
 from .server import Server
+from .uncaught import UncaughtExceptions
 
 # How long after the planned end of a ramp the workers' user counts are awaited.
 RAMP_SLACK_S = 2.0

@@ -22,19 +22,17 @@ from . import listeners, messages
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
 from .client import real_sockets
-from .flush import flush
 from .forks import block_if_forked, is_forked
-from .local_modules import is_of_project
 from .patching import module_of, wrap
-from .recorder import UNREPORTED, Recorder
+from .recorder import Recorder
 from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
 from .settings import protect_task_lists, set_options
 from .signals import SignalHandlers, ignore_sigterm
-from .users import STOP_GRACE_S, exit_if_user, let_requests_finish
+from .uncaught import UncaughtExceptions
+from .users import STOP_GRACE_S, let_requests_finish
+from .worker_stop import Phase, WorkerStop
 
-# How long test_stop waits for the master's. A lost master side must not hold up the end.
-MASTER_STOP_WAIT_S = 5.0
 # Locust keeps a count for each second, and each error text, for as long as it runs. Rates need the last 12 seconds.
 SECONDS_KEPT = 20
 ERRORS_KEPT = 1_000
@@ -48,24 +46,22 @@ LINK_VARIABLE = "AKRIDA_RUN_LINK"
 STOCK_KINDS = ("ack", "spawn", "stop", "reconnect", "heartbeat", "update_user_class", "spawning_complete")
 # The master's listeners decide the exit code at the end of a run.
 END_EVENTS = ("test_stopping", "test_stop", "quitting", "quit")
-# Locust's, after an exception of a listener or a greenlet.
-UNHANDLED_EXCEPTION_EXIT_CODE = 2
 
 
 def run(configuration: dict[str, Any]) -> None:
     try:
-        worker = Worker(configuration)
+        stop = Worker(configuration).stop
         # Threads and exit handlers of the file may send further requests.
-        atexit.register(worker.finish)
+        atexit.register(stop.finish)
         try:
             main.main()
         except SystemExit as error:
-            worker.warn_of_exit_code(error.code)
+            stop.warn_of_exit_code(error.code)
             raise
         finally:
-            worker.finish()
-            if worker.deferred_exit:
-                worker.deferred_exit()
+            stop.finish()
+            if stop.deferred_exit:
+                stop.deferred_exit()
     except UsageError as error:
         sys.exit(str(error))
 
@@ -75,17 +71,12 @@ class Worker:
         self.configuration = configuration
         self.runner: Any = None
         self.reader: Any = None
-        self.stopper: Any = None
-        # The greenlet that is sending the last report.
-        self.last_reporter: Any = None
-        self.has_sent_last_report = self.has_sent_quit = self.has_reported_error = False
-        # Set by an `os._exit` that had to wait for the last report.
-        self.deferred_exit: Callable[[], None] | None = None
+        self.stop = WorkerStop(self)
         self.deadline: Any = None
         self.link_options = json.loads(os.environ.pop(LINK_VARIABLE, "null"))
         # The users of an open model.
         self.pool: ArrivalPool | None = None
-        self.is_initialized, self.has_master_stopped = Event(), Event()
+        self.is_initialized = Event()
         self.early_messages: deque[Any] = deque(maxlen=EARLY_MESSAGES_MAX)
         self.warnings: set[str] = set()
         typed, arguments = configuration["typed"], configuration["arguments"]
@@ -132,19 +123,14 @@ class Worker:
         handlers = environment.events.report_to_master._handlers
         handlers[:] = [self.fill_report if module_of(one) == "locust.stats" else one for one in handlers]
         listeners.on_spawn_error(runner, self.report_exception)
+        UncaughtExceptions(runner, lambda data: self.notify("exception", data), self.warn)
         listeners.on_late_stop_timeout(environment, self.warn)
         exempt_startup(runner)
         if self.link_options:
             self.pool = RunLink(self.link_options, self.recorder, self.report_exception).pool
         wrap(runner, "start_worker", self.start_unless_stopping)
-        self.stock_quit = runner.quit
-        wrap(runner, "quit", self.quit)
-        wrap(gevent.get_hub(), "handle_system_error", self.handle_system_error)
-        wrap(os, "_exit", self.exit_at_once)
+        self.stop.install(runner)
         self.signals.quit_on_own_signal(runner)
-        for event in (environment.events.test_stopping, environment.events.test_stop):
-            wrap(event, "fire", self.fire_during_stop)
-        wrap(environment.events.quitting, "fire", self.fire_after_last_report)
         os.register_at_fork(after_in_child=self.disconnect_child)
         fire(environment=environment, **arguments)
         # Older versions would go on.
@@ -155,6 +141,19 @@ class Worker:
         self.signals.on_handler = self.warn_of_handler
         for number in self.handled_signals:
             self.warn_of_handler(number)
+
+    def start_unless_stopping(self, start: Callable[..., None], *arguments: Any, **keywords: Any) -> None:
+        """Users that start during the stop would be killed in mid-request."""
+        if self.stop.phase is not Phase.RUNNING:
+            return
+        if self.pool is None:
+            if self.deadline is None:
+                self.deadline = hold_tasks_after_run_time(self.runner.environment)
+            start(*arguments, **keywords)
+        else:
+            # The order is one for no users, and would stop those that arrivals have started.
+            start(self.runner.user_classes_count)
+            self.pool.set_available(True)
 
     def warn_of_handler(self, number: int) -> None:
         self.warn(f"the locustfile's handler of {signal.Signals(number).name} gets no signal that is sent to a worker")
@@ -168,7 +167,7 @@ class Worker:
         # The file may have raised it, and the bridge takes a process that reports less often for stalled.
         vars(runners).update(WORKER_REPORT_INTERVAL=min(runners.WORKER_REPORT_INTERVAL, REPORT_INTERVAL_S))
         self.recorder.sampler.flush(self.notify)
-        data.update(self.recorder.take_report(is_last=gevent.getcurrent() is self.last_reporter))
+        data.update(self.recorder.take_report(is_last=self.stop.phase is Phase.REPORTING))
         statistics = self.runner.stats
         keep_last(ERRORS_KEPT, statistics.errors)
         for entry in (statistics.total, *statistics.entries.values()):
@@ -187,7 +186,8 @@ class Worker:
     def send(self, send: Callable[[Any, Any], None], client: Any, message: Any) -> None:
         if is_forked():
             return
-        self.has_sent_quit |= message.type == "quit"
+        if message.type == "quit":
+            self.stop.on_quit_message()
         if message.type == "client_ready":
             send(client, Message(messages.INDEX, self.configuration["index"], message.node_id))
         body = message.serialize()
@@ -212,12 +212,12 @@ class Worker:
                 # The bridge numbers only its own processes.
                 message.data = {"index": self.configuration["index"]}
             if kind == "quit":
-                self.begin_stop(self.end_run)
+                self.stop.begin(self.stop.end_run)
             elif kind == messages.RESET_SAMPLES:
                 if not is_early:
                     self.report_before_reset()
             elif kind == messages.MASTER_STOPPED:
-                self.has_master_stopped.set()
+                self.stop.has_master_stopped.set()
             elif kind in STOCK_KINDS or (self.runner and kind in self.runner.custom_messages):
                 if self.early_messages and self.is_initialized.is_set() and is_early:
                     self.early_messages.append(message)
@@ -246,136 +246,15 @@ class Worker:
             self.notify(messages.WARNING, text)
 
     def report_exception(self, error: BaseException, suffix: str = "") -> None:
-        self.has_reported_error = True
         self.notify("exception", listeners.exception_message(error, suffix))
 
     def on_listener_error(self, event: str | None, error: BaseException) -> None:
-        self.has_reported_error = True
         if event is None:
             self.warn(f"a message handler raised {listeners.summarize(error)}")
         elif event in END_EVENTS:
             self.warn(f"a listener of {event} raised {listeners.summarize(error)}")
         elif event != "init":
             self.report_exception(error, listeners.OF_LISTENER)
-
-    # The end.
-
-    def start_unless_stopping(self, start: Callable[..., None], *arguments: Any, **keywords: Any) -> None:
-        """Users that start during the stop would be killed in mid-request."""
-        if self.stopper is None and self.pool is None:
-            if self.deadline is None:
-                self.deadline = hold_tasks_after_run_time(self.runner.environment)
-            start(*arguments, **keywords)
-        elif self.stopper is None and self.pool is not None:
-            # The order is one for no users, and would stop those that arrivals have started.
-            start(self.runner.user_classes_count)
-            self.pool.set_available(True)
-
-    def begin_stop(self, stop: Callable[[], None]) -> None:
-        # Not by its truth value, which is false once it has ended.
-        if self.stopper is None:
-            self.stopper = gevent.spawn(stop)
-
-    def end_run(self) -> None:
-        def wait_for_master(**_: Any) -> None:
-            self.runner._send_stats()
-            self.notify(messages.USERS_STOPPED, None)
-            self.has_master_stopped.wait(MASTER_STOP_WAIT_S)
-
-        self.is_initialized.wait()
-        if self.configuration["is_hosted"]:
-            self.runner.environment.events.test_stop._handlers.insert(0, wait_for_master)
-        self.report_and_quit()
-
-    def report_and_quit(self) -> None:
-        if self.pool:
-            self.pool.set_available(False)
-        try:
-            # Users that have just ended are still in the group.
-            gevent.sleep(0)
-            self.runner.stop()
-            self.last_reporter = gevent.getcurrent()
-            self.runner._send_stats()
-            self.has_sent_last_report = True
-            if not self.recorder.side_entries.add_up():
-                self.warn(
-                    "the locustfile has changed single entries of a worker's environment.stats: no report shows that"
-                )
-        finally:
-            self.stock_quit()
-
-    def quit(self, _: Callable[[], None]) -> None:
-        """Locust's own would lose what was measured since the last report."""
-        is_first = self.stopper is None
-        has_users = self.runner.target_user_count or self.runner.user_count
-        if is_first and not has_users and is_of_project(sys._getframe(2)):
-            self.warn("the locustfile called runner.quit() in a process without users; see the worker's log")
-        self.begin_stop(self.report_and_quit)
-        exit_if_user(self.runner)
-        # A later call may come from a listener that the stop is waiting for.
-        if is_first:
-            self.stopper.join()
-
-    def handle_system_error(self, handle: Callable[..., None], kind: type, error: Any, *more: Any) -> None:
-        """After `sys.exit` the process would count as dead, and its successor would exit again."""
-        if isinstance(error, SystemExit) and self.is_initialized.is_set() and not is_forked():
-            gevent.spawn(self.exit, error)
-        else:
-            handle(kind, error, *more)
-
-    def fire_during_stop(self, fire: Callable[..., None], **keywords: Any) -> None:
-        """A listener's `sys.exit` must not end the stop before the last report."""
-        try:
-            fire(**keywords)
-        except SystemExit as error:
-            if is_forked():
-                raise
-            self.exit(error)
-
-    def fire_after_last_report(self, fire: Callable[..., None], **keywords: Any) -> None:
-        """Locust's `main` also gets here without a stop, if the file kills `runner.greenlet`."""
-        if gevent.getcurrent().parent is None and not is_forked():
-            self.begin_stop(self.report_and_quit)
-            self.stopper.join()
-        fire(**keywords)
-
-    def exit_at_once(self, exit_process: Callable[[int], None], code: int) -> None:
-        """Until the last report, `os._exit` acts as `sys.exit`."""
-        is_running = self.is_initialized.is_set() and not self.has_sent_last_report and not is_forked()
-        if is_running and is_of_project(sys._getframe(2)):
-            self.deferred_exit = lambda: exit_process(code)
-            raise SystemExit(code)
-        self.warn_of_exit_code(code)
-        self.finish()
-        exit_process(code)
-
-    def exit(self, error: SystemExit) -> None:
-        text = f"the locustfile called sys.exit({error.code!r}) on a worker; runner.quit() ends one without an error"
-        # Listeners of the end exit with the test's result, which cuts no load short.
-        if error.code or self.stopper is None:
-            self.notify("exception", {**listeners.exception_message(error), "msg": text})
-        self.begin_stop(self.report_and_quit)
-
-    def warn_of_exit_code(self, code: object) -> None:
-        """As in Locust, it does not count: a listener that judges the statistics sees only a part of them here."""
-        if not code or not self.has_sent_last_report:
-            return
-        if not log.unhandled_greenlet_exception or code != UNHANDLED_EXCEPTION_EXIT_CODE:
-            self.warn(f"the locustfile set the exit code {code!r} on a worker, which does not change the run's")
-        elif not self.has_reported_error:
-            self.warn("a greenlet raised an exception on a worker, which does not fail the run; see the worker's log")
-
-    def finish(self) -> None:
-        """Leaves nothing unsent, so that the process can exit."""
-        if self.runner is None or is_forked() or self.runner.client.socket.closed:
-            return
-        if self.has_sent_last_report:
-            if self.recorder.has_unreported():
-                self.warn(UNREPORTED)
-            if not self.has_sent_quit:
-                # A listener has exited before Locust's own.
-                self.notify("quit", None)
-        flush(self.runner)
 
 
 def skip_sigterm(install: Callable[..., Any], number: int, *handler: Any, **keywords: Any) -> Any:

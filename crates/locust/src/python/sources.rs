@@ -81,7 +81,9 @@ pub(super) fn runtime() -> serde_json::Value {
         "snapshots",
         "stats_settings",
         "trace_context",
+        "uncaught",
         "users",
-        "worker"
+        "worker",
+        "worker_stop"
     )
 }

@@ -1,0 +1,60 @@
+"""Exceptions that end a greenlet or a thread. Locust only prints them, and goes on without that user or its work."""
+
+from __future__ import annotations
+
+import threading
+import traceback
+from typing import Any, Callable
+
+import gevent
+
+from . import listeners
+from .forks import is_forked
+from .patching import wrap
+
+# These end the process or the greenlet on purpose.
+EXITS = (SystemExit, KeyboardInterrupt, gevent.GreenletExit)
+
+
+class UncaughtExceptions:
+    def __init__(self, runner: Any, report: Callable[[dict[str, str]], None], warn: Callable[[str], None]) -> None:
+        """`report` gets the data of Locust's message `exception` for each user that dies."""
+        self.runner, self.report, self.warn = runner, report, warn
+        # Messages often differ for each request, so there is one warning for a type and a line.
+        self.warned: set[tuple[type, str, int | None]] = set()
+        wrap(runner.environment.events.user_error, "fire", self.fire_user_error)
+        wrap(gevent.get_hub(), "handle_error", self.handle_error)
+        wrap(threading, "excepthook", self.handle_thread_error)
+
+    def fire_user_error(self, fire: Callable[..., None], **keywords: Any) -> None:
+        if isinstance(error := keywords.get("exception"), BaseException):
+            listeners.mark_reported(error)
+        fire(**keywords)
+
+    def handle_error(self, handle: Callable[..., None], context: Any, kind: type, error: Any, *more: Any) -> None:
+        if context is gevent.getcurrent() and is_news(error):
+            if context not in self.runner.user_greenlets:
+                self.warn_once("a greenlet", error)
+            elif any(frame.f_code.co_name == "on_stop" for frame, _ in traceback.walk_tb(error.__traceback__)):
+                self.warn_once("on_stop", error)
+            else:
+                text = f"a user ended with {listeners.summarize(error)}"
+                self.report({**listeners.exception_message(error), "msg": text})
+        handle(context, kind, error, *more)
+
+    def handle_thread_error(self, handle: Callable[..., None], details: Any) -> None:
+        if is_news(details.exc_value):
+            self.warn_once("a thread", details.exc_value)
+        handle(details)
+
+    def warn_once(self, source: str, error: BaseException) -> None:
+        place = traceback.extract_tb(error.__traceback__)[-1]
+        if (key := (type(error), place.filename, place.lineno)) not in self.warned:
+            self.warned.add(key)
+            self.warn(f"{source} raised {listeners.summarize(error)}")
+
+
+def is_news(error: object) -> bool:
+    if not isinstance(error, BaseException) or isinstance(error, EXITS) or is_forked():
+        return False
+    return error.__traceback__ is not None and not listeners.is_reported(error)
