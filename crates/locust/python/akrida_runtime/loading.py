@@ -10,7 +10,7 @@ from typing import Any, Callable, NoReturn
 import locust
 from locust import log, main
 
-from . import outline, shapes
+from . import listeners, outline, shapes
 from .arguments import CommandLine, UsageError
 from .channel import Channel, parse_command
 from .client import real_sockets
@@ -34,6 +34,9 @@ class Loader:
         self.channel, self.configuration = channel, configuration
         self.request = configuration["request"]
         self.is_loaded = self.lacks_classes = False
+        # Of a listener that ran while the file was loaded. Locust logs it, and goes on without its options.
+        self.listener_error: str | None = None
+        listeners.on_listener_error(self.on_listener_error)
         self.signals = SignalHandlers(lambda number: channel.emit("signal_handler", int(number)))
 
     def run(self) -> None:
@@ -54,10 +57,16 @@ class Loader:
                 raise
             if self.lacks_classes:
                 self.channel.emit("outline", {"version": locust.__version__, "classes": []})
+            elif self.listener_error and isinstance(error, (UsageError, SystemExit)):
+                self.channel.emit("error", self.listener_error)
             else:
                 self.channel.emit("error", str(error) if isinstance(error, UsageError) else self.describe_error(error))
             self.channel.flush()
             os._exit(1)
+
+    def on_listener_error(self, event: str | None, error: BaseException) -> None:
+        if not self.is_loaded and self.listener_error is None:
+            self.listener_error = f"a listener of {event} raised {listeners.summarize(error)}"
 
     def take_defaults(self, parser: Any, options: Any) -> None:
         self.defaults = Defaults(parser, options, self.request["given"], self.command_line.argv)
@@ -109,7 +118,8 @@ class Loader:
 
         error = initialization.fire(fire_init, announce)
         if error or log.unhandled_greenlet_exception:
-            self.channel.emit("error", error or controller.init_error or "a greenlet of the locustfile has failed")
+            error = error or self.listener_error or controller.init_error
+            self.channel.emit("error", error or "a greenlet of the locustfile has failed")
             raise SystemExit(1)
         self.signals.end_init()
         initialization.is_done.set()
