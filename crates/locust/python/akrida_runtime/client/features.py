@@ -25,14 +25,19 @@ class Features:
 
     def give_up(self, difference: str) -> None:
         vars(self).update(vars(Features(self.user_class)), unfit_reason=DIFFERS)
-        warn(f"{self.user_class} uses Locust's own client", difference)
+        warn(self.user_class, f"{self.user_class} uses Locust's own client", difference)
 
 
 of_requests, of_fasthttp = Features("HttpUser"), Features("FastHttpUser")
-# What was turned off, and why. They are logged once Locust has set its log up.
-warnings: list[str] = []
+# The class that each concerns, and what was turned off. They are logged once Locust has set its log up.
+warnings: list[tuple[str, str]] = []
 
 
-def warn(consequence: str, difference: str) -> None:
+def warn(user_class: str, consequence: str, difference: str) -> None:
     versions = ", ".join(f"{one.__name__} {one.__version__}" for one in (locust, requests, urllib3, geventhttpclient))
-    warnings.append(f"{consequence}, which costs CPU: {DIFFERS} ({difference}; {versions})")
+    warnings.append((user_class, f"{consequence}, which costs CPU: {DIFFERS} ({difference}; {versions})"))
+
+
+def list_warnings(user_classes: list[type]) -> list[str]:
+    used = {base.__name__ for one in user_classes for base in one.__mro__}
+    return [text for user_class, text in warnings if user_class in used]

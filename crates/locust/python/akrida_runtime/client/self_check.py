@@ -137,6 +137,7 @@ class Comparison:
         return None
 
     def check(self, switches: Features) -> None:
+        user_class = switches.user_class
         offered = [name for name in PROBES if getattr(switches, name)]
         vars(switches).update(dict.fromkeys(offered, False))
         expected = {
@@ -149,10 +150,10 @@ class Comparison:
             difference = next(filter(None, (self.find_difference(one, expected[one]) for one in PROBES[name])), None)
             if difference:
                 setattr(switches, name, False)
-                features.warn(f"{switches.user_class} does without the fast path's {name}", difference)
+                features.warn(user_class, f"{user_class} does without the fast path's {name}", difference)
         # Each form is verified by itself, so nothing has to be turned off.
         if tally.paths["transport", WRITTEN_DIFFERENTLY]:
-            features.warn(f"some requests of {switches.user_class} do without the fast path", "bytes")
+            features.warn(user_class, f"some requests of {user_class} do without the fast path", "the bytes sent")
 
 
 def count_fast() -> int:
