@@ -70,6 +70,11 @@ def visit(project, target, action, more="", user="HttpUser", load=LOAD):
     return exit_code, log, json.loads((project.directory / "summary.json").read_text())["totals"]["requests"]
 
 
+def uncounted(project):
+    checks = json.loads((project.directory / "summary.json").read_text())["verdict"]["checks"]
+    return {check["subject"]: check["actual"] for check in checks if check["code"] == "requests_uncounted"}
+
+
 CLIENTS = [
     ("HttpUser", ""),
     extended("FastHttpUser", ""),
@@ -85,6 +90,8 @@ CLIENTS = [
 @pytest.mark.parametrize(("user", "more"), CLIENTS)
 def test_the_requests_that_catch_response_leaves_out_are_named(project, target, user, more):
     action = """
+        with contextlib.suppress(TypeError):
+            self.client.get("/unsent", json=object())
         self.client.get("/unentered", catch_response=True)
         with contextlib.suppress(KeyError), self.client.get("/left", catch_response=True):
             raise KeyError
@@ -97,7 +104,10 @@ def test_the_requests_that_catch_response_leaves_out_are_named(project, target, 
             pass
 """
     exit_code, log, requests = visit(project, target, action, more, user)
-    assert (exit_code, "has left requests of GET /left, GET /unentered out of" in log) == (0, True)
+    assert (exit_code, "not counted, because" in log) == (0, False)
+    assert uncounted(project) == dict.fromkeys(
+        ["GET /left", "GET /unentered", "GET /unsent"], target.paths.count("/left")
+    )
     assert requests == sum(path not in ("/left", "/unentered") for path in target.paths)
 
 
@@ -111,7 +121,59 @@ def test_a_stream_whose_block_is_open_at_the_end_is_named(project, target, start
 
         {start}
 """
-    assert "has left requests of GET /stream out of" in visit(project, target, action)[1]
+    assert "requests of GET /stream are not counted, because the stop" in visit(project, target, action)[1]
+    assert uncounted(project) == {}
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("user", "run_time_s", "is_warned_of"), [("HttpUser", 7, True), ("FastHttpUser", 7, True), ("HttpUser", 1, False)]
+)
+def test_a_streamed_body_that_hangs_is_warned_of(project, target, user, run_time_s, is_warned_of):
+    action = 'self.client.get("/stream", stream=True).content'
+    _, log, _ = visit(project, target, action, user=user, load=f"-u 1 -t {run_time_s}")
+    assert ("for the body of a response" in log) == is_warned_of
+
+
+@pytest.mark.extended
+def test_a_timeout_that_an_older_locust_raises_fails_a_strict_run(project, target):
+    action = """
+        with contextlib.suppress(Exception):
+            self.client.get("/stream")
+
+    network_timeout = 0.2
+"""
+    exit_code, _, _ = visit(project, target, action, f"{OLDEST_LOCUST} --strict", "FastHttpUser")
+    assert (exit_code != 0, uncounted(project)) == (True, {"GET /stream": target.paths.count("/stream")})
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("user", ["HttpUser", "FastHttpUser"])
+@pytest.mark.parametrize("is_first", [True, False])
+def test_a_listener_that_raises_hides_a_request_only_before_that_of_locust(project, target, user, is_first):
+    listen = "events.request.add_listener(skip)"
+    action = f"""
+        self.client.get("/skipped")
+
+from locust.exception import RescheduleTask
+
+def skip(name, **_):
+    if name == "/skipped":
+        raise RescheduleTask
+
+{listen if is_first else f"events.init.add_listener(lambda **_: {listen})"}
+"""
+    _, _, requests = visit(project, target, action, user=user)
+    skipped = target.paths.count("/skipped") if is_first else 0
+    assert (requests, sum(uncounted(project).values())) == (len(target.paths) - skipped, skipped)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", "--tenant a"])
+def test_an_exception_of_a_listener_that_adds_options_is_the_error(project, more):
+    code = "events.init_command_line_parser.add_listener(lambda parser: {}['TENANT'])"
+    exit_code, log = run(project, "akrida", code, f"{LOAD} {more}")
+    assert (exit_code != 0, "a listener of init_command_line_parser raised KeyError" in log) == (True, True)
 
 
 @pytest.mark.parametrize(

@@ -46,6 +46,12 @@ fn servers() -> Measurements {
     Measurements { servers: Servers([("10.0.0.1:80".into(), row)].into()), ..Measurements::default() }
 }
 
+fn uncounted() -> Measurements {
+    let mut measured = Measurements::default();
+    measured.omissions.row_mut(&EndpointKey::request("GET", "/")).uncounted = 3;
+    measured
+}
+
 fn merge(measured: Measurements) -> Command {
     merge_parts(measured, Vec::new())
 }
@@ -112,6 +118,7 @@ fn they_keep_their_bytes() {
         sample_of("servers", &merge(servers())),
         sample_of("warm-up", &Assignment { warm_up_end_us: Some(2_000_000), ..assignment() }),
         sample_of("load-end", &ScriptReport { load_end_us: Some(3_000_000), ..ScriptReport::default() }),
+        sample_of("uncounted", &merge(uncounted())),
     ];
     let stored = ClusterState::from_bytes(&compare("accounts", &samples)[4].1).unwrap();
     assert_eq!(stored, state());

@@ -144,6 +144,7 @@ codes! {
     TimeAttributed "time_attributed" Time Never,
     CriteriaEvaluated "criteria_evaluated" Criteria Never,
     ResetLate "reset_late" Requests Whole,
+    RequestsUncounted "requests_uncounted" Requests ByName,
 }
 
 impl Code {

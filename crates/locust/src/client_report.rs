@@ -26,6 +26,10 @@ pub(crate) fn add(report: &Report, measured: &mut Measurements) {
         let row = measured.unanswered.row_mut(&EndpointKey::request(method, name).bounded());
         row.ages_mut(RequestState::Pending).merge(&histogram(LATENCY_DIGITS, ages));
     }
+    for (name, method, count) in &report.uncounted {
+        let row = measured.omissions.row_mut(&EndpointKey::request(method, name).bounded());
+        row.uncounted = row.uncounted.saturating_add(*count);
+    }
     measured.add_times(&SCHEDULE_LAG, &histogram(PHASE_DIGITS, &report.schedule_lag));
     measured.add_times(&POOL_WAIT, &histogram(PHASE_DIGITS, &report.pool_waits));
     for EndpointPhases(name, method, phases) in &report.phases {
@@ -135,6 +139,7 @@ mod tests {
         let keys = [
             "akrida_http_exchanges",
             "akrida_interrupted",
+            "akrida_uncounted",
             "akrida_phases",
             "akrida_schedule_lag",
             "akrida_generator_errors",

@@ -14,9 +14,9 @@ from gevent import get_hub, getcurrent
 from locust import stats
 
 from . import deferred_stats
-from .client import blocks, features, unanswered
+from .client import features, unanswered, uncounted
 from .client.link import link
-from .client.tally import tally
+from .client.tally import SILENT_BODY_S, tally
 from .deferred_stats import Batch, Failures, batches, has_logged_in
 from .entry_changes import REPORT_KEY, SideEntries
 from .forks import warn_of_requests_in_children
@@ -34,6 +34,10 @@ from .report_parts import (
 from .samples import Sampler
 
 UNREPORTED = "requests after test_stop, as from a listener of quitting, a greenlet or a thread, are in no report"
+SILENT_BODY = (
+    f"a user had waited over {SILENT_BODY_S} s for the body of a response when it was stopped; "
+    "the statistics do not show that, because with stream=True a request ends with its headers"
+)
 NO_ATTRIBUTES: dict[str, Any] = {}
 NUMBERS = (float, int)
 
@@ -290,8 +294,11 @@ class Recorder:
             # What counts as sent must not stay in the queue.
             link.flush()
             unanswered.record_remaining()
-            if text := blocks.take_warning():
+            if text := uncounted.record_remaining():
                 self.warn(text)
+            if tally.has_silent_body:
+                tally.has_silent_body = False
+                self.warn(SILENT_BODY)
         deferred_stats.flush()
         scratch = stats.RequestStats(use_response_times_cache=False)
         entries, failed, phases, side = [], [], [], []

@@ -121,6 +121,9 @@ pub struct Report {
     /// Their ages, by name and method.
     #[serde(rename = "akrida_unanswered", deserialize_with = "or_default")]
     pub unanswered: Vec<(String, String, TimesUs)>,
+    /// Calls that Locust has not logged: name, method and how many.
+    #[serde(rename = "akrida_uncounted", deserialize_with = "or_default")]
+    pub uncounted: Vec<(String, String, u64)>,
     /// Responses of the native client with another status than 200.
     #[serde(rename = "akrida_not_200", deserialize_with = "or_default")]
     pub not_200: u64,

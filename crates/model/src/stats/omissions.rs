@@ -1,4 +1,4 @@
-//! What the statistics of a name leave out: requests that were never sent, and waits inside the generator.
+//! What the statistics of a name leave out: requests that were never sent or not counted, and waits inside the generator.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use super::histogram::Histogram;
 use crate::limits::{ENDPOINTS_MAX, LATENCY_DIGITS};
 
 /// What is left out of one name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Omission {
     /// Requests that could not be built.
     pub unsent: u64,
@@ -22,7 +22,12 @@ pub struct Omission {
     pub without_waits: Histogram,
     /// The same as Locust would have measured them.
     pub with_waits: Histogram,
+    /// Calls of a locustfile's client that Locust has not logged, so that their outcome is unknown.
+    #[serde(default)]
+    pub uncounted: u64,
 }
+
+crate::layout!(Omission { unsent, unsent_reason, last_unsent_us, without_waits, with_waits } since 7 { uncounted });
 
 /// By name: at most `ENDPOINTS_MAX` names, and "(other)".
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,7 +36,14 @@ pub struct Omissions(pub BTreeMap<EndpointKey, Omission>);
 impl Default for Omission {
     fn default() -> Self {
         let empty = Histogram::new(LATENCY_DIGITS);
-        Self { unsent: 0, unsent_reason: "".into(), last_unsent_us: 0, without_waits: empty.clone(), with_waits: empty }
+        Self {
+            unsent: 0,
+            unsent_reason: "".into(),
+            last_unsent_us: 0,
+            without_waits: empty.clone(),
+            with_waits: empty,
+            uncounted: 0,
+        }
     }
 }
 
@@ -53,6 +65,11 @@ impl Omissions {
         self.unsent().filter(|(key, _)| is_selected(key)).map(|(_, row)| row.unsent).fold(0, u64::saturating_add)
     }
 
+    /// The names with calls that Locust has not logged, and how many.
+    pub fn uncounted(&self) -> impl Iterator<Item = (&EndpointKey, u64)> {
+        self.0.iter().map(|(key, row)| (key, row.uncounted)).filter(|(_, count)| *count > 0)
+    }
+
     /// Adds others. The order makes no difference.
     pub fn merge(&mut self, other: &Self) {
         for (key, added) in &other.0 {
@@ -62,6 +79,7 @@ impl Omissions {
             row.last_unsent_us = row.last_unsent_us.max(added.last_unsent_us);
             row.without_waits.merge(&added.without_waits);
             row.with_waits.merge(&added.with_waits);
+            row.uncounted = row.uncounted.saturating_add(added.uncounted);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The account of the requests: each attempt is unsent, succeeded, failed or unanswered.
+//! The account of the requests: each attempt is unsent, succeeded, failed, unanswered or uncounted.
 
 use akrida_criteria::check_code::Code;
 use akrida_model::bundle::BundleKind;
@@ -38,6 +38,7 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     }
     if scope == Scope::Accounts {
         checks.extend([check_refreshes(total), check_iterations(total), check_versions(run)].into_iter().flatten());
+        checks.extend(check_uncounted(total));
     }
     checks
 }
@@ -50,6 +51,7 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
         .map(|(_, count)| count)
         .fold(total.omissions.count_unsent(|_| true), u64::saturating_add);
     let unreported = count_unreported(total);
+    let uncounted = total.omissions.uncounted().map(|(_, count)| count).fold(0, u64::saturating_add);
     let sent = ended.saturating_add(unanswered);
     // A script reports only whole iterations as interrupted, and not the requests that they had in flight.
     let verb = if run.spec().is_segmented() { "ended" } else { "sent" };
@@ -62,6 +64,7 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
             run.spec().is_segmented() && !run.has_older_worker(),
         ),
         (unsent.saturating_sub(unreported), "unsent", unsent > unreported),
+        (uncounted, "more not counted", uncounted > 0),
         (total.count(&AUTH_RETRIES), "more rejected for their credentials", total.count(&AUTH_RETRIES) > 0),
     ];
     text.extend(
@@ -73,7 +76,8 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     if run.stats().segment > 0 {
         text += &format!("; only those after {:.1} s count", to_s(run.stats().since_us));
     }
-    let check = Check::new(Code::RequestsCounted, Status::Passed, text).with_counts(sent.saturating_add(unsent), ended);
+    let attempts = sent.saturating_add(unsent).saturating_add(uncounted);
+    let check = Check::new(Code::RequestsCounted, Status::Passed, text).with_counts(attempts, ended);
     has_reports(run).then_some(check)
 }
 
@@ -175,6 +179,16 @@ fn check_cancelled(run: &Run) -> impl Iterator<Item = Check> {
         let parts =
             ["users cancelled requests before their answer: ", &format!("{key} ({})", grouped(row.cancelled)), ""];
         Check::listed(Code::RequestsCancelled, Status::Gap, key, parts).with_counts(0, row.cancelled)
+    })
+}
+
+/// They may all have failed, and no threshold would see it.
+fn check_uncounted(total: &Measurements) -> impl Iterator<Item = Check> {
+    total.omissions.uncounted().map(|(key, count)| {
+        let cause =
+            "Locust did not count requests that ended with an exception, or had catch_response without `with`: ";
+        let parts = [cause, &format!("{key} ({})", grouped(count)), ""];
+        Check::listed(Code::RequestsUncounted, Status::Gap, key, parts).with_counts(0, count)
     })
 }
 

@@ -259,6 +259,14 @@ fn a_name_that_is_never_built_or_no_longer_cannot_hide() {
 }
 
 #[test]
+fn requests_that_locust_has_not_counted_are_a_gap_whatever_the_thresholds() {
+    let verdict =
+        judge(strict(&["fail_ratio < 1%"]), |_, measured| measured.omissions.row_mut(&key("/")).uncounted = 2);
+    assert_eq!((verdict.has_passed(), findings(&verdict)), (false, vec![(Code::RequestsUncounted, Status::Gap)]));
+    assert_eq!(verdict.accounts[1].summary, "200 sent, 0 failed, 0 unanswered, 20 more not counted");
+}
+
+#[test]
 fn waits_in_python_are_a_gap_if_a_threshold_would_fail_with_them() {
     let passes = |threshold| {
         let verdict = judge(strict(&[threshold]), |_, measured| {

@@ -9,14 +9,14 @@ from __future__ import annotations
 import importlib
 from typing import Any
 
-from . import blocks, features, hosts, link, pinned, self_check, shortcut, unanswered, waits
+from . import features, hosts, link, pinned, self_check, shortcut, unanswered, uncounted, waits
 
 
 def install(configuration: dict[str, Any]) -> None:
     """Call it before the locustfile is loaded, so that the file's own patches can be told from stock code."""
     pinned.install(configuration["pinned"])
     descriptor, allowed = configuration["descriptor"], configuration["allowed"]
-    blocks.watch_stock_clients()
+    uncounted.watch_blocks()
     if descriptor is not None or allowed is not None:
         install_native(descriptor, allowed)
     unanswered.watch_stock_clients()

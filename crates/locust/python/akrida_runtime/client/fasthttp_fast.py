@@ -16,7 +16,7 @@ from geventhttpclient.header import Headers
 from locust.contrib import fasthttp
 from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
 
-from . import blocks, fast, json_body, lazy, redirects, shortcut, unanswered
+from . import fast, json_body, lazy, redirects, shortcut, unanswered, uncounted
 from .caches import remember
 from .call import Call, carry_out, clock_of_greenlet
 from .cookies import Site
@@ -124,7 +124,7 @@ def install() -> None:
             if options.get("catch_response"):
                 caught: Any = object.__new__(fasthttp.ResponseContextManager)
                 caught.__dict__, caught._catch_response, caught._cached_content = attributes, True, content_of(sent)
-                blocks.begin(caught, call[:2])
+                uncounted.begin_block(caught, (label, method))
                 return caught
             response = response_of(sent, attributes)
             if not shortcut.record(response, call, sent, sent.reply.status in VALID_STATUSES):
@@ -133,8 +133,8 @@ def install() -> None:
                 session.request_event.fire(**meta)
                 shortcut.learn(response, meta)
             return response
-        except unanswered.INTERRUPTIONS as kill:
-            unanswered.record(kill, session, (method, url, name, options.get("params")), start_time)
+        except BaseException as error:
+            unanswered.record(error, session, (method, url, name, options.get("params")), start_time)
             raise
 
     install_attributes()

@@ -13,7 +13,6 @@ from requests.adapters import HTTPAdapter
 from requests.auth import HTTPBasicAuth
 
 from . import (
-    blocks,
     cookies,
     fast,
     json_body,
@@ -24,6 +23,7 @@ from . import (
     requests_uploads,
     shortcut,
     unanswered,
+    uncounted,
 )
 from .caches import remember
 from .call import WAIT_MIN_US, Call, carry_out, clock_of_greenlet
@@ -135,12 +135,12 @@ def install() -> None:
                 "_content_consumed": is_whole,
             }
             if is_caught:
-                blocks.begin(response, call[:2])
+                uncounted.begin_block(response, (call[1], method))
             elif not shortcut.record(response, call, sent, 0 < status < 400):
                 response.__exit__(None, None, None)
             return response
-        except unanswered.INTERRUPTIONS as kill:
-            unanswered.record(kill, session, (method, url, name, options.get("params")), start_time)
+        except BaseException as error:
+            unanswered.record(error, session, (method, url, name, options.get("params")), start_time)
             raise
 
     requests_objects.install()

@@ -14,7 +14,7 @@ import locust
 from locust.env import Environment
 from locust.stats import StatsError
 
-from . import features, shortcut
+from . import features, shortcut, uncounted
 from . import link as wire
 from .features import Features
 from .forms import WRITTEN_DIFFERENTLY
@@ -180,5 +180,6 @@ def run(switches: Features) -> None:
         tally.listeners, tally.record, tally.is_used = None, None, False
         tally.clear()
         shortcut.failures.clear()
+        uncounted.open_blocks.clear()
         # Patches are looked for once in a batch, and the file is about to make some.
         link.batch += 1

@@ -15,7 +15,7 @@ from locust.contrib.fasthttp import FastHttpSession
 from locust.event import EventHook
 from locust.stats import StatsError
 
-from . import blocks, lazy
+from . import lazy, uncounted
 from .caches import remember
 from .fast import Exchange
 from .patches import Watch
@@ -111,7 +111,7 @@ def extend(context_manager: Any, successes: Container[int]) -> None:
         )
         is_success = verdict is True or (is_unjudged and status in successes)
         if is_plain and (verdict or is_unjudged) and record(response, call, exchange, is_success, verdict):
-            blocks.end(response)
+            uncounted.end_block(response)
             return True
         is_typical = is_plain and is_unjudged and "reason" not in attributes
         response.akrida_phases = exchange.phases()

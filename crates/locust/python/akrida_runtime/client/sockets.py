@@ -10,12 +10,14 @@ import ssl
 import time
 from typing import Any
 
+from gevent import GreenletExit
+
 from . import link as wire
 from .call import Call, Replay, UseStock
 from .link import Connection, Reply, Server, link
 from .patches import watch_sockets
 from .pools import Pool, Route, pool_of, seconds
-from .tally import tally
+from .tally import SILENT_BODY_S, tally
 
 PART_BYTES = 1024 * 1024
 HANDSHAKE_REASON = "the TLS handshake failed on the native connection"
@@ -107,8 +109,10 @@ class NativeSocket:
             reply = link.perform(
                 self.connection, kind, payload, b"", self.connect_s, self.timeout_s, not self.call.is_reference
             )
-        except BaseException:
+        except BaseException as error:
             self.call.add(wire.aborted_since(began))
+            if isinstance(error, GreenletExit) and self.is_stream and kind == wire.READ:
+                tally.has_silent_body |= time.perf_counter() - began > SILENT_BODY_S
             raise
         self.connection.was_kept = bool(reply.flags & wire.KEEPS_ALIVE)
         if self.is_unchecked and reply.flags & wire.IS_UNCONNECTED:

@@ -6,12 +6,15 @@ import contextlib
 from collections import Counter
 from typing import Any
 
+SILENT_BODY_S = 5
+
 
 class Tally:
     __slots__ = (
         "exchanges",
         "fast",
         "generator_errors",
+        "has_silent_body",
         "interrupted",
         "is_paired",
         "is_used",
@@ -24,12 +27,15 @@ class Tally:
         "response_kinds",
         "startup_ends",
         "unanswered_us",
+        "uncounted",
     )
 
     def __init__(self) -> None:
         # Whether this process has sent anything with `self.client`.
         self.is_used = False
         self.is_paired = False
+        # Whether a user was stopped while it had long been waiting for the body of a stream.
+        self.has_silent_body = False
         # The listeners of `request` if the file has none, and the function that they record a request with.
         self.listeners: list[Any] | None = None
         self.record: Any = None
@@ -47,6 +53,8 @@ class Tally:
         self.pool_waits_us: list[int] = []
         # The ages of interrupted requests, by name and method.
         self.unanswered_us: dict[tuple[str, str], list[int]] = {}
+        # Calls that Locust has not logged, by name and method.
+        self.uncounted: Counter[tuple[object, object]] = Counter()
         # In a paired run: by name, method, status, whether it is HTML, and whether a redirect has led to it.
         self.response_kinds: Counter[tuple[str, str, int, bool, bool]] = Counter()
 

@@ -9,7 +9,6 @@ from collections.abc import Iterable
 from time import time
 from types import CodeType, FrameType
 from typing import Any, Callable
-from urllib.parse import urlsplit
 
 from gevent import GreenletExit, Timeout
 from greenlet import greenlet
@@ -19,6 +18,7 @@ from requests import Request
 from requests.sessions import merge_setting
 
 from ..patching import frames
+from . import uncounted
 from .tally import tally
 
 # A kill, or a `gevent.Timeout` around the call. Locust reports nothing of such a request.
@@ -31,11 +31,14 @@ wrapper_codes: set[CodeType] = set()
 recorded: set[tuple[int, float]] = set()
 
 
-def record(kill: BaseException, session: Any, call: tuple[Any, Any, Any, Any], start_time: float) -> None:
-    """`call` has the method, URL, name and query parameters that `request` was given."""
-    called = (frame for frame, _ in traceback.walk_tb(kill.__traceback__))
-    if (id(session), start_time) not in recorded and is_in_flight(called):
-        tally.count_interrupted(kill)
+def record(error: BaseException, session: Any, call: tuple[Any, Any, Any, Any], start_time: float) -> None:
+    """For an exception that leaves `request`. `call` has the method, URL, name and query parameters of the call."""
+    if (id(session), start_time) in recorded:
+        return
+    if not isinstance(error, INTERRUPTIONS):
+        uncounted.count_raised(error, key_of(session, call))
+    elif is_in_flight(frame for frame, _ in traceback.walk_tb(error.__traceback__)):
+        tally.count_interrupted(error)
         record_age(session, call, start_time)
 
 
@@ -77,9 +80,12 @@ def is_in_flight(called: Iterable[FrameType]) -> bool:
 
 
 def record_age(session: Any, call: tuple[Any, Any, Any, Any], start_time: float) -> None:
+    tally.unanswered_us.setdefault(key_of(session, call), []).append(round((time() - start_time) * 1e6))
+
+
+def key_of(session: Any, call: tuple[Any, Any, Any, Any]) -> tuple[str, str]:
     method, url, name, params = call
-    name = name or getattr(session, "request_name", None) or default_name(session, url, params)
-    tally.unanswered_us.setdefault((str(name), str(method)), []).append(round((time() - start_time) * 1e6))
+    return str(name or getattr(session, "request_name", None) or default_name(session, url, params)), str(method)
 
 
 def default_name(session: Any, url: Any, params: Any) -> Any:
@@ -90,8 +96,9 @@ def default_name(session: Any, url: Any, params: Any) -> Any:
     try:
         params = merge_setting(params, session.params)
         return Request("GET", http_session._build_url(url), params=params).prepare().path_url
-    except (ValueError, TypeError):
-        return urlsplit(str(url)).path
+    except Exception:
+        # The call itself may have failed on these arguments.
+        return str(url).partition("?")[0]
 
 
 def replace_request(session_type: Any, wrapper: Callable[..., Any] | None = None) -> None:
@@ -113,8 +120,8 @@ def watch(stock_request: Callable[..., Any]) -> Callable[..., Any]:
         start_time = time()
         try:
             return stock_request(session, method, url, name, *arguments, **options)
-        except INTERRUPTIONS as kill:
-            record(kill, session, (method, url, name, options.get("params")), start_time)
+        except BaseException as error:
+            record(error, session, (method, url, name, options.get("params")), start_time)
             raise
 
     return request

@@ -1,0 +1,124 @@
+"""Finds the calls of `self.client` that Locust never logs: they raise, or no `with` block reports them."""
+
+from __future__ import annotations
+
+import functools
+import gc
+import traceback
+from collections import Counter
+from types import FrameType
+from typing import Any, Callable
+
+from gevent import GreenletExit
+from locust import clients
+from locust.contrib import fasthttp
+from locust.event import EventHook
+
+from ..patching import module_of
+from .tally import tally
+
+NAMES_SHOWN = 3
+BLOCK_TYPES: tuple[Any, ...] = (clients.ResponseContextManager, fasthttp.ResponseContextManager)
+# They end the user or the run, at a time that says nothing about the request.
+STOPS = (GreenletExit, KeyboardInterrupt, SystemExit)
+
+# Responses that Locust has yet to log, by name and method.
+open_blocks: Counter[tuple[object, object]] = Counter()
+# The names and methods of blocks that a stop has ended.
+stopped: set[tuple[object, object]] = set()
+
+
+def begin_block(response: Any, key: tuple[object, object]) -> None:
+    response.akrida_block = key
+    open_blocks[key] += 1
+
+
+def end_block(response: Any) -> tuple[object, object] | None:
+    key: tuple[object, object] | None = response.__dict__.pop("akrida_block", None)
+    if key:
+        open_blocks[key] -= 1
+    return key
+
+
+def count_raised(error: BaseException, key: tuple[object, object]) -> None:
+    """For an exception that leaves a call. A listener's may come after the request is logged."""
+    called = [frame for frame, _ in traceback.walk_tb(error.__traceback__.tb_next if error.__traceback__ else None)]
+    is_handled = any(frame.f_globals is globals() and frame.f_code.co_name == "report_request" for frame in called)
+    if not (isinstance(error, STOPS) or is_handled or any(map(has_logged, called))):
+        tally.uncounted[key] += 1
+
+
+def has_logged(frame: FrameType) -> bool:
+    """Whether it fires an event, and no listener of the runner is still to come."""
+    if frame.f_code is not EventHook.fire.__code__:
+        return False
+    handlers, current = frame.f_locals["self"]._handlers, frame.f_locals.get("handler")
+    later = handlers[handlers.index(current) + 1 :] if current in handlers else ()
+    return all(module_of(handler) != "locust.runners" for handler in later)
+
+
+def record_remaining() -> str | None:
+    """For the end of a run. Counts the responses without a block, and returns a warning if blocks were cut off."""
+    if +open_blocks:
+        for response in [one for one in gc.get_objects() if issubclass(type(one), BLOCK_TYPES)]:
+            if response.__dict__.get("_entered") and (key := end_block(response)):
+                stopped.add(key)
+        tally.uncounted.update(+open_blocks)
+    names = sorted(f"{method} {name}" for name, method in stopped)
+    open_blocks.clear()
+    stopped.clear()
+    shown = ", ".join(names[:NAMES_SHOWN]) + (" and others" if len(names) > NAMES_SHOWN else "")
+    text = f"requests of {shown} are not counted, because the stop came before the end of their catch_response block"
+    return text if names else None
+
+
+def watch_blocks() -> None:
+    """The fast path calls `begin_block` and `end_block` itself."""
+    for kind in BLOCK_TYPES:
+        if not hasattr(kind, "_report_request"):
+            continue
+        if hasattr(kind, "wrap_response"):
+            kind.wrap_response = classmethod(watch_construction(kind.wrap_response.__func__))
+        else:
+            kind.__init__ = watch_construction(kind.__init__)
+        kind._report_request, kind.__exit__ = watch_report(kind._report_request), watch_exit(kind.__exit__)
+
+
+def watch_construction(stock: Callable[..., Any]) -> Callable[..., Any]:
+    @functools.wraps(stock)
+    def construct(owner: Any, *arguments: Any, **keywords: Any) -> Any:
+        made = stock(owner, *arguments, **keywords)
+        response = owner if made is None else made
+        if meta := response.__dict__.get("request_meta"):
+            begin_block(response, (str(meta.get("name")), str(meta.get("request_type"))))
+        return made
+
+    return construct
+
+
+def watch_report(stock: Callable[..., None]) -> Callable[..., None]:
+    @functools.wraps(stock)
+    def report_request(response: Any, *arguments: Any, **keywords: Any) -> None:
+        key = end_block(response)
+        try:
+            stock(response, *arguments, **keywords)
+        except Exception as error:
+            if key:
+                count_raised(error, key)
+            raise
+
+    return report_request
+
+
+def watch_exit(stock: Callable[..., Any]) -> Callable[..., Any]:
+    @functools.wraps(stock)
+    def exit_block(response: Any, kind: Any, error: Any, trace: Any) -> Any:
+        result = stock(response, kind, error, trace)
+        if key := end_block(response):
+            if isinstance(error, STOPS):
+                stopped.add(key)
+            else:
+                tally.uncounted[key] += 1
+        return result
+
+    return exit_block
