@@ -34,7 +34,7 @@ def extended(*values):
 
 
 class Target:
-    """Never answers `/hang`, and never ends the body of `/stream`."""
+    """Never answers `/hang`, never ends the body of `/stream`, and fails `/broken`."""
 
     def __init__(self):
         self.listener, self.paths = socket.create_server(("127.0.0.1", 0)), []
@@ -52,7 +52,8 @@ class Target:
                 if line.startswith(b"GET "):
                     self.paths.append(path := line.split()[1].decode())
                 elif line == b"\r\n" and path != "/hang":
-                    connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\nok" % (2 + (path == "/stream")))
+                    status, length = 500 if path == "/broken" else 200, 2 + (path == "/stream")
+                    connection.sendall(b"HTTP/1.1 %d A\r\nContent-Length: %d\r\n\r\nok" % (status, length))
 
 
 @pytest.fixture
@@ -70,9 +71,9 @@ def visit(project, target, action, more="", user="HttpUser", load=LOAD):
     return exit_code, log, json.loads((project.directory / "summary.json").read_text())["totals"]["requests"]
 
 
-def uncounted(project):
+def uncounted(project, code="requests_uncounted"):
     checks = json.loads((project.directory / "summary.json").read_text())["verdict"]["checks"]
-    return {check["subject"]: check["actual"] for check in checks if check["code"] == "requests_uncounted"}
+    return {check["subject"]: check["actual"] for check in checks if check["code"] == code}
 
 
 CLIENTS = [
@@ -100,6 +101,9 @@ def test_the_requests_that_catch_response_leaves_out_are_named(project, target, 
             raise KeyError
         with self.client.get("/renamed", catch_response=True) as response:
             response.request_meta["name"] = "other"
+        events.request.fire(**self.client.get("/fired", catch_response=True).request_meta)
+        self.client.get("/own", catch_response=True)
+        events.request.fire(request_type="GET", name="/own", response_time=1, response_length=0)
         with self.client.get("/plain", catch_response=True):
             pass
 """
@@ -133,6 +137,55 @@ def test_a_streamed_body_that_hangs_is_warned_of(project, target, user, run_time
     action = 'self.client.get("/stream", stream=True).content'
     _, log, _ = visit(project, target, action, user=user, load=f"-u 1 -t {run_time_s}")
     assert ("for the body of a response" in log) == is_warned_of
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("user", "read"), [("HttpUser", "content"), ("FastHttpUser", "_response.read()")])
+@pytest.mark.parametrize(("path", "run_time_s"), [("/broken", 1), ("/stream", 7)])
+def test_a_stop_in_the_block_of_a_failed_or_silent_response_is_a_gap(project, target, user, read, path, run_time_s):
+    action = f"""
+        with self.client.get("{path}", stream=True, catch_response=True) as response:
+            response.{read}
+            gevent.sleep(1000)
+"""
+    visit(project, target, action, user=user, load=f"-u 2 -r 100 -t {run_time_s}")
+    assert uncounted(project) == {f"GET {path}": 2}
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS])
+def test_a_reset_keeps_the_uncounted_requests(project, target, more):
+    action = """
+    def on_start(self):
+        with contextlib.suppress(KeyError), self.client.get("/broken", catch_response=True):
+            raise KeyError
+"""
+    visit(project, target, action, f"--reset-stats {more}", load="-u 3 -r 1 -t 4")
+    assert uncounted(project) == {"GET /broken": 3}
+
+
+POLL_UNTIL_STOP = """
+    def on_start(self):
+        self.poll = gevent.spawn(self.client.get, "/hang")
+
+    def on_stop(self):
+        self.poll.kill(block={})
+"""
+
+
+@pytest.mark.parametrize(
+    ("action", "is_gap"),
+    [
+        ('with gevent.Timeout(0.3, False): self.client.get("/hang")', True),
+        extended('child = gevent.spawn(self.client.get, "/hang"); child.join(0.3); child.kill()', True),
+        extended('self.client.get("/hang")', False),
+        extended(POLL_UNTIL_STOP.format(True), False),
+        extended(POLL_UNTIL_STOP.format(False), False),
+    ],
+)
+def test_requests_that_a_running_user_gives_up_are_a_gap(project, target, action, is_gap):
+    visit(project, target, action)
+    assert list(uncounted(project, "requests_cancelled")) == ["GET /hang"] * is_gap
 
 
 @pytest.mark.extended

@@ -26,6 +26,10 @@ pub(crate) fn add(report: &Report, measured: &mut Measurements) {
         let row = measured.unanswered.row_mut(&EndpointKey::request(method, name).bounded());
         row.ages_mut(RequestState::Pending).merge(&histogram(LATENCY_DIGITS, ages));
     }
+    for (name, method, count) in &report.cancelled {
+        let row = measured.unanswered.row_mut(&EndpointKey::request(method, name).bounded());
+        row.cancelled = row.cancelled.saturating_add(*count);
+    }
     for (name, method, count) in &report.uncounted {
         let row = measured.omissions.row_mut(&EndpointKey::request(method, name).bounded());
         row.uncounted = row.uncounted.saturating_add(*count);
@@ -139,6 +143,7 @@ mod tests {
         let keys = [
             "akrida_http_exchanges",
             "akrida_interrupted",
+            "akrida_cancelled",
             "akrida_uncounted",
             "akrida_phases",
             "akrida_schedule_lag",

@@ -239,6 +239,8 @@ class Recorder:
                 pending.add_phases(*phases)
                 if is_plain and (in_python_us := attributes.get("akrida_in_python_us")):
                     pending.add_wait(round(response_time * 1000), in_python_us)
+            if uncounted.unlogged:
+                uncounted.note_event((name, request_type), response)
             if tally.is_paired:
                 tally.count_response(request_type, name, response)
             offer(request_type, name, response_time, response_length, exception, response, url)

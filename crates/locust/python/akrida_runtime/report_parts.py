@@ -110,6 +110,7 @@ def take_tally() -> dict[str, Any]:
         "akrida_response_kinds": [[*kind, count] for kind, count in tally.response_kinds.items()],
         "akrida_interrupted": tally.interrupted,
         "akrida_unanswered": [[*key, count_rounded_us(ages_us)] for key, ages_us in tally.unanswered_us.items()],
+        "akrida_cancelled": [[*key, count] for key, count in tally.cancelled.items()],
         "akrida_uncounted": [[str(name), str(method), count] for (name, method), count in tally.uncounted.items()],
         "akrida_generator_errors": dict(tally.generator_errors),
         # Of other clients, each request counts as one.

@@ -121,6 +121,9 @@ pub struct Report {
     /// Their ages, by name and method.
     #[serde(rename = "akrida_unanswered", deserialize_with = "or_default")]
     pub unanswered: Vec<(String, String, TimesUs)>,
+    /// Those of them that the locustfile's own code has given up: name, method and how many.
+    #[serde(rename = "akrida_cancelled", deserialize_with = "or_default")]
+    pub cancelled: Vec<(String, String, u64)>,
     /// Calls that Locust has not logged: name, method and how many.
     #[serde(rename = "akrida_uncounted", deserialize_with = "or_default")]
     pub uncounted: Vec<(String, String, u64)>,

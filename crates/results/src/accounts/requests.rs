@@ -185,8 +185,7 @@ fn check_cancelled(run: &Run) -> impl Iterator<Item = Check> {
 /// They may all have failed, and no threshold would see it.
 fn check_uncounted(total: &Measurements) -> impl Iterator<Item = Check> {
     total.omissions.uncounted().map(|(key, count)| {
-        let cause =
-            "Locust did not count requests that ended with an exception, or had catch_response without `with`: ";
+        let cause = "Locust did not count requests that raised, or whose catch_response had no complete `with` block: ";
         let parts = [cause, &format!("{key} ({})", grouped(count)), ""];
         Check::listed(Code::RequestsUncounted, Status::Gap, key, parts).with_counts(0, count)
     })

@@ -180,6 +180,6 @@ def run(switches: Features) -> None:
         tally.listeners, tally.record, tally.is_used = None, None, False
         tally.clear()
         shortcut.failures.clear()
-        uncounted.open_blocks.clear()
+        uncounted.unlogged.clear()
         # Patches are looked for once in a batch, and the file is about to make some.
         link.batch += 1

@@ -111,8 +111,9 @@ class NativeSocket:
             )
         except BaseException as error:
             self.call.add(wire.aborted_since(began))
-            if isinstance(error, GreenletExit) and self.is_stream and kind == wire.READ:
-                tally.has_silent_body |= time.perf_counter() - began > SILENT_BODY_S
+            is_silent = self.is_stream and kind == wire.READ and time.perf_counter() - began > SILENT_BODY_S
+            if is_silent and isinstance(error, GreenletExit):
+                tally.has_silent_body = vars(error)["akrida_was_silent"] = True
             raise
         self.connection.was_kept = bool(reply.flags & wire.KEEPS_ALIVE)
         if self.is_unchecked and reply.flags & wire.IS_UNCONNECTED:

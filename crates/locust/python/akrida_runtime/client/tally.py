@@ -11,6 +11,7 @@ SILENT_BODY_S = 5
 
 class Tally:
     __slots__ = (
+        "cancelled",
         "exchanges",
         "fast",
         "generator_errors",
@@ -53,6 +54,8 @@ class Tally:
         self.pool_waits_us: list[int] = []
         # The ages of interrupted requests, by name and method.
         self.unanswered_us: dict[tuple[str, str], list[int]] = {}
+        # Those of them that the file's own code has given up.
+        self.cancelled: Counter[tuple[str, str]] = Counter()
         # Calls that Locust has not logged, by name and method.
         self.uncounted: Counter[tuple[object, object]] = Counter()
         # In a paired run: by name, method, status, whether it is HTML, and whether a redirect has led to it.

@@ -10,14 +10,16 @@ from time import time
 from types import CodeType, FrameType
 from typing import Any, Callable
 
-from gevent import GreenletExit, Timeout
+from gevent import GreenletExit, Timeout, getcurrent
 from greenlet import greenlet
 from locust.clients import HttpSession
 from locust.contrib.fasthttp import FastHttpSession
+from locust.user.task import LOCUST_STATE_STOPPING
 from requests import Request
 from requests.sessions import merge_setting
 
 from ..patching import frames
+from ..users import is_in_on_stop
 from . import uncounted
 from .tally import tally
 
@@ -40,6 +42,16 @@ def record(error: BaseException, session: Any, call: tuple[Any, Any, Any, Any], 
     elif is_in_flight(frame for frame, _ in traceback.walk_tb(error.__traceback__)):
         tally.count_interrupted(error)
         record_age(session, call, start_time)
+        if isinstance(error, Timeout) or is_running(getattr(session, "user", None)):
+            tally.cancelled[key_of(session, call)] += 1
+
+
+def is_running(user: Any) -> bool:
+    """For a kill of the current greenlet. If the user goes on, its own code has given the request up."""
+    own = getattr(user, "_greenlet", None)
+    if not own or own is getcurrent():
+        return False
+    return user._state != LOCUST_STATE_STOPPING and not is_in_on_stop(own.gr_frame)
 
 
 def record_remaining() -> None:

@@ -22,22 +22,38 @@ BLOCK_TYPES: tuple[Any, ...] = (clients.ResponseContextManager, fasthttp.Respons
 # They end the user or the run, at a time that says nothing about the request.
 STOPS = (GreenletExit, KeyboardInterrupt, SystemExit)
 
-# Responses that Locust has yet to log, by name and method.
-open_blocks: Counter[tuple[object, object]] = Counter()
-# The names and methods of blocks that a stop has ended.
+# The calls that have returned or raised and are not logged, by name and method. Like exceptions, they outlast a reset.
+unlogged: Counter[tuple[object, object]] = Counter()
+# The names and methods of healthy blocks that a stop has ended.
 stopped: set[tuple[object, object]] = set()
 
 
 def begin_block(response: Any, key: tuple[object, object]) -> None:
-    response.akrida_block = key
-    open_blocks[key] += 1
+    # A list, so that copies of the response can share it.
+    response.akrida_block = [key]
+    unlogged[key] += 1
 
 
 def end_block(response: Any) -> tuple[object, object] | None:
-    key: tuple[object, object] | None = response.__dict__.pop("akrida_block", None)
-    if key:
-        open_blocks[key] -= 1
-    return key
+    block: list[tuple[object, object]] | None = response.__dict__.get("akrida_block")
+    if not block:
+        return None
+    unlogged[block[0]] -= 1
+    return block.pop()
+
+
+def note_event(key: tuple[object, object], response: Any) -> None:
+    """The file may fire the event of such a call itself."""
+    if hasattr(response, "__dict__"):
+        end_block(response)
+    elif unlogged.get(key):
+        unlogged[key] -= 1
+
+
+def stop_block(response: Any) -> None:
+    """A stop hides nothing, unless the response was a failure."""
+    if 0 < (getattr(response, "status_code", 0) or 0) < 400 and (key := end_block(response)):
+        stopped.add(key)
 
 
 def count_raised(error: BaseException, key: tuple[object, object]) -> None:
@@ -45,7 +61,7 @@ def count_raised(error: BaseException, key: tuple[object, object]) -> None:
     called = [frame for frame, _ in traceback.walk_tb(error.__traceback__.tb_next if error.__traceback__ else None)]
     is_handled = any(frame.f_globals is globals() and frame.f_code.co_name == "report_request" for frame in called)
     if not (isinstance(error, STOPS) or is_handled or any(map(has_logged, called))):
-        tally.uncounted[key] += 1
+        unlogged[key] += 1
 
 
 def has_logged(frame: FrameType) -> bool:
@@ -58,14 +74,14 @@ def has_logged(frame: FrameType) -> bool:
 
 
 def record_remaining() -> str | None:
-    """For the end of a run. Counts the responses without a block, and returns a warning if blocks were cut off."""
-    if +open_blocks:
+    """For the end of a run. Hands the counts to the report, and returns a warning if blocks were cut off."""
+    if +unlogged:
         for response in [one for one in gc.get_objects() if issubclass(type(one), BLOCK_TYPES)]:
-            if response.__dict__.get("_entered") and (key := end_block(response)):
-                stopped.add(key)
-        tally.uncounted.update(+open_blocks)
+            if response.__dict__.get("_entered") and "akrida_has_exited" not in response.__dict__:
+                stop_block(response)
+        tally.uncounted.update(+unlogged)
     names = sorted(f"{method} {name}" for name, method in stopped)
-    open_blocks.clear()
+    unlogged.clear()
     stopped.clear()
     shown = ", ".join(names[:NAMES_SHOWN]) + (" and others" if len(names) > NAMES_SHOWN else "")
     text = f"requests of {shown} are not counted, because the stop came before the end of their catch_response block"
@@ -91,6 +107,7 @@ def watch_construction(stock: Callable[..., Any]) -> Callable[..., Any]:
         response = owner if made is None else made
         if meta := response.__dict__.get("request_meta"):
             begin_block(response, (str(meta.get("name")), str(meta.get("request_type"))))
+            getattr(meta.get("response"), "__dict__", {})["akrida_block"] = response.akrida_block
         return made
 
     return construct
@@ -114,11 +131,9 @@ def watch_exit(stock: Callable[..., Any]) -> Callable[..., Any]:
     @functools.wraps(stock)
     def exit_block(response: Any, kind: Any, error: Any, trace: Any) -> Any:
         result = stock(response, kind, error, trace)
-        if key := end_block(response):
-            if isinstance(error, STOPS):
-                stopped.add(key)
-            else:
-                tally.uncounted[key] += 1
+        response.akrida_has_exited = True
+        if isinstance(error, STOPS) and "akrida_was_silent" not in vars(error):
+            stop_block(response)
         return result
 
     return exit_block
