@@ -174,16 +174,27 @@ OTHER_LOCUSTS = {
 }
 
 
-@pytest.mark.parametrize("change", OTHER_LOCUSTS)
-def test_another_locust_loses_only_what_it_does_differently(run, tmp_path, change):
-    file, old, new, warning, fast = OTHER_LOCUSTS[change]
+def copy_locust(directory, file, old, new):
+    """Returns the PYTHONPATH of a Locust with a changed file."""
     (installed,) = VIRTUAL_ENVIRONMENTS["newest"].glob("lib/*/site-packages/locust")
-    path = shutil.copytree(installed, tmp_path / "locust") / file
+    path = shutil.copytree(installed, directory / "locust") / file
     assert old in path.read_text()
     path.write_text(path.read_text().replace(old, new))
-    done = run("native_client.plain", PYTHONPATH=f"{tmp_path}:{LOCUSTFILES}")
+    return f"{directory}:{LOCUSTFILES}"
+
+
+@pytest.mark.parametrize("change", OTHER_LOCUSTS)
+def test_another_locust_loses_only_what_it_does_differently(run, tmp_path, change):
+    *edit, warning, fast = OTHER_LOCUSTS[change]
+    done = run("native_client.plain", PYTHONPATH=copy_locust(tmp_path, *edit))
     assert [warning in line for line in done.log.splitlines() if "costs CPU" in line] == [True] * bool(warning)
     assert [done.paths["fast"], done.totals["requests"], done.received] == [fast, 82, 82]
+
+
+@extended
+def test_a_client_that_the_file_does_not_use_is_not_warned_of(run, tmp_path):
+    path = copy_locust(tmp_path, *OTHER_LOCUSTS["clock"][:3])
+    assert "costs CPU" not in run("native_client.own_client", PYTHONPATH=path, OCCUPATION="blocking").log
 
 
 @pytest.mark.parametrize(("occupation", "is_invalid"), [("computing", True), ("blocking", False)])

@@ -69,9 +69,7 @@ class Recorder:
         self.may_defer = all(module_of(one) == "locust.stats" for one in read_methods(stats))
         if self.may_defer and not deferred_stats.matches_locust():
             self.may_defer = False
-            features.warn("User", "requests are logged one by one", "statistics")
-        for text in features.list_warnings(environment.user_classes):
-            logging.getLogger("akrida").warning(text)
+            features.log_difference("requests are logged one by one", "statistics")
         # The batch of replies in which patches were last looked for.
         self.checked_batch = -1
         self.hook_entries()

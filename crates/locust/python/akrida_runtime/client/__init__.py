@@ -25,6 +25,7 @@ def install(configuration: dict[str, Any]) -> None:
 def install_native(descriptor: int | None, allowed: Any) -> None:
     link.link.open(descriptor)
     for library, switches in (("requests", features.of_requests), ("fasthttp", features.of_fasthttp)):
+        switches.warn_on_first_use()
         try:
             for path in ("transport", "fast"):
                 importlib.import_module(f"{__name__}.{library}_{path}").install()

@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
+import logging
+from typing import Any, Callable
+
 import geventhttpclient
 import locust
 import requests
 import urllib3
+from locust.clients import HttpSession
+from locust.contrib.fasthttp import FastHttpSession
+
+from ..patching import wrap
 
 DIFFERS = "the installed libraries behave differently"
 
@@ -13,8 +20,10 @@ DIFFERS = "the installed libraries behave differently"
 class Features:
     """Those of one client."""
 
-    def __init__(self, user_class: str) -> None:
-        self.user_class = user_class
+    def __init__(self, user_class: str, session_class: type) -> None:
+        self.user_class, self.session_class = user_class, session_class
+        # What was turned off, and why.
+        self.warnings: list[tuple[str, str]] = []
         # Set if not even stock code works on Akrida's connections.
         self.unfit_reason: str | None = None
         self.templates = self.redirects = self.streams = self.uploads = self.errors = False
@@ -24,20 +33,26 @@ class Features:
         vars(self).update(dict.fromkeys(names, True))
 
     def give_up(self, difference: str) -> None:
-        vars(self).update(vars(Features(self.user_class)), unfit_reason=DIFFERS)
-        warn(self.user_class, f"{self.user_class} uses Locust's own client", difference)
+        vars(self).update(vars(Features(self.user_class, self.session_class)), unfit_reason=DIFFERS)
+        self.warn(f"{self.user_class} uses Locust's own client", difference)
+
+    def warn(self, consequence: str, difference: str) -> None:
+        self.warnings.append((consequence, difference))
+
+    def warn_on_first_use(self) -> None:
+        """Most files use only one client. Call it before the fast path is installed, or it counts as a patch."""
+
+        def construct(original: Callable[..., None], *arguments: Any, **keywords: Any) -> None:
+            while self.warnings:
+                log_difference(*self.warnings.pop(0))
+            original(*arguments, **keywords)
+
+        wrap(self.session_class, "__init__", construct)
 
 
-of_requests, of_fasthttp = Features("HttpUser"), Features("FastHttpUser")
-# The class that each concerns, and what was turned off. They are logged once Locust has set its log up.
-warnings: list[tuple[str, str]] = []
+of_requests, of_fasthttp = Features("HttpUser", HttpSession), Features("FastHttpUser", FastHttpSession)
 
 
-def warn(user_class: str, consequence: str, difference: str) -> None:
+def log_difference(consequence: str, difference: str) -> None:
     versions = ", ".join(f"{one.__name__} {one.__version__}" for one in (locust, requests, urllib3, geventhttpclient))
-    warnings.append((user_class, f"{consequence}, which costs CPU: {DIFFERS} ({difference}; {versions})"))
-
-
-def list_warnings(user_classes: list[type]) -> list[str]:
-    used = {base.__name__ for one in user_classes for base in one.__mro__}
-    return [text for user_class, text in warnings if user_class in used]
+    logging.getLogger("akrida").warning(f"{consequence}, which costs CPU: {DIFFERS} ({difference}; {versions})")

@@ -14,8 +14,8 @@ import locust
 from locust.env import Environment
 from locust.stats import StatsError
 
-from . import features, shortcut, uncounted
 from . import link as wire
+from . import shortcut, uncounted
 from .features import Features
 from .forms import WRITTEN_DIFFERENTLY
 from .link import Reply, link
@@ -150,10 +150,10 @@ class Comparison:
             difference = next(filter(None, (self.find_difference(one, expected[one]) for one in PROBES[name])), None)
             if difference:
                 setattr(switches, name, False)
-                features.warn(user_class, f"{user_class} does without the fast path's {name}", difference)
+                switches.warn(f"{user_class} does without the fast path's {name}", difference)
         # Each form is verified by itself, so nothing has to be turned off.
         if tally.paths["transport", WRITTEN_DIFFERENTLY]:
-            features.warn(user_class, f"some requests of {user_class} do without the fast path", "the bytes sent")
+            switches.warn(f"some requests of {user_class} do without the fast path", "the bytes sent")
 
 
 def count_fast() -> int:
