@@ -171,6 +171,21 @@ POLL_UNTIL_STOP = """
     def on_stop(self):
         self.poll.kill(block={})
 """
+POLL_IN_TASK_SET = """
+class Page(TaskSet):
+    def on_start(self):
+        self.poll = gevent.spawn(self.client.get, "/hang")
+
+    @task
+    def leave(self):
+        gevent.sleep(0.3)
+        self.interrupt()
+
+    def on_stop(self):
+        self.poll.kill()
+
+Visitor.tasks = [Page]
+"""
 
 
 @pytest.mark.parametrize(
@@ -178,6 +193,7 @@ POLL_UNTIL_STOP = """
     [
         ('with gevent.Timeout(0.3, False): self.client.get("/hang")', True),
         extended('child = gevent.spawn(self.client.get, "/hang"); child.join(0.3); child.kill()', True),
+        extended(POLL_IN_TASK_SET, True),
         extended('self.client.get("/hang")', False),
         extended(POLL_UNTIL_STOP.format(True), False),
         extended(POLL_UNTIL_STOP.format(False), False),
@@ -186,6 +202,19 @@ POLL_UNTIL_STOP = """
 def test_requests_that_a_running_user_gives_up_are_a_gap(project, target, action, is_gap):
     visit(project, target, action)
     assert list(uncounted(project, "requests_cancelled")) == ["GET /hang"] * is_gap
+
+
+@pytest.mark.extended
+def test_a_streamed_body_that_a_timeout_ends_is_warned_of(project, target):
+    action = 'with gevent.Timeout(0.3, False): self.client.get("/stream", stream=True).content'
+    assert "for the body of a response" in visit(project, target, action)[1]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS])
+def test_an_on_stop_that_holds_up_the_end_is_named(project, target, more):
+    _, log, _ = visit(project, target, '\n    def on_stop(self): self.client.get("/hang", timeout=20)', more)
+    assert "the run waits for on_stop" in log
 
 
 @pytest.mark.extended

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import logging
 import sys
 import traceback
@@ -13,12 +14,14 @@ from locust.event import EventHook
 
 from .local_modules import is_of_project
 from .patching import frames, wrap
-from .users import is_in_on_stop
+from .users import is_in_on_stop, is_stopping
 
 # Ends the traceback of an exception that a listener raised. `verdict::OF_LISTENER` in Rust is the same.
 OF_LISTENER = "raised by a listener of the locustfile"
 
 SLOW_LISTENER_S = 15
+SLOW_ON_STOP = "the run waits for on_stop, so give its requests a timeout"
+SWALLOWED_KILL = "a bare `except:` also catches the GreenletExit that ends a task"
 LIFECYCLE_EVENTS = ("init", "test_start", "test_stopping", "test_stop", "quitting", "quit")
 
 
@@ -109,38 +112,31 @@ def on_slow_listener(callback: Callable[[str], None]) -> None:
                 place = f"{listener.f_code.co_name} ({listener.f_code.co_filename}, line {listener.f_lineno})"
                 callback(f"the {event} listener {place} has not returned after {SLOW_LISTENER_S} s")
 
-    def watching(event: str) -> Callable[..., None]:
-        def fire(original: Callable[..., None], **keywords: Any) -> None:
-            watchdog = gevent.spawn_later(SLOW_LISTENER_S, describe, event, gevent.getcurrent())
-            try:
-                original(**keywords)
-            finally:
-                watchdog.kill(block=False)
-
-        return fire
-
     for event in LIFECYCLE_EVENTS:
-        wrap(getattr(locust.events, event), "fire", watching(event))
+        watch(getattr(locust.events, event), "fire", lambda: SLOW_LISTENER_S, functools.partial(describe, event))
 
 
-def on_slow_task(callback: Callable[[str], None]) -> None:
-    """Calls back with a text that names a task which goes on after it was killed. The stop waits for it."""
+def on_slow_user(runner: Any, callback: Callable[[str], None]) -> None:
+    """Calls back with a text that names a task or an `on_stop` which holds up a stop or a ramp."""
 
-    def watch(environment: Any, users: list[Any]) -> None:
-        gevent.sleep((environment.stop_timeout or 0) + SLOW_LISTENER_S)
-        for user in users:
-            task = next(filter(is_of_project, frames(user.gr_frame)), None)
-            if task is not None and not is_in_on_stop(user.gr_frame):
-                place = f"{task.f_code.co_name} ({task.f_code.co_filename})"
-                callback(
-                    f"{place} still runs {SLOW_LISTENER_S} s after its user was stopped; "
-                    "a bare `except:` also catches the GreenletExit that ends a task"
-                )
-                return
+    def describe(_: Any) -> None:
+        for user in filter(is_stopping, list(runner.user_greenlets)):
+            if code := next(filter(is_of_project, frames(user.gr_frame)), None):
+                place = f"{code.f_code.co_name} ({code.f_code.co_filename})"
+                cause = SLOW_ON_STOP if is_in_on_stop(user.gr_frame) else SWALLOWED_KILL
+                return callback(f"{place} still runs {SLOW_LISTENER_S} s after its user was stopped; {cause}")
 
-    def fire(original: Callable[..., None], environment: Any, **keywords: Any) -> None:
-        original(environment=environment, **keywords)
-        if users := list(environment.runner.user_greenlets):
-            gevent.spawn(watch, environment, users)
+    watch(runner, "stop_users", lambda: (runner.environment.stop_timeout or 0) + SLOW_LISTENER_S, describe)
 
-    wrap(locust.events.test_stopping, "fire", fire)
+
+def watch(owner: object, name: str, find_limit_s: Callable[[], float], describe: Callable[[Any], None]) -> None:
+    """Calls `describe` with the greenlet of each call of a method that takes longer than the limit."""
+
+    def call(original: Callable[..., None], *arguments: Any, **keywords: Any) -> None:
+        watchdog = gevent.spawn_later(find_limit_s(), describe, gevent.getcurrent())
+        try:
+            original(*arguments, **keywords)
+        finally:
+            watchdog.kill(block=False)
+
+    wrap(owner, name, call)

@@ -37,7 +37,7 @@ class LocalController(Controller):
         self.deadline: Any = None
         exempt_startup(self.runner)
         let_requests_finish()
-        listeners.on_slow_task(self.warn)
+        listeners.on_slow_user(self.runner, self.warn)
         wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
         UncaughtExceptions(self.runner, lambda data: self.send("exception", data), self.warn)

@@ -35,7 +35,7 @@ from .samples import Sampler
 
 UNREPORTED = "requests after test_stop, as from a listener of quitting, a greenlet or a thread, are in no report"
 SILENT_BODY = (
-    f"a user had waited over {SILENT_BODY_S} s for the body of a response when it was stopped; "
+    f"a gevent.Timeout, or a stop after {SILENT_BODY_S} s of silence, ended a wait for the body of a response; "
     "the statistics do not show that, because with stream=True a request ends with its headers"
 )
 NO_ATTRIBUTES: dict[str, Any] = {}

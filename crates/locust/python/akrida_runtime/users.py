@@ -78,6 +78,11 @@ def log_further_requests(stop: Callable[..., None], runner: Any, *arguments: Any
         logging.info("requests that tasks sent in their second after the stop, unlike in Locust: at least %d", further)
 
 
+def is_stopping(greenlet: Any) -> bool:
+    """For the greenlet of a user. One that has just ended is still in its group, but has no arguments."""
+    return bool(greenlet and (greenlet.args[0]._state == LOCUST_STATE_STOPPING or is_in_on_stop(greenlet.gr_frame)))
+
+
 def is_in_on_stop(innermost: FrameType | None) -> bool:
     return any(frame.f_code.co_name == "on_stop" for frame in frames(innermost))
 

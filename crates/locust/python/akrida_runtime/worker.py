@@ -104,7 +104,6 @@ class Worker:
         wrap(locust.events.init, "fire", self.init)
         listeners.on_listener_error(self.on_listener_error)
         listeners.on_slow_listener(self.warn)
-        listeners.on_slow_task(self.warn)
         let_requests_finish()
 
     def init(self, fire: Callable[..., None], environment: Any, **arguments: Any) -> None:
@@ -124,6 +123,7 @@ class Worker:
         handlers[:] = [self.fill_report if module_of(one) == "locust.stats" else one for one in handlers]
         listeners.on_spawn_error(runner, self.report_exception)
         UncaughtExceptions(runner, lambda data: self.notify("exception", data), self.warn)
+        listeners.on_slow_user(runner, self.warn)
         listeners.on_late_stop_timeout(environment, self.warn)
         exempt_startup(runner)
         if self.link_options:

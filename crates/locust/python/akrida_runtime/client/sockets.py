@@ -10,7 +10,7 @@ import ssl
 import time
 from typing import Any
 
-from gevent import GreenletExit
+from gevent import GreenletExit, Timeout
 
 from . import link as wire
 from .call import Call, Replay, UseStock
@@ -111,9 +111,10 @@ class NativeSocket:
             )
         except BaseException as error:
             self.call.add(wire.aborted_since(began))
-            is_silent = self.is_stream and kind == wire.READ and time.perf_counter() - began > SILENT_BODY_S
-            if is_silent and isinstance(error, GreenletExit):
-                tally.has_silent_body = vars(error)["akrida_was_silent"] = True
+            if self.is_stream and kind == wire.READ:
+                is_silent = isinstance(error, GreenletExit) and time.perf_counter() - began > SILENT_BODY_S
+                if is_silent or isinstance(error, Timeout):
+                    tally.has_silent_body = vars(error)["akrida_was_silent"] = True
             raise
         self.connection.was_kept = bool(reply.flags & wire.KEEPS_ALIVE)
         if self.is_unchecked and reply.flags & wire.IS_UNCONNECTED:

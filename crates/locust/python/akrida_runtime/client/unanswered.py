@@ -14,12 +14,12 @@ from gevent import GreenletExit, Timeout, getcurrent
 from greenlet import greenlet
 from locust.clients import HttpSession
 from locust.contrib.fasthttp import FastHttpSession
-from locust.user.task import LOCUST_STATE_STOPPING
+from locust.user.task import LOCUST_STATE_RUNNING
 from requests import Request
 from requests.sessions import merge_setting
 
 from ..patching import frames
-from ..users import is_in_on_stop
+from ..users import is_stopping
 from . import uncounted
 from .tally import tally
 
@@ -51,7 +51,8 @@ def is_running(user: Any) -> bool:
     own = getattr(user, "_greenlet", None)
     if not own or own is getcurrent():
         return False
-    return user._state != LOCUST_STATE_STOPPING and not is_in_on_stop(own.gr_frame)
+    # A user that is stopped in its wait keeps that state. A task set's on_stop also runs while its user goes on.
+    return bool(user._state == LOCUST_STATE_RUNNING or not is_stopping(own))
 
 
 def record_remaining() -> None:
