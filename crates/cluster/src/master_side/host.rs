@@ -89,6 +89,12 @@ impl HostSession {
         }
     }
 
+    /// Whether a warning has yet to be applied.
+    #[must_use]
+    pub fn has_pending_warning(&self) -> bool {
+        self.actions.iter().any(|action| matches!(action, HostAction::Warn(_)))
+    }
+
     /// Queues a message for the worker at a position.
     ///
     /// # Errors

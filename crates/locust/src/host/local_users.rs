@@ -47,6 +47,8 @@ pub(super) struct LocalReports {
     /// The statistics segment that `measured` belongs to, at least.
     segment: u32,
     has_stopped: bool,
+    /// The run must not end before it has the warnings of the last report.
+    pub(super) has_pending_warning: bool,
 }
 
 impl LocalReports {
@@ -218,8 +220,9 @@ impl UserPool for LocalUsers {
 }
 
 async fn stopped(mut reports: watch::Receiver<LocalReports>) {
-    let is_done =
-        |reports: &LocalReports| reports.clock.is_none() || (reports.has_stopped && reports.pending_resets == 0);
+    let is_done = |reports: &LocalReports| {
+        reports.clock.is_none() || (reports.has_stopped && reports.pending_resets == 0 && !reports.has_pending_warning)
+    };
     // The host holds the sender.
     let _ = reports.wait_for(is_done).await;
 }

@@ -114,6 +114,7 @@ pub(super) async fn run(
             () = or_pending(timeout.map(|at| sleep_until(at.into()))) => {}
         }
         task.advance_ending();
+        task.track_warnings();
         task.flush();
     }
 }
@@ -367,5 +368,12 @@ impl Task {
 
     fn add_to_run(&mut self, text: &str) {
         self.owned_run().into_iter().for_each(|run| run.session.act(HostAction::Warn(one_line(text))));
+        self.track_warnings();
+    }
+
+    fn track_warnings(&mut self) {
+        let is_pending = self.owned_run().is_some_and(|run| run.session.has_pending_warning());
+        self.reports
+            .send_if_modified(|reports| std::mem::replace(&mut reports.has_pending_warning, is_pending) != is_pending);
     }
 }
