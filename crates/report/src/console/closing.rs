@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use akrida_analysis::comparison::Comparison;
+use akrida_criteria::check_code::Code;
 use akrida_model::excerpt::summary;
 use akrida_model::numbers::count_of;
 use akrida_model::plan::arrivals::Distribution;
@@ -95,8 +96,11 @@ fn labelled_lines(view: &RunView) -> String {
 
 /// A redirect to a login form ends with status 200, so nothing else shows that it was all that a run measured.
 fn extra_exchanges(view: &RunView) -> Option<String> {
-    let requests = Some(view.total.requests).filter(|count| *count > 0)?;
-    let each = Some(view.http_exchanges as f64 / requests as f64).filter(|each| *each >= EXCHANGES_NOTED_MIN)?;
+    let checks = view.evidence.iter().flat_map(|evidence| &evidence.checks);
+    let uncounted: f64 =
+        checks.filter(|check| check.code == Code::RequestsUncounted).filter_map(|one| one.actual).sum();
+    let requests = Some(view.total.requests).filter(|count| *count > 0)? as f64 + uncounted;
+    let each = Some(view.http_exchanges as f64 / requests).filter(|each| *each >= EXCHANGES_NOTED_MIN)?;
     Some(line(
         "",
         &format!("{each:.1} per request; unless you expect redirects or retries, check that the login works"),
