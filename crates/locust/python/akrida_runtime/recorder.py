@@ -16,7 +16,7 @@ from locust import stats
 from . import deferred_stats
 from .client import features, unanswered, uncounted
 from .client.link import link
-from .client.tally import SILENT_BODY_S, tally
+from .client.tally import tally
 from .deferred_stats import Batch, Failures, batches, has_logged_in
 from .entry_changes import REPORT_KEY, SideEntries
 from .forks import warn_of_requests_in_children
@@ -35,7 +35,7 @@ from .samples import Sampler
 
 UNREPORTED = "requests after test_stop, as from a listener of quitting, a greenlet or a thread, are in no report"
 SILENT_BODY = (
-    f"a gevent.Timeout, or a stop after {SILENT_BODY_S} s of silence, ended a wait for the body of a response; "
+    "the body of a response had stalled when a gevent.Timeout or a stop ended the wait for it; "
     "the statistics do not show that, because with stream=True a request ends with its headers"
 )
 NO_ATTRIBUTES: dict[str, Any] = {}

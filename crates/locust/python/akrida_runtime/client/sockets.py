@@ -57,6 +57,7 @@ class NativeSocket:
     is_unchecked = is_written = has_ended = is_closed = is_released = False
     offset = sent_bytes = fault = readers = 0
     replay: Reply | None = None
+    first_read_at: float | None = None
     interruption: BaseException | None = None
 
     def __init__(self, call: Call, route: Route | None, timeout: object) -> None:
@@ -104,6 +105,8 @@ class NativeSocket:
         if self.connection.is_closed or self.is_released:
             raise OSError(errno.EBADF, os.strerror(errno.EBADF))
         began = time.perf_counter()
+        if kind == wire.READ and self.first_read_at is None:
+            self.first_read_at = began
         self.call.operations += 1
         try:
             reply = link.perform(
@@ -111,10 +114,8 @@ class NativeSocket:
             )
         except BaseException as error:
             self.call.add(wire.aborted_since(began))
-            if self.is_stream and kind == wire.READ:
-                is_silent = isinstance(error, GreenletExit) and time.perf_counter() - began > SILENT_BODY_S
-                if is_silent or isinstance(error, Timeout):
-                    tally.has_silent_body = vars(error)["akrida_was_silent"] = True
+            if self.is_stream and kind == wire.READ and self.has_stalled(error, began):
+                tally.has_silent_body = vars(error)["akrida_was_silent"] = True
             raise
         self.connection.was_kept = bool(reply.flags & wire.KEEPS_ALIVE)
         if self.is_unchecked and reply.flags & wire.IS_UNCONNECTED:
@@ -122,6 +123,13 @@ class NativeSocket:
             self.call.replays.append(Replay(self.pool, self.connection, reply, None))
             raise Restart
         return reply
+
+    def has_stalled(self, error: BaseException, read_at: float) -> bool:
+        """For an interrupted read. A timeout also ends a healthy stream that is read for a fixed time."""
+        silent_s = time.perf_counter() - read_at
+        if isinstance(error, Timeout):
+            return silent_s > min(read_at - (self.first_read_at or read_at), SILENT_BODY_S)
+        return isinstance(error, GreenletExit) and silent_s > SILENT_BODY_S
 
     def error_of(self, fault: int, is_connecting: bool = False) -> BaseException:
         server = self.pool.route.server

@@ -35,7 +35,7 @@ class Tally:
         # Whether this process has sent anything with `self.client`.
         self.is_used = False
         self.is_paired = False
-        # Whether a timeout, or a stop after a long silence, has ended the wait for the body of a stream.
+        # Whether a timeout or a stop has ended the wait for a streamed body that had stalled.
         self.has_silent_body = False
         # The listeners of `request` if the file has none, and the function that they record a request with.
         self.listeners: list[Any] | None = None
