@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import socket
+import time
 from threading import Thread
 
 import pytest
@@ -34,7 +35,7 @@ def extended(*values):
 
 
 class Target:
-    """Never answers `/hang`, never ends the body of `/stream`, and fails `/broken`."""
+    """Never answers `/hang`, never ends the body of `/stream`, sends `/events` forever, and fails `/broken`."""
 
     def __init__(self):
         self.listener, self.paths = socket.create_server(("127.0.0.1", 0)), []
@@ -51,6 +52,11 @@ class Target:
             for line in connection.makefile("rb"):
                 if line.startswith(b"GET "):
                     self.paths.append(path := line.split()[1].decode())
+                elif line == b"\r\n" and path == "/events":
+                    connection.sendall(b"HTTP/1.1 200 A\r\n\r\n")
+                    while True:
+                        connection.sendall(b"data: 1\n\n")
+                        time.sleep(0.05)
                 elif line == b"\r\n" and path != "/hang":
                     status, length = 500 if path == "/broken" else 200, 2 + (path == "/stream")
                     connection.sendall(b"HTTP/1.1 %d A\r\nContent-Length: %d\r\n\r\nok" % (status, length))
@@ -136,7 +142,7 @@ def test_a_stream_whose_block_is_open_at_the_end_is_named(project, target, start
 def test_a_streamed_body_that_hangs_is_warned_of(project, target, user, run_time_s, is_warned_of):
     action = 'self.client.get("/stream", stream=True).content'
     _, log, _ = visit(project, target, action, user=user, load=f"-u 1 -t {run_time_s}")
-    assert ("for the body of a response" in log) == is_warned_of
+    assert ("the body of a response had stalled" in log) == is_warned_of
 
 
 @pytest.mark.extended
@@ -207,14 +213,62 @@ def test_requests_that_a_running_user_gives_up_are_a_gap(project, target, action
 @pytest.mark.extended
 def test_a_streamed_body_that_a_timeout_ends_is_warned_of(project, target):
     action = 'with gevent.Timeout(0.3, False): self.client.get("/stream", stream=True).content'
-    assert "for the body of a response" in visit(project, target, action)[1]
+    visit(project, target, action)
+    assert "the body of a response had stalled" in (project.directory / "summary.json").read_text()
+
+
+@pytest.mark.extended
+def test_a_healthy_stream_that_is_read_for_a_fixed_time_is_not_warned_of(project, target):
+    action = 'with gevent.Timeout(1.5, False): self.client.get("/events", stream=True).content'
+    exit_code, log, _ = visit(project, target, action, load="-u 1 -t 4")
+    assert (exit_code, "had stalled" in log, target.paths.count("/events") > 1) == (0, False, True)
+
+
+@pytest.mark.extended
+def test_the_summary_has_the_warnings_of_the_last_moment(project, target):
+    action = """
+    def on_stop(self):
+        gevent.joinall([gevent.spawn(exec, "\\n" * line + "raise KeyError", {}) for line in range(8)])
+"""
+    visit(project, target, action)
+    assert all(f"(<string>, line {n + 1})" in (project.directory / "summary.json").read_text() for n in range(8))
+
+
+SAVE_AND_LOG_OUT = """
+    def on_start(self):
+        self.client.get("/login")
+
+    def on_stop(self):
+        gevent.sleep(2.5)
+        self.client.get("/logout")
+
+class Wave(LoadTestShape):
+    def tick(self):
+        return next(((users, 10) for end, users in {} if self.get_run_time() < end), None)
+"""
+
+
+@pytest.mark.parametrize(
+    "more", [WORKERS, extended(""), extended(f"{WORKERS} --stop-timeout 5"), extended(f"{WORKERS} {OLDEST_LOCUST}")]
+)
+def test_a_ramp_down_lets_each_on_stop_finish(project, target, more):
+    exit_code, _, _ = visit(project, target, SAVE_AND_LOG_OUT.format([(2, 12), (4, 2)]), more, load="")
+    assert (exit_code, target.paths.count("/login"), target.paths.count("/logout")) == (0, 12, 12)
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize("more", ["", WORKERS])
-def test_an_on_stop_that_holds_up_the_end_is_named(project, target, more):
-    _, log, _ = visit(project, target, '\n    def on_stop(self): self.client.get("/hang", timeout=20)', more)
-    assert "the run waits for on_stop" in log
+def test_a_ramp_up_replaces_the_users_that_are_in_on_stop(project, target, more):
+    visit(project, target, SAVE_AND_LOG_OUT.format([(2, 4), (3.5, 2), (7, 4)]), more, load="")
+    assert (target.paths.count("/login"), target.paths.count("/logout")) == (6, 6)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS])
+def test_an_on_stop_that_never_returns_fails_the_run(project, target, more):
+    exit_code, log, _ = visit(project, target, '\n    def on_stop(self): self.client.get("/hang")', more)
+    texts = ("the run waits for on_stop", "had not returned 60 s after", "GET /hang: 2 unanswered", "lost with")
+    assert (exit_code, [text in log for text in texts]) == (1, [True, True, True, False])
 
 
 @pytest.mark.extended

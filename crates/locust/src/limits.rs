@@ -73,8 +73,9 @@ pub const LAST_REPORT_WAIT: Duration = Duration::from_secs(10);
 /// How long a process that has ended in the middle of a run stays away before another one is started.
 pub const RESTART_AFTER: Duration = Duration::from_secs(1);
 
-/// How long `on_stop` and the listeners of `test_stop` may take in our own processes, after the stop timeout.
-pub const STOP_WAIT: Duration = Duration::from_secs(60);
+/// How long `on_stop` and the listeners of `test_stop` may take in our own processes, after the stop timeout. They give up on
+/// their users after a minute.
+pub const STOP_WAIT: Duration = Duration::from_secs(75);
 
 /// How long the code of a locustfile may take from the end of its run to its exit code.
 pub const VERDICT_WAIT: Duration = Duration::from_secs(60);

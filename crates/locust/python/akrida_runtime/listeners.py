@@ -12,16 +12,12 @@ import gevent
 import locust
 from locust.event import EventHook
 
-from .local_modules import is_of_project
 from .patching import frames, wrap
-from .users import is_in_on_stop, is_stopping
 
 # Ends the traceback of an exception that a listener raised. `verdict::OF_LISTENER` in Rust is the same.
 OF_LISTENER = "raised by a listener of the locustfile"
 
 SLOW_LISTENER_S = 15
-SLOW_ON_STOP = "the run waits for on_stop, so give its requests a timeout"
-SWALLOWED_KILL = "a bare `except:` also catches the GreenletExit that ends a task"
 LIFECYCLE_EVENTS = ("init", "test_start", "test_stopping", "test_stop", "quitting", "quit")
 
 
@@ -114,19 +110,6 @@ def on_slow_listener(callback: Callable[[str], None]) -> None:
 
     for event in LIFECYCLE_EVENTS:
         watch(getattr(locust.events, event), "fire", lambda: SLOW_LISTENER_S, functools.partial(describe, event))
-
-
-def on_slow_user(runner: Any, callback: Callable[[str], None]) -> None:
-    """Calls back with a text that names a task or an `on_stop` which holds up a stop or a ramp."""
-
-    def describe(_: Any) -> None:
-        for user in filter(is_stopping, list(runner.user_greenlets)):
-            if code := next(filter(is_of_project, frames(user.gr_frame)), None):
-                place = f"{code.f_code.co_name} ({code.f_code.co_filename})"
-                cause = SLOW_ON_STOP if is_in_on_stop(user.gr_frame) else SWALLOWED_KILL
-                return callback(f"{place} still runs {SLOW_LISTENER_S} s after its user was stopped; {cause}")
-
-    watch(runner, "stop_users", lambda: (runner.environment.stop_timeout or 0) + SLOW_LISTENER_S, describe)
 
 
 def watch(owner: object, name: str, find_limit_s: Callable[[], float], describe: Callable[[Any], None]) -> None:

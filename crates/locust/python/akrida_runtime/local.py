@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import time
 from contextlib import suppress
 from typing import Any, Callable, NoReturn
@@ -17,6 +18,7 @@ from .controller import Controller, load_of
 from .patching import wrap
 from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
+from .slow_users import SlowUsers
 from .uncaught import UncaughtExceptions
 from .users import let_requests_finish
 
@@ -36,11 +38,12 @@ class LocalController(Controller):
         self.pool: ArrivalPool | None = None
         self.deadline: Any = None
         exempt_startup(self.runner)
-        let_requests_finish()
-        listeners.on_slow_user(self.runner, self.warn)
+        let_requests_finish(self.runner)
         wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
-        UncaughtExceptions(self.runner, lambda data: self.send("exception", data), self.warn)
+        report = functools.partial(self.send, "exception")
+        UncaughtExceptions(self.runner, report, self.warn)
+        SlowUsers(self.runner, report, self.warn)
 
     def command_connect(self, options: dict[str, Any]) -> None:
         # The run may have been given up.

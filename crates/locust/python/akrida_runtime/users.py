@@ -5,14 +5,16 @@ from __future__ import annotations
 import inspect
 import logging
 from collections import Counter
+from collections.abc import Iterator
 from types import FrameType, SimpleNamespace
 from typing import Any, Callable
 
 import gevent
 from gevent.event import AsyncResult
+from gevent.pool import Group
 from locust import User
 from locust.event import EventHook
-from locust.runners import Runner
+from locust.runners import STATE_CLEANUP, Runner
 from locust.user import users
 from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING, LOCUST_STATE_WAITING
 
@@ -20,14 +22,32 @@ from .patching import frames, module_of, wrap
 
 # How long a task may go on where Locust would kill it at once. `STOP_GRACE` in Rust is the same.
 STOP_GRACE_S = 1.0
+# On the greenlet of a user that Locust would have killed by now.
+KILL_MARK = "akrida_is_killed"
 PYTEST_USER: Any = getattr(users, "PytestUser", ())
 
 
-def let_requests_finish() -> None:
-    """Without a stop timeout Locust kills tasks in mid-request. As in Locust, `on_stop` has no time limit."""
+class UserGroup(Group):  # type: ignore[misc]
+    """Locust iterates over it to count users and to choose those that stop, and skips the ones that it has killed.
+
+    It knows them by a side effect of gevent's `kill`, which `let_requests_finish` avoids or delays.
+    """
+
+    def __iter__(self) -> Iterator[Any]:
+        return (greenlet for greenlet in self.greenlets if KILL_MARK not in vars(greenlet))
+
+    def list_stopping(self) -> list[Any]:
+        return [greenlet for greenlet in self.greenlets if is_stopping(greenlet)]
+
+
+def let_requests_finish(runner: Any) -> None:
+    """Without a stop timeout Locust kills tasks in mid-request. Call it before the first user starts."""
 
     def stop(original: Callable[..., bool], user: Any, force: bool = False) -> bool:
         task = user._greenlet
+        if not force and user._state == LOCUST_STATE_STOPPING:
+            # The next step of a ramp has chosen it again, for which older versions raise an exception.
+            return False
         if user._state == LOCUST_STATE_WAITING and task is not gevent.getcurrent():
             if kill_in_wait(user):
                 task.join()
@@ -36,7 +56,7 @@ def let_requests_finish() -> None:
                 return False
         if not force or task is gevent.getcurrent() or user._state not in (LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING):
             return original(user, force=force)
-        user._state = LOCUST_STATE_STOPPING
+        user._state, vars(task)[KILL_MARK] = LOCUST_STATE_STOPPING, True
         if isinstance(user, PYTEST_USER):
             # Its loop does not look at the state, and would start tests for the whole grace period.
             user.functions = [SimpleNamespace(obj=exit_user)] * len(user.functions)
@@ -46,12 +66,13 @@ def let_requests_finish() -> None:
         return True if task.dead else original(user, force=True)
 
     def stop_users(original: Callable[..., None], runner: Any, *arguments: Any, **keywords: Any) -> None:
-        """Locust no longer counts a user whose kill is scheduled, so the last report would miss its request."""
+        """The last report must not miss the requests of users that an earlier step has stopped."""
         original(runner, *arguments, **keywords)
-        dying = list(runner.user_greenlets.dying)
-        if dying and gevent.getcurrent() not in dying:
-            gevent.joinall(dying, timeout=STOP_GRACE_S)
+        stopping = runner.user_greenlets.list_stopping() if runner.state == STATE_CLEANUP else []
+        if gevent.getcurrent() not in runner.user_greenlets:
+            gevent.joinall(stopping)
 
+    runner.user_greenlets = UserGroup()
     wrap(Runner, "stop", log_further_requests)
     wrap(User, "stop", stop)
     wrap(Runner, "stop_users", stop_users)
@@ -79,8 +100,10 @@ def log_further_requests(stop: Callable[..., None], runner: Any, *arguments: Any
 
 
 def is_stopping(greenlet: Any) -> bool:
-    """For the greenlet of a user. One that has just ended is still in its group, but has no arguments."""
-    return bool(greenlet and (greenlet.args[0]._state == LOCUST_STATE_STOPPING or is_in_on_stop(greenlet.gr_frame)))
+    """For the greenlet of a user. gevent's `kill` clears its arguments."""
+    if not greenlet:
+        return False
+    return KILL_MARK in vars(greenlet) or not greenlet.args or greenlet.args[0]._state == LOCUST_STATE_STOPPING
 
 
 def is_in_on_stop(innermost: FrameType | None) -> bool:
@@ -99,7 +122,8 @@ def kill_in_wait(user: Any) -> bool:
         is_killed.set(user._state == LOCUST_STATE_WAITING)
         if not is_killed.value:
             user._state = LOCUST_STATE_STOPPING
-        elif not user._greenlet.dead:
+        elif not user._greenlet.dead and KILL_MARK not in vars(user._greenlet):
+            vars(user._greenlet)[KILL_MARK] = True
             user._greenlet.throw()
 
     gevent.get_hub().loop.run_callback(kill)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import functools
 import json
 import logging
 import math
@@ -29,6 +30,7 @@ from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
 from .settings import protect_task_lists, set_options
 from .signals import SignalHandlers, ignore_sigterm
+from .slow_users import SlowUsers
 from .uncaught import UncaughtExceptions
 from .users import STOP_GRACE_S, let_requests_finish
 from .worker_stop import Phase, WorkerStop
@@ -103,8 +105,7 @@ class Worker:
             wrap(env.Environment, "update_user_class", update_user_class)
         wrap(locust.events.init, "fire", self.init)
         listeners.on_listener_error(self.on_listener_error)
-        listeners.on_slow_listener(self.warn)
-        let_requests_finish()
+        listeners.on_slow_listener(self.warn_of_delay)
 
     def init(self, fire: Callable[..., None], environment: Any, **arguments: Any) -> None:
         self.runner = runner = environment.runner
@@ -122,8 +123,10 @@ class Worker:
         handlers = environment.events.report_to_master._handlers
         handlers[:] = [self.fill_report if module_of(one) == "locust.stats" else one for one in handlers]
         listeners.on_spawn_error(runner, self.report_exception)
-        UncaughtExceptions(runner, lambda data: self.notify("exception", data), self.warn)
-        listeners.on_slow_user(runner, self.warn)
+        let_requests_finish(runner)
+        report = functools.partial(self.notify, "exception")
+        UncaughtExceptions(runner, report, self.warn)
+        SlowUsers(runner, report, self.warn_of_delay)
         listeners.on_late_stop_timeout(environment, self.warn)
         exempt_startup(runner)
         if self.link_options:
@@ -244,6 +247,11 @@ class Worker:
         if text not in self.warnings and len(self.warnings) < ERRORS_KEPT:
             self.warnings.add(text)
             self.notify(messages.WARNING, text)
+
+    def warn_of_delay(self, text: str) -> None:
+        """The run shows a worker's warnings only in its result, which is what is delayed."""
+        logging.warning(text)
+        self.warn(text)
 
     def report_exception(self, error: BaseException, suffix: str = "") -> None:
         self.notify("exception", listeners.exception_message(error, suffix))

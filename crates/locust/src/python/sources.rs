@@ -78,6 +78,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "settings",
         "shapes",
         "signals",
+        "slow_users",
         "snapshots",
         "stats_settings",
         "trace_context",

@@ -14,7 +14,6 @@ from gevent import GreenletExit, Timeout, getcurrent
 from greenlet import greenlet
 from locust.clients import HttpSession
 from locust.contrib.fasthttp import FastHttpSession
-from locust.user.task import LOCUST_STATE_RUNNING
 from requests import Request
 from requests.sessions import merge_setting
 
@@ -49,10 +48,7 @@ def record(error: BaseException, session: Any, call: tuple[Any, Any, Any, Any], 
 def is_running(user: Any) -> bool:
     """For a kill of the current greenlet. If the user goes on, its own code has given the request up."""
     own = getattr(user, "_greenlet", None)
-    if not own or own is getcurrent():
-        return False
-    # A user that is stopped in its wait keeps that state. A task set's on_stop also runs while its user goes on.
-    return bool(user._state == LOCUST_STATE_RUNNING or not is_stopping(own))
+    return bool(own) and own is not getcurrent() and not is_stopping(own)
 
 
 def record_remaining() -> None:
