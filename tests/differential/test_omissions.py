@@ -264,6 +264,42 @@ def test_a_ramp_up_replaces_the_users_that_are_in_on_stop(project, target, more)
 
 
 @pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS, OLDEST_LOCUST])
+def test_a_ramp_up_replaces_the_users_that_finish_their_tasks(project, target, more):
+    action = "gevent.sleep(5)" + SAVE_AND_LOG_OUT.format([(2, 4), (3.5, 2), (7, 4)])
+    visit(project, target, action, f"{more} --stop-timeout 10", load="")
+    assert (target.paths.count("/login"), target.paths.count("/logout")) == (6, 6)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS])
+def test_the_stop_timeout_of_a_ramp_down_outlasts_the_next_ramp(project, target, more):
+    action = "gevent.sleep(1000)" + SAVE_AND_LOG_OUT.format([(2, 4), (3.5, 2), (12, 4)]).replace("2.5", "0")
+    action += (
+        '\nevents.test_stopping.add_listener(lambda environment, **_: note("left", environment.runner.user_count))'
+    )
+    visit(project, target, action, f"{more} --stop-timeout 3", load="")
+    assert (target.paths.count("/login"), sorted(project.notes("left"))) == (6, ["2", "2", "4"] if more else ["4"])
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS, OLDEST_LOCUST])
+def test_a_ramp_down_does_not_wait_for_on_stop(project, target, more):
+    action = """
+    def on_stop(self):
+        self.client.get("/leaving")
+        gevent.sleep(8)
+        self.client.get("/left")
+
+class Down(LoadTestShape):
+    def tick(self):
+        return (4, 10) if self.get_run_time() < 2 else (1, 1) if self.get_run_time() < 12 else None
+"""
+    visit(project, target, action, more, load="")
+    assert [path for path in target.paths if path != "/"][:4] == ["/leaving"] * 3 + ["/left"]
+
+
+@pytest.mark.extended
 @pytest.mark.parametrize("more", ["", WORKERS])
 def test_an_on_stop_that_never_returns_fails_the_run(project, target, more):
     exit_code, log, _ = visit(project, target, '\n    def on_stop(self): self.client.get("/hang")', more)

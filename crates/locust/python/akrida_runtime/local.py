@@ -11,7 +11,7 @@ import gevent
 import psutil
 from locust.rpc import Message
 
-from . import listeners
+from . import listeners, user_group
 from .arrivals import ArrivalPool
 from .channel import OWN_REPORT, Channel
 from .controller import Controller, load_of
@@ -38,12 +38,13 @@ class LocalController(Controller):
         self.pool: ArrivalPool | None = None
         self.deadline: Any = None
         exempt_startup(self.runner)
-        let_requests_finish(self.runner)
+        let_requests_finish()
         wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
         report = functools.partial(self.send, "exception")
         UncaughtExceptions(self.runner, report, self.warn)
         SlowUsers(self.runner, report, self.warn)
+        user_group.follow_plan(self.runner)
 
     def command_connect(self, options: dict[str, Any]) -> None:
         # The run may have been given up.
@@ -119,7 +120,7 @@ class LocalController(Controller):
         self.send("heartbeat", {"current_cpu_usage": self.process.cpu_percent(), "current_memory_usage": memory_bytes})
         self.recorder.sampler.flush(self.send)
         report = self.recorder.take_report(is_last)
-        self.send("stats", {**report, "user_classes_count": self.runner.user_classes_count})
+        self.send("stats", {**report, "user_classes_count": user_group.count_users(self.runner)})
 
     def log_exception(self, log: Callable[..., None], node_id: str, msg: str, formatted_tb: str) -> None:
         log(node_id, msg, formatted_tb)

@@ -11,7 +11,7 @@ from locust.runners import STATE_CLEANUP
 from .listeners import SLOW_LISTENER_S, watch
 from .local_modules import is_of_project
 from .patching import frames, wrap
-from .users import STOP_GRACE_S, is_in_on_stop
+from .users import STOP_GRACE_S, is_in_on_stop, list_stopping
 
 # How long the end of a run waits for users, after the stop timeout. `STOP_WAIT` in Rust is longer.
 STOP_MAX_S = 60
@@ -30,7 +30,7 @@ class SlowUsers:
         return seconds + float(self.runner.environment.stop_timeout or 0)
 
     def warn_of_one(self, _: Any) -> None:
-        for user in self.runner.user_greenlets.list_stopping():
+        for user in list_stopping(self.runner):
             if place := find_place(user):
                 cause = SLOW_ON_STOP if is_in_on_stop(user.gr_frame) else SWALLOWED_KILL
                 return self.warn(f"{place} still runs {SLOW_LISTENER_S} s after its user was stopped; {cause}")
@@ -40,7 +40,7 @@ class SlowUsers:
         is_end = self.runner.state == STATE_CLEANUP
         with gevent.Timeout(self.add_stop_timeout(STOP_MAX_S) if is_end else None, False):
             return stop_users(*arguments, **keywords)
-        if left := self.runner.user_greenlets.list_stopping():
+        if left := list_stopping(self.runner):
             place = find_place(left[0]) or "a task"
             text = f"{place} had not returned {STOP_MAX_S} s after its user was stopped"
             self.report({"msg": text, "traceback": "".join(traceback.format_stack(left[0].gr_frame))})

@@ -5,13 +5,11 @@ from __future__ import annotations
 import inspect
 import logging
 from collections import Counter
-from collections.abc import Iterator
 from types import FrameType, SimpleNamespace
 from typing import Any, Callable
 
 import gevent
 from gevent.event import AsyncResult
-from gevent.pool import Group
 from locust import User
 from locust.event import EventHook
 from locust.runners import STATE_CLEANUP, Runner
@@ -27,26 +25,13 @@ KILL_MARK = "akrida_is_killed"
 PYTEST_USER: Any = getattr(users, "PytestUser", ())
 
 
-class UserGroup(Group):  # type: ignore[misc]
-    """Locust iterates over it to count users and to choose those that stop, and skips the ones that it has killed.
-
-    It knows them by a side effect of gevent's `kill`, which `let_requests_finish` avoids or delays.
-    """
-
-    def __iter__(self) -> Iterator[Any]:
-        return (greenlet for greenlet in self.greenlets if KILL_MARK not in vars(greenlet))
-
-    def list_stopping(self) -> list[Any]:
-        return [greenlet for greenlet in self.greenlets if is_stopping(greenlet)]
-
-
-def let_requests_finish(runner: Any) -> None:
-    """Without a stop timeout Locust kills tasks in mid-request. Call it before the first user starts."""
+def let_requests_finish() -> None:
+    """Without a stop timeout Locust kills tasks in mid-request."""
 
     def stop(original: Callable[..., bool], user: Any, force: bool = False) -> bool:
         task = user._greenlet
         if not force and user._state == LOCUST_STATE_STOPPING:
-            # The next step of a ramp has chosen it again, for which older versions raise an exception.
+            # The end of the run has chosen it again, for which older versions raise an exception.
             return False
         if user._state == LOCUST_STATE_WAITING and task is not gevent.getcurrent():
             if kill_in_wait(user):
@@ -68,11 +53,10 @@ def let_requests_finish(runner: Any) -> None:
     def stop_users(original: Callable[..., None], runner: Any, *arguments: Any, **keywords: Any) -> None:
         """The last report must not miss the requests of users that an earlier step has stopped."""
         original(runner, *arguments, **keywords)
-        stopping = runner.user_greenlets.list_stopping() if runner.state == STATE_CLEANUP else []
+        stopping = list_stopping(runner) if runner.state == STATE_CLEANUP else []
         if gevent.getcurrent() not in runner.user_greenlets:
             gevent.joinall(stopping)
 
-    runner.user_greenlets = UserGroup()
     wrap(Runner, "stop", log_further_requests)
     wrap(User, "stop", stop)
     wrap(Runner, "stop_users", stop_users)
@@ -99,11 +83,17 @@ def log_further_requests(stop: Callable[..., None], runner: Any, *arguments: Any
         logging.info("requests that tasks sent in their second after the stop, unlike in Locust: at least %d", further)
 
 
-def is_stopping(greenlet: Any) -> bool:
+def is_killed(greenlet: Any) -> bool:
     """For the greenlet of a user. gevent's `kill` clears its arguments."""
-    if not greenlet:
-        return False
-    return KILL_MARK in vars(greenlet) or not greenlet.args or greenlet.args[0]._state == LOCUST_STATE_STOPPING
+    return KILL_MARK in vars(greenlet) or not greenlet.args
+
+
+def is_stopping(greenlet: Any) -> bool:
+    return is_killed(greenlet) or greenlet.args[0]._state == LOCUST_STATE_STOPPING
+
+
+def list_stopping(runner: Any) -> list[Any]:
+    return [greenlet for greenlet in runner.user_greenlets.greenlets if greenlet and is_stopping(greenlet)]
 
 
 def is_in_on_stop(innermost: FrameType | None) -> bool:

@@ -19,7 +19,7 @@ from gevent.event import Event
 from locust import argument_parser, env, log, main, runners
 from locust.rpc import Message, zmqrpc
 
-from . import listeners, messages
+from . import listeners, messages, user_group
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
 from .client import real_sockets
@@ -106,6 +106,7 @@ class Worker:
         wrap(locust.events.init, "fire", self.init)
         listeners.on_listener_error(self.on_listener_error)
         listeners.on_slow_listener(self.warn_of_delay)
+        let_requests_finish()
 
     def init(self, fire: Callable[..., None], environment: Any, **arguments: Any) -> None:
         self.runner = runner = environment.runner
@@ -123,10 +124,10 @@ class Worker:
         handlers = environment.events.report_to_master._handlers
         handlers[:] = [self.fill_report if module_of(one) == "locust.stats" else one for one in handlers]
         listeners.on_spawn_error(runner, self.report_exception)
-        let_requests_finish(runner)
         report = functools.partial(self.notify, "exception")
         UncaughtExceptions(runner, report, self.warn)
         SlowUsers(runner, report, self.warn_of_delay)
+        user_group.follow_plan(runner)
         listeners.on_late_stop_timeout(environment, self.warn)
         exempt_startup(runner)
         if self.link_options:
@@ -191,6 +192,8 @@ class Worker:
             return
         if message.type == "quit":
             self.stop.on_quit_message()
+        if message.type == "stats" and self.runner is not None:
+            message.data["user_classes_count"] = user_group.count_users(self.runner)
         if message.type == "client_ready":
             send(client, Message(messages.INDEX, self.configuration["index"], message.node_id))
         body = message.serialize()

@@ -83,6 +83,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "stats_settings",
         "trace_context",
         "uncaught",
+        "user_group",
         "users",
         "worker",
         "worker_stop"

@@ -1,0 +1,58 @@
+"""Makes a ramp follow its plan while users are slow to stop."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, Callable
+
+import gevent
+from gevent.pool import Group
+from locust.runners import STATE_CLEANUP
+
+from .patching import wrap
+from .users import is_killed, is_stopping
+
+
+class UserGroup(Group):  # type: ignore[misc]
+    """Locust iterates over it to count users and to choose those that stop.
+
+    One that is stopping is left out, so a ramp-up replaces it, and a ramp-down does not kill it again in its `on_stop`.
+    """
+
+    def __init__(self, runner: Any) -> None:
+        super().__init__()
+        self.runner = runner
+
+    def __iter__(self) -> Iterator[Any]:
+        # The end of a run also applies its stop timeout to users that the file has told to stop.
+        is_left_out = is_killed if self.runner.state == STATE_CLEANUP else is_stopping
+        return (greenlet for greenlet in self.greenlets if not is_left_out(greenlet))
+
+
+def follow_plan(runner: Any) -> None:
+    """Call it before the first user starts, and after other wrappers of `stop_users`."""
+
+    def stop_users(original: Callable[[dict[str, int]], None], counts: dict[str, int]) -> None:
+        """In a greenlet of its own, the stop timeout outlasts the next change of the load."""
+        if not counts or gevent.getcurrent() is not runner.spawning_greenlet:
+            return original(counts)
+        kept = {name: count - counts.get(name, 0) for name, count in runner.user_classes_count.items()}
+        step = gevent.spawn(lambda: original(count_surplus(runner, kept)))
+        if sum(kept.values()) <= runner.target_user_count:
+            step.join()
+
+    runner.user_greenlets = UserGroup(runner)
+    wrap(runner, "stop_users", stop_users)
+
+
+def count_surplus(runner: Any, kept: dict[str, int]) -> dict[str, int]:
+    return {name: count - kept[name] for name, count in runner.user_classes_count.items() if count > kept[name]}
+
+
+def count_users(runner: Any) -> dict[str, int]:
+    """By class, with those that are stopping: they still send requests."""
+    counts = {one.__name__: 0 for one in runner.user_classes}
+    for greenlet in runner.user_greenlets.greenlets:
+        if greenlet.args:
+            counts[type(greenlet.args[0]).__name__] += 1
+    return counts
