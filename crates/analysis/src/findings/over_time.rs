@@ -2,7 +2,7 @@
 
 use akrida_model::numbers::whole;
 use akrida_model::plan::Plan;
-use akrida_model::stats::breakdown::{self, Breakdown, Counts};
+use akrida_model::stats::breakdown::{self, Breakdown, Counts, Span};
 use akrida_model::stats::endpoint::EndpointKind;
 
 use super::{DIFFERENCE_MIN_US, Evidence, Finding, FindingKind, Point, clock, format_us};
@@ -15,6 +15,9 @@ use crate::load::{find_stages, level};
 const PARTS_MAX: usize = 24;
 
 const SATURATION_POINTS_MIN: usize = 8;
+
+/// By how much of its peak the load may change within a point that stands for one level.
+const STEP_CHANGE_MAX: f64 = 0.25;
 
 /// Ten seconds, without the first and the last.
 const DRIFT_POINTS_MIN: usize = 8;
@@ -78,9 +81,11 @@ fn measure_steps(plan: &Plan, points: &[Point]) -> Vec<Step> {
     if end < SATURATION_POINTS_MIN {
         return Vec::new();
     }
+    let change = |span: Span| (level(plan, span.to_us - 1) - level(plan, span.from_us)).abs();
     let mut rising: Vec<_> = points[..end]
         .iter()
         .filter(|point| point.span.from_us > 0 && point.span.width_us() >= 500_000 && load(point) > 0.0)
+        .filter(|point| change(point.span) <= STEP_CHANGE_MAX * peak)
         .collect();
     let step_of = |point: &Point| (load(point) / peak * PARTS_MAX as f64) as usize;
     rising.sort_by_key(|point| step_of(point));
@@ -184,7 +189,27 @@ fn measure_jump(parts: &[Part]) -> Option<Rise> {
 
 #[cfg(test)]
 mod tests {
+    use akrida_model::plan::rate::SpawnRate;
+
     use super::*;
+
+    #[test]
+    fn a_second_in_which_the_load_jumps_is_no_step_of_saturation() {
+        let rate = SpawnRate::per_second(10.0).unwrap();
+        let plan = Plan::new(1, rate, Some(10_000_000)).edited(5_000_000, 10, rate);
+        // In the sixth second, all new users send a first request. Their slow logins follow.
+        let seconds = [[(3, 20); 5].as_slice(), &[(32, 20)], &[(32, 45); 4]].concat();
+        let points = (0..).zip(seconds).map(|(second, (requests, mean_ms))| Point {
+            span: Span { segment: 0, from_us: second * 1_000_000, to_us: (second + 1) * 1_000_000 },
+            counts: Counts {
+                requests,
+                timed: requests,
+                latency_sum_us: requests * mean_ms * 1_000,
+                ..Counts::default()
+            },
+        });
+        assert_eq!(find_saturation(&plan, &Vec::from_iter(points)).map(|finding| finding.text), None);
+    }
 
     #[test]
     fn a_jump_lasts_to_the_end_and_is_named_by_its_time() {
