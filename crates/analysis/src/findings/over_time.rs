@@ -196,7 +196,7 @@ mod tests {
     #[test]
     fn a_second_in_which_the_load_jumps_is_no_step_of_saturation() {
         let rate = SpawnRate::per_second(10.0).unwrap();
-        let plan = Plan::new(1, rate, Some(10_000_000)).edited(5_000_000, 10, rate);
+        let plan = Plan::new(1, rate, Some(10_000_000)).edited(5_100_000, 10, rate);
         // In the sixth second, all new users send a first request. Their slow logins follow.
         let seconds = [[(3, 20); 5].as_slice(), &[(32, 20)], &[(32, 45); 4]].concat();
         let points = (0..).zip(seconds).map(|(second, (requests, mean_ms))| Point {
