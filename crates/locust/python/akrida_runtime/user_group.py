@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
+from itertools import filterfalse
 from typing import Any, Callable
 
 import gevent
@@ -10,7 +12,7 @@ from gevent.pool import Group
 from locust.runners import STATE_CLEANUP
 
 from .patching import wrap
-from .users import is_killed, is_stopping
+from .users import is_killed, is_stopping, told_to_stop
 
 
 class UserGroup(Group):  # type: ignore[misc]
@@ -26,7 +28,8 @@ class UserGroup(Group):  # type: ignore[misc]
     def __iter__(self) -> Iterator[Any]:
         # The end of a run also applies its stop timeout to users that the file has told to stop.
         is_left_out = is_killed if self.runner.state == STATE_CLEANUP else is_stopping
-        return (greenlet for greenlet in self.greenlets if not is_left_out(greenlet))
+        # Each step of a ramp iterates several times, so no Python code runs for the other users.
+        return filterfalse(set(filter(is_left_out, told_to_stop)).__contains__, self.greenlets)
 
 
 def follow_plan(runner: Any) -> None:
@@ -51,8 +54,5 @@ def count_surplus(runner: Any, kept: dict[str, int]) -> dict[str, int]:
 
 def count_users(runner: Any) -> dict[str, int]:
     """By class, with those that are stopping: they still send requests."""
-    counts = {one.__name__: 0 for one in runner.user_classes}
-    for greenlet in runner.user_greenlets.greenlets:
-        if greenlet.args:
-            counts[type(greenlet.args[0]).__name__] += 1
-    return counts
+    counts = Counter(type(greenlet.args[0]).__name__ for greenlet in runner.user_greenlets.greenlets if greenlet.args)
+    return {one.__name__: counts[one.__name__] for one in runner.user_classes}

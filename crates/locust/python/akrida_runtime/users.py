@@ -24,12 +24,18 @@ STOP_GRACE_S = 1.0
 KILL_MARK = "akrida_is_killed"
 PYTEST_USER: Any = getattr(users, "PytestUser", ())
 
+# The greenlets of users whose `stop` was called, until they end.
+told_to_stop: set[Any] = set()
+
 
 def let_requests_finish() -> None:
     """Without a stop timeout Locust kills tasks in mid-request."""
 
     def stop(original: Callable[..., bool], user: Any, force: bool = False) -> bool:
         task = user._greenlet
+        if task is not None:
+            told_to_stop.add(task)
+            task.rawlink(told_to_stop.discard)
         if not force and user._state == LOCUST_STATE_STOPPING:
             # The end of the run has chosen it again, for which older versions raise an exception.
             return False
