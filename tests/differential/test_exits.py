@@ -128,6 +128,7 @@ def test_a_forked_child_exits_alone(project, program, more):
     exit_code, _ = run(project, program, REQUESTS + FORKING.format(action=action), f"{LOAD} {more} --json-file out")
     (entry,) = json.loads((project.directory / "out.json").read_text())
     assert (exit_code, entry["num_requests"]) == (0, len(project.notes("request")))
+    assert entry["num_requests"] > 10
     assert len(project.notes("child")) == len(project.notes("parent"))
     until(lambda: not any(is_alive(int(child)) for child in project.notes("child")))
 
