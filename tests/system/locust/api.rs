@@ -113,7 +113,12 @@ fn assert_same_csv(path: &str, name: &str, [locust, own]: &[Reply; 2]) {
     }
 }
 
-fn compare_all(both: &Both, when: &str) {
+fn compare_all(both: &Both, when: &str, worker_state: &str) {
+    // A Locust worker registers again after each run, and its figures are whole zeros until its next heartbeat.
+    both.await_both("/stats/requests", |stats| {
+        let worker = &stats["workers"][0];
+        worker["state"] == worker_state && worker["memory_usage"].as_u64() > Some(0)
+    });
     for path in JSON_PATHS {
         assert_same_shape(&format!("{path} {when}"), &both.get(path));
     }
@@ -131,7 +136,7 @@ fn a_master_answers_as_locust_does() {
     let both = Both::start(&target);
     // The masters offer the scenario that they were given as soon as one of them leads.
     both.await_both("/tasks", |tasks| tasks["total"]["Visitor"].is_object());
-    compare_all(&both, "before the first run");
+    compare_all(&both, "before the first run", "ready");
     what_is_wrong_with_a_form_is_said_in_the_same_words(&both);
 
     assert_same_answer("/swarm", &both.post("/swarm", "user_count=5&spawn_rate=20&run_time=10m&profile=p&no=1"));
@@ -142,7 +147,7 @@ fn a_master_answers_as_locust_does() {
     });
     both.await_both("/exceptions", |answer| answer["exceptions"][0].is_object());
     both.await_both("/tasks", |tasks| tasks["total"]["Visitor"]["ratio"] == 1.0);
-    compare_all(&both, "in a run");
+    compare_all(&both, "in a run", "running");
     let [locust, own] = both.get("/tasks").map(|reply| reply.json());
     assert_eq!(own, locust);
     for path in ["/stats/report", "/stats/report?download=1&theme=dark"] {
@@ -157,7 +162,7 @@ fn a_master_answers_as_locust_does() {
     both.await_both("/stats/requests", |stats| stats["user_count"] == 3);
     assert_same_answer("/stop", &both.post("/stop", ""));
     both.await_both("/stats/requests", |stats| stats["state"] == "stopped" && stats["user_count"] == 0);
-    compare_all(&both, "after a run");
+    compare_all(&both, "after a run", "ready");
     both.await_both("/logs", |logs| {
         let workers = logs["workers"].as_object().unwrap();
         workers.len() == 1 && workers.values().all(|lines| lines[0].is_string())
