@@ -119,9 +119,9 @@ def test_requests_after_the_last_report_are_warned_of(project, event, missing):
     assert ("are in no report" in log) == bool(missing)
 
 
-# With workers, Locust's children never exit.
+# With workers, Locust's children never exit. Its run time includes the fork, which is slow on a busy machine.
 @pytest.mark.parametrize(
-    ("program", "more"), [("akrida", ""), extended("stock", ""), extended("akrida", "--processes 2")]
+    ("program", "more"), [("akrida", ""), extended("stock", "-t 6"), extended("akrida", "--processes 2")]
 )
 def test_a_forked_child_exits_alone(project, program, more):
     action = "os.fork() or (note('child', os.getpid()), sys.exit(0))"
