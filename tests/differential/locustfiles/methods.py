@@ -59,7 +59,7 @@ def on_users(environment):
     call(runner, "spawn_users", {"Reader": 2})
     probe.note("users added", runner.user_count - before)
     probe.reach("task done", 2 + 2 * probe.PROCESSES_WITH_USERS)
-    call(runner, "stop_users", {"Reader": 2})
+    call(runner, "stop_users", user_classes_stop_count={"Reader": 2})
     probe.note("users added", runner.user_count - before)
     if probe.is_worker():
         call(environment, "update_user_class", {"user_class_name": "Reader", "greeting": "hello"})

@@ -11,16 +11,14 @@ import gevent
 import psutil
 from locust.rpc import Message
 
-from . import listeners, user_group
+from . import listeners, user_group, user_stops
 from .arrivals import ArrivalPool
 from .channel import OWN_REPORT, Channel
 from .controller import Controller, load_of
 from .patching import wrap
 from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
-from .slow_users import SlowUsers
 from .uncaught import UncaughtExceptions
-from .users import let_requests_finish
 
 # Just before the end of each second of the run, where Akrida seals its statistics.
 FIRST_REPORT_S = 0.9
@@ -38,13 +36,11 @@ class LocalController(Controller):
         self.pool: ArrivalPool | None = None
         self.deadline: Any = None
         exempt_startup(self.runner)
-        let_requests_finish()
         wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
         report = functools.partial(self.send, "exception")
         UncaughtExceptions(self.runner, report, self.warn)
-        SlowUsers(self.runner, report, self.warn)
-        user_group.follow_plan(self.runner)
+        user_stops.install(self.runner, report, self.warn)
 
     def command_connect(self, options: dict[str, Any]) -> None:
         # The run may have been given up.

@@ -8,9 +8,9 @@ from typing import Any, Callable
 import gevent
 from locust.runners import STATE_CLEANUP
 
-from .listeners import SLOW_LISTENER_S, watch
+from .listeners import SLOW_LISTENER_S
 from .local_modules import is_of_project
-from .patching import frames, wrap
+from .patching import frames
 from .users import STOP_GRACE_S, is_in_on_stop, list_stopping
 
 # How long the end of a run waits for users, after the stop timeout. `STOP_WAIT` in Rust is longer.
@@ -23,8 +23,6 @@ class SlowUsers:
     def __init__(self, runner: Any, report: Callable[[dict[str, str]], None], warn: Callable[[str], None]) -> None:
         """`report` gets the data of Locust's message `exception` if the end of the run gives up on users."""
         self.runner, self.report, self.warn = runner, report, warn
-        watch(runner, "stop_users", lambda: self.add_stop_timeout(SLOW_LISTENER_S), self.warn_of_one)
-        wrap(runner, "stop_users", self.stop_in_time)
 
     def add_stop_timeout(self, seconds: float) -> float:
         return seconds + float(self.runner.environment.stop_timeout or 0)

@@ -11,7 +11,6 @@ import gevent
 from gevent.pool import Group
 from locust.runners import STATE_CLEANUP
 
-from .patching import wrap
 from .users import is_killed, is_stopping, told_to_stop
 
 
@@ -32,20 +31,16 @@ class UserGroup(Group):  # type: ignore[misc]
         return filterfalse(set(filter(is_left_out, told_to_stop)).__contains__, self.greenlets)
 
 
-def follow_plan(runner: Any) -> None:
-    """Call it before the first user starts, and after other wrappers of `stop_users`."""
-
-    def stop_users(original: Callable[[dict[str, int]], None], counts: dict[str, int]) -> None:
-        """In a greenlet of its own, the stop timeout outlasts the next change of the load."""
-        if not counts or gevent.getcurrent() is not runner.spawning_greenlet:
-            return original(counts)
-        kept = {name: count - counts.get(name, 0) for name, count in runner.user_classes_count.items()}
-        step = gevent.spawn(lambda: original(count_surplus(runner, kept)))
-        if sum(kept.values()) <= runner.target_user_count:
-            step.join()
-
-    runner.user_greenlets = UserGroup(runner)
-    wrap(runner, "stop_users", stop_users)
+def follow_plan(runner: Any, stop_users: Callable[..., None], user_classes_stop_count: dict[str, int]) -> None:
+    """In a greenlet of its own, the stop timeout outlasts the next change of the load."""
+    # A locustfile may pass it by Locust's name.
+    counts = user_classes_stop_count
+    if not counts or gevent.getcurrent() is not runner.spawning_greenlet:
+        return stop_users(counts)
+    kept = {name: count - counts.get(name, 0) for name, count in runner.user_classes_count.items()}
+    step = gevent.spawn(lambda: stop_users(count_surplus(runner, kept)))
+    if sum(kept.values()) <= runner.target_user_count:
+        step.join()
 
 
 def count_surplus(runner: Any, kept: dict[str, int]) -> dict[str, int]:

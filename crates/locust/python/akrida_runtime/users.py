@@ -12,7 +12,7 @@ import gevent
 from gevent.event import AsyncResult
 from locust import User
 from locust.event import EventHook
-from locust.runners import STATE_CLEANUP, Runner
+from locust.runners import Runner
 from locust.user import users
 from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING, LOCUST_STATE_WAITING
 
@@ -20,12 +20,10 @@ from .patching import frames, module_of, wrap
 
 # How long a task may go on where Locust would kill it at once. `STOP_GRACE` in Rust is the same.
 STOP_GRACE_S = 1.0
-# On the greenlet of a user that Locust would have killed by now.
-KILL_MARK = "akrida_is_killed"
 PYTEST_USER: Any = getattr(users, "PytestUser", ())
 
-# The greenlets of users whose `stop` was called, until they end.
-told_to_stop: set[Any] = set()
+# The greenlets of users whose `stop` was called, until they end, and whether Locust would have killed each by now.
+told_to_stop: dict[Any, bool] = {}
 
 
 def let_requests_finish() -> None:
@@ -34,8 +32,7 @@ def let_requests_finish() -> None:
     def stop(original: Callable[..., bool], user: Any, force: bool = False) -> bool:
         task = user._greenlet
         if task is not None:
-            told_to_stop.add(task)
-            task.rawlink(told_to_stop.discard)
+            record_stop(task, is_kill=False)
         if not force and user._state == LOCUST_STATE_STOPPING:
             # The end of the run has chosen it again, for which older versions raise an exception.
             return False
@@ -47,7 +44,8 @@ def let_requests_finish() -> None:
                 return False
         if not force or task is gevent.getcurrent() or user._state not in (LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING):
             return original(user, force=force)
-        user._state, vars(task)[KILL_MARK] = LOCUST_STATE_STOPPING, True
+        user._state = LOCUST_STATE_STOPPING
+        record_stop(task, is_kill=True)
         if isinstance(user, PYTEST_USER):
             # Its loop does not look at the state, and would start tests for the whole grace period.
             user.functions = [SimpleNamespace(obj=exit_user)] * len(user.functions)
@@ -56,16 +54,14 @@ def let_requests_finish() -> None:
             task.join()
         return True if task.dead else original(user, force=True)
 
-    def stop_users(original: Callable[..., None], runner: Any, *arguments: Any, **keywords: Any) -> None:
-        """The last report must not miss the requests of users that an earlier step has stopped."""
-        original(runner, *arguments, **keywords)
-        stopping = list_stopping(runner) if runner.state == STATE_CLEANUP else []
-        if gevent.getcurrent() not in runner.user_greenlets:
-            gevent.joinall(stopping)
-
     wrap(Runner, "stop", log_further_requests)
     wrap(User, "stop", stop)
-    wrap(Runner, "stop_users", stop_users)
+
+
+def record_stop(task: Any, is_kill: bool) -> None:
+    if task not in told_to_stop:
+        task.rawlink(told_to_stop.pop)
+    told_to_stop[task] = is_kill or told_to_stop.get(task, False)
 
 
 def log_further_requests(stop: Callable[..., None], runner: Any, *arguments: Any, **keywords: Any) -> None:
@@ -91,7 +87,7 @@ def log_further_requests(stop: Callable[..., None], runner: Any, *arguments: Any
 
 def is_killed(greenlet: Any) -> bool:
     """For the greenlet of a user. gevent's `kill` clears its arguments."""
-    return KILL_MARK in vars(greenlet) or not greenlet.args
+    return told_to_stop.get(greenlet, False) or not greenlet.args
 
 
 def is_stopping(greenlet: Any) -> bool:
@@ -112,18 +108,18 @@ def exit_user(_: object) -> None:
 
 def kill_in_wait(user: Any) -> bool:
     """An ordinary kill takes effect later, and may hit the next request. False if the wait has ended first."""
-    is_killed = AsyncResult()
+    is_waiting = AsyncResult()
 
     def kill() -> None:
-        is_killed.set(user._state == LOCUST_STATE_WAITING)
-        if not is_killed.value:
+        is_waiting.set(user._state == LOCUST_STATE_WAITING)
+        if not is_waiting.value:
             user._state = LOCUST_STATE_STOPPING
-        elif not user._greenlet.dead and KILL_MARK not in vars(user._greenlet):
-            vars(user._greenlet)[KILL_MARK] = True
+        elif not user._greenlet.dead and not told_to_stop.get(user._greenlet):
+            record_stop(user._greenlet, is_kill=True)
             user._greenlet.throw()
 
     gevent.get_hub().loop.run_callback(kill)
-    return bool(is_killed.get())
+    return bool(is_waiting.get())
 
 
 def exit_if_user(runner: Any) -> None:

@@ -19,7 +19,7 @@ from gevent.event import Event
 from locust import argument_parser, env, log, main, runners
 from locust.rpc import Message, zmqrpc
 
-from . import listeners, messages, user_group
+from . import listeners, messages, user_group, user_stops
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
 from .client import real_sockets
@@ -30,9 +30,8 @@ from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
 from .settings import protect_task_lists, set_options
 from .signals import SignalHandlers, ignore_sigterm
-from .slow_users import SlowUsers
 from .uncaught import UncaughtExceptions
-from .users import STOP_GRACE_S, let_requests_finish
+from .users import STOP_GRACE_S
 from .worker_stop import Phase, WorkerStop
 
 # Locust keeps a count for each second, and each error text, for as long as it runs. Rates need the last 12 seconds.
@@ -106,7 +105,6 @@ class Worker:
         wrap(locust.events.init, "fire", self.init)
         listeners.on_listener_error(self.on_listener_error)
         listeners.on_slow_listener(self.warn_of_delay)
-        let_requests_finish()
 
     def init(self, fire: Callable[..., None], environment: Any, **arguments: Any) -> None:
         self.runner = runner = environment.runner
@@ -122,12 +120,12 @@ class Worker:
         if self.configuration["capture"]:
             self.recorder.sampler.configure(self.configuration["capture"])
         handlers = environment.events.report_to_master._handlers
-        handlers[:] = [self.fill_report if module_of(one) == "locust.stats" else one for one in handlers]
+        replacements = {"locust.stats": self.fill_report, "locust.runners": self.count_users}
+        handlers[:] = [replacements.get(module_of(one), one) for one in handlers]
         listeners.on_spawn_error(runner, self.report_exception)
         report = functools.partial(self.notify, "exception")
         UncaughtExceptions(runner, report, self.warn)
-        SlowUsers(runner, report, self.warn_of_delay)
-        user_group.follow_plan(runner)
+        user_stops.install(runner, report, self.warn_of_delay)
         listeners.on_late_stop_timeout(environment, self.warn)
         exempt_startup(runner)
         if self.link_options:
@@ -178,6 +176,9 @@ class Worker:
             keep_last(SECONDS_KEPT, entry.num_reqs_per_sec)
             keep_last(SECONDS_KEPT, entry.num_fail_per_sec)
 
+    def count_users(self, data: dict[str, Any], **_: Any) -> None:
+        data.update(user_classes_count=user_group.count_users(self.runner), user_count=self.runner.user_count)
+
     def report_before_reset(self) -> None:
         """The bridge and the master side wait for this report."""
         data: dict[str, Any] = {}
@@ -192,8 +193,6 @@ class Worker:
             return
         if message.type == "quit":
             self.stop.on_quit_message()
-        if message.type == "stats" and self.runner is not None:
-            message.data["user_classes_count"] = user_group.count_users(self.runner)
         if message.type == "client_ready":
             send(client, Message(messages.INDEX, self.configuration["index"], message.node_id))
         body = message.serialize()

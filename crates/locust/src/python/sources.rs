@@ -84,6 +84,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "trace_context",
         "uncaught",
         "user_group",
+        "user_stops",
         "users",
         "worker",
         "worker_stop"
