@@ -193,6 +193,7 @@ pub(crate) fn empty() -> RunView {
             spawn_rate_per_s: 10.0,
             warm_up_s: 0.0,
             stop_reason: Some(StopReason::RunTime),
+            stop_at_s: Some(60.0),
             run_time_s: Some(60.0),
             classes: vec!["Visitor".into(), "Buyer".into()],
             stages_ahead: 0,

@@ -30,6 +30,7 @@ pub(in crate::live) fn view() -> RunView {
             spawn_rate_per_s: 10.0,
             warm_up_s: 0.0,
             stop_reason: None,
+            stop_at_s: None,
             run_time_s: Some(60.0),
             classes: vec!["Visitor".into(), "Buyer".into()],
             stages_ahead: 0,

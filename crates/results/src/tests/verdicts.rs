@@ -138,6 +138,14 @@ fn a_slow_last_response_does_not_lower_the_rate() {
 }
 
 #[test]
+fn the_time_of_an_early_stop_leaves_out_the_wait_for_the_users() {
+    let mut log = Log::running(&["a"], gated(&[]));
+    log.apply(Command::StopRun { run: RUN, at_us: 2 * SECOND_US, reason: StopReason::Requested }).expect("stops");
+    let reasons = finish(&mut log, 12, |_, _| {}).verdict.reasons;
+    assert!(reasons.iter().any(|reason| reason.starts_with("another client stopped it after 2 s of")), "{reasons:?}");
+}
+
+#[test]
 fn the_first_stop_decides_whether_an_early_end_fails() {
     use StopReason::{Interrupted, Requested};
     for (reasons, passes) in [([Interrupted, Requested], true), ([Requested, Interrupted], false)] {

@@ -102,7 +102,7 @@ fn search_flaw(view: &RunView, search: &SearchView, may_be_stopped: bool) -> Opt
 pub(crate) fn time_until_stop(view: &RunView) -> Option<String> {
     let run = &view.run;
     run.stop_reason.filter(|reason| *reason == StopReason::Requested)?;
-    let lasted_s = run.ended_unix_ms?.saturating_sub(run.started_unix_ms) as f64 / 1e3;
+    let lasted_s = run.stop_at_s.unwrap_or(run.ended_unix_ms?.saturating_sub(run.started_unix_ms) as f64 / 1e3);
     match run.run_time_s {
         Some(planned_s) => Some(format!("{lasted_s:.0} s of {planned_s:.0} s")),
         None => view.gate.as_ref()?.has_shape.then(|| format!("{lasted_s:.0} s, before the end of its load shape")),

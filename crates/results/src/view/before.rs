@@ -33,6 +33,7 @@ impl RunView {
                 spawn_rate_per_s: 0.0,
                 warm_up_s: 0.0,
                 stop_reason: None,
+                stop_at_s: None,
                 run_time_s: None,
                 classes: Vec::new(),
                 stages_ahead: 0,

@@ -26,7 +26,7 @@ use super::shortfall::{LoadTotals, Shortfall};
 use super::{
     Audit, EndpointView, ErrorView, ExceptionView, Incidents, LostWorkerView, RunInfo, RunView, Status, history, loads,
 };
-use crate::check::Evidence;
+use crate::check::{Evidence, to_s};
 use crate::validity::Validity;
 use crate::verdict::Defects;
 
@@ -143,6 +143,7 @@ pub(crate) fn info(run: &Run) -> RunInfo {
             .map_or_else(|| first.rate_at(at_us).as_per_second(), |plan| plan.rate_at(at_us).as_per_second()),
         warm_up_s: spec.warm_up_ms as f64 / 1e3,
         stop_reason: run.stop_reason(),
+        stop_at_s: run.stop_reason().and(spec.plan.ends_at_us()).map(to_s),
         run_time_s: spec.run_time_ms.map(|ms| ms as f64 / 1e3),
         classes: spec.classes.clone(),
         stages_ahead: spec.plan.stages_after(at_us),

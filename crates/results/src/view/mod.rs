@@ -277,6 +277,10 @@ pub struct RunInfo {
     pub warm_up_s: f64,
     /// Why the run stops or stopped; `None` while it goes on.
     pub stop_reason: Option<StopReason>,
+    /// When it stops or stopped, in seconds of plan time. Its users may go on for their stop timeout. `None` from masters
+    /// before 0.4.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stop_at_s: Option<f64>,
     /// Run time asked for, in seconds.
     pub run_time_s: Option<f64>,
     /// The user classes, in the order of the scenario.
