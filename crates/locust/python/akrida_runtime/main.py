@@ -27,10 +27,11 @@ def main(parent: int, configuration: dict[str, Any]) -> None:
     if sys.version_info < OLDEST_PYTHON:
         text = f"{sys.executable} is Python {sys.version.split()[0]}; locustfiles need Python 3.8 or later"
         return sys.exit(text) if configuration["role"] == "worker" else refuse(parent, {"error": text})
-    from . import client, forks
+    from . import client, forks, users
 
     forks.end_children_with_this_process()
     client.install(configuration["client"])
+    users.let_requests_finish()
     from .pairing import pairing
 
     pairing.configure(configuration["is_paired"])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from itertools import filterfalse
+from itertools import filterfalse, islice
 from typing import Any, Callable
 
 import gevent
@@ -23,12 +23,32 @@ class UserGroup(Group):  # type: ignore[misc]
     def __init__(self, runner: Any) -> None:
         super().__init__()
         self.runner = runner
+        # The users that each step of a ramp-down is stopping. A `stop` of the file's own may be slow to call Locust's.
+        self.chosen: dict[Any, list[Any]] = {}
 
     def __iter__(self) -> Iterator[Any]:
-        # The end of a run also applies its stop timeout to users that the file has told to stop.
-        is_left_out = is_killed if self.runner.state == STATE_CLEANUP else is_stopping
+        if gevent.getcurrent() in self.chosen:
+            return iter(self.chosen[gevent.getcurrent()])
+        if self.runner.state == STATE_CLEANUP:
+            # The end of a run also applies its stop timeout to users that the file has told to stop.
+            left_out = set(filter(is_killed, told_to_stop))
+        else:
+            left_out = set(filter(is_stopping, told_to_stop)).union(*self.chosen.values())
         # Each step of a ramp iterates several times, so no Python code runs for the other users.
-        return filterfalse(set(filter(is_left_out, told_to_stop)).__contains__, self.greenlets)
+        return filterfalse(left_out.__contains__, self.greenlets)
+
+    def stop_surplus(self, stop_users: Callable[..., None], kept: dict[str, int]) -> None:
+        surplus = Counter(self.runner.user_classes_count) - Counter(kept)
+        chosen = [
+            greenlet
+            for name, count in surplus.items()
+            for greenlet in islice((one for one in self if one.args and name_class(one) == name), count)
+        ]
+        self.chosen[gevent.getcurrent()] = chosen
+        try:
+            stop_users(dict(surplus))
+        finally:
+            del self.chosen[gevent.getcurrent()]
 
 
 def follow_plan(runner: Any, stop_users: Callable[..., None], user_classes_stop_count: dict[str, int]) -> None:
@@ -38,16 +58,16 @@ def follow_plan(runner: Any, stop_users: Callable[..., None], user_classes_stop_
     if not counts or gevent.getcurrent() is not runner.spawning_greenlet:
         return stop_users(counts)
     kept = {name: count - counts.get(name, 0) for name, count in runner.user_classes_count.items()}
-    step = gevent.spawn(lambda: stop_users(count_surplus(runner, kept)))
+    step = gevent.spawn(runner.user_greenlets.stop_surplus, stop_users, kept)
     if sum(kept.values()) <= runner.target_user_count:
         step.join()
 
 
-def count_surplus(runner: Any, kept: dict[str, int]) -> dict[str, int]:
-    return {name: count - kept[name] for name, count in runner.user_classes_count.items() if count > kept[name]}
+def name_class(greenlet: Any) -> str:
+    return type(greenlet.args[0]).__name__
 
 
 def count_users(runner: Any) -> dict[str, int]:
     """By class, with those that are stopping: they still send requests."""
-    counts = Counter(type(greenlet.args[0]).__name__ for greenlet in runner.user_greenlets.greenlets if greenlet.args)
+    counts = Counter(name_class(greenlet) for greenlet in runner.user_greenlets.greenlets if greenlet.args)
     return {one.__name__: counts[one.__name__] for one in runner.user_classes}

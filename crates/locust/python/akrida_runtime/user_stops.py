@@ -12,12 +12,11 @@ from .listeners import SLOW_LISTENER_S, watch
 from .patching import wrap
 from .slow_users import SlowUsers
 from .user_group import UserGroup, follow_plan
-from .users import let_requests_finish, list_stopping
+from .users import list_stopping
 
 
 def install(runner: Any, report: Callable[[dict[str, str]], None], warn: Callable[[str], None]) -> None:
     """Call it before the first user starts. The callbacks are those of `SlowUsers`."""
-    let_requests_finish()
     runner.user_greenlets = UserGroup(runner)
     slow_users = SlowUsers(runner, report, warn)
     # Each runs inside the next: the limits cover the wait for earlier steps, and apply in the greenlet of a step.

@@ -27,7 +27,7 @@ told_to_stop: dict[Any, bool] = {}
 
 
 def let_requests_finish() -> None:
-    """Without a stop timeout Locust kills tasks in mid-request."""
+    """Without a stop timeout Locust kills tasks in mid-request. Call it before the file can patch `User.stop`."""
 
     def stop(original: Callable[..., bool], user: Any, force: bool = False) -> bool:
         task = user._greenlet
