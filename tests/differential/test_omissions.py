@@ -299,6 +299,64 @@ class Down(LoadTestShape):
     assert [path for path in target.paths if path != "/"][:4] == ["/leaving"] * 3 + ["/left"]
 
 
+RELEASE = """
+    def on_start(self):
+        self.client.get("/login")
+
+def stop(self, force=False, original=User.stop):
+    self.client.get("/release")
+    gevent.sleep(0.5)
+    return original(self, force)
+
+{}.stop = stop
+
+class Down(LoadTestShape):
+    def tick(self):
+        return (12, 100) if self.get_run_time() < 2 else (2, 10) if self.get_run_time() < 6 else None
+"""
+
+
+@pytest.mark.parametrize(
+    ("program", "owner", "more"),
+    [
+        ("akrida", "User", WORKERS),
+        extended("akrida", "User", ""),
+        extended("akrida", "Visitor", WORKERS),
+        extended("akrida", "Visitor", f"{WORKERS} --stop-timeout 3"),
+        extended("akrida", "Visitor", f"{WORKERS} {OLDEST_LOCUST}"),
+        extended("stock", "User", ""),
+    ],
+)
+def test_a_stop_of_the_file_is_called_once_for_each_user(project, target, program, owner, more):
+    code = VISITOR.format(user="HttpUser", action=RELEASE.format(owner))
+    exit_code, _ = run(project, program, code, f"{more} -H {target.host}")
+    assert (exit_code, target.paths.count("/login"), target.paths.count("/release")) == (0, 12, 12)
+
+
+SEEDER = """
+class Seeder(HttpUser):
+    fixed_count = 1
+
+    @task
+    def seed(self):
+        self.client.get("/seed")
+        raise StopUser
+
+from locust.exception import StopUser
+"""
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("program", ["akrida", "stock"])
+def test_a_ramp_replaces_an_ended_user_once_a_second(project, target, program):
+    action = '\n    def on_start(self): self.client.get("/login")\n' + SEEDER
+    code = VISITOR.format(user="HttpUser", action=action)
+    run(project, program, code, f"-u 35 -r 10 -t 7 {WORKERS} -H {target.host}")
+    assert target.paths.count("/login") == 34
+    # Locust takes four steps. Akrida's seconds are those of the clock.
+    assert target.paths.count("/seed") in ([4] if program == "stock" else [3, 4, 5])
+
+
 @pytest.mark.extended
 @pytest.mark.parametrize("more", ["", WORKERS])
 def test_an_on_stop_that_never_returns_fails_the_run(project, target, more):

@@ -23,6 +23,7 @@ from . import listeners, messages, user_group, user_stops
 from .arguments import RUN_OPTIONS, CommandLine, UsageError, stock_names
 from .arrivals import ArrivalPool
 from .client import real_sockets
+from .ended_users import EndedUsers
 from .forks import block_if_forked, is_forked
 from .patching import module_of, wrap
 from .recorder import Recorder
@@ -128,6 +129,7 @@ class Worker:
         user_stops.install(runner, report, self.warn_of_delay)
         listeners.on_late_stop_timeout(environment, self.warn)
         exempt_startup(runner)
+        EndedUsers(runner)
         if self.link_options:
             self.pool = RunLink(self.link_options, self.recorder, self.report_exception).pool
         wrap(runner, "start_worker", self.start_unless_stopping)

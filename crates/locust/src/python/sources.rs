@@ -50,6 +50,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "debug",
         "debug_exchanges",
         "deferred_stats",
+        "ended_users",
         "entry_changes",
         "flush",
         "forks",
