@@ -25,6 +25,8 @@ const CLASS_SCAN_USERS_MAX: u64 = 65_536;
 /// A load shape may change the plan so shortly before its end that the change never takes effect.
 const LAST_EDIT_US: u64 = 1_000_000;
 
+const RUN_END: &str = "the run ends";
+
 /// Who has made the stages of a plan.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Author {
@@ -76,7 +78,7 @@ pub(crate) fn predict(spec: &RunSpec, end_us: u64) -> Vec<Check> {
     let mut checks = check_unstarted(spec, too_late, ["the run ends before the load of ", " begins"]);
     // A shape replaces the plan and its end.
     if end_us < u64::MAX && !spec.gate.as_ref().is_some_and(|gate| gate.has_shape) {
-        checks.extend(check_levels(spec, end_us, Author::Scenario, false));
+        checks.extend(check_levels(spec, end_us, Author::Scenario, false, RUN_END));
         checks.extend(check_warm_up(spec, end_us).filter(|_| spec.warm_up_ms * 1_000 >= end_us));
     }
     checks
@@ -103,7 +105,9 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
         Some(StopReason::Quit) => author == Author::Shape || spec.run_time_ms.is_some(),
         _ => false,
     };
-    checks.extend(check_levels(spec, end_us, author, !is_cut_off));
+    let has_quit = stop_reason == Some(StopReason::Quit) && author != Author::Shape;
+    let end = if has_quit { "the locustfile ends the run" } else { RUN_END };
+    checks.extend(check_levels(spec, end_us, author, !is_cut_off, end));
     checks.extend(check_warm_up(spec, end_us).filter(|_| run.is_warming_up()));
     checks.extend(list_loads(spec, end_us).iter().flat_map(|load| load.check_classes(spec, author)));
     checks
@@ -135,13 +139,13 @@ fn check_warm_up(spec: &RunSpec, end_us: u64) -> Option<Check> {
     (spec.warm_up_ms > 0).then(|| Check::new(Code::WarmUpUnfinished, Status::Gap, text).with_values(warm_up_s, end_s))
 }
 
-fn check_levels(spec: &RunSpec, end_us: u64, author: Author, is_excused: bool) -> Vec<Check> {
+fn check_levels(spec: &RunSpec, end_us: u64, author: Author, is_excused: bool, end: &str) -> Vec<Check> {
     let mut checks = Vec::new();
     for load in list_loads(spec, end_us).iter().filter(|load| load.end_us > 0) {
         let found = match load.plan.arrivals() {
             Some(arrivals) if replays(spec, load) => [check_replay(arrivals, load.end_us), None],
             Some(arrivals) => [check_rates(arrivals, load.end_us), None],
-            None => [load.check_ramps(author), load.check_stages(author)],
+            None => [load.check_ramps(author, end), load.check_stages(author)],
         };
         // Such a load ends with its iterations, which are counted.
         let is_excused = is_excused || load.of_classes.is_some_and(|load| load.iterations.is_some());
@@ -176,7 +180,7 @@ impl Load<'_> {
     }
 
     /// The ramp that falls shortest. One that the next stage continues is judged with that.
-    fn check_ramps(&self, author: Author) -> Option<Check> {
+    fn check_ramps(&self, author: Author, end: &str) -> Option<Check> {
         let begun = self.list_begun();
         let is_peak = |at: usize, stage: &Stage| match begun.get(at + 1) {
             Some((next, _)) => next.to_users < stage.to_users && author != Author::Operator,
@@ -187,7 +191,7 @@ impl Load<'_> {
         let (at, stage, reached, wanted) = short
             .filter(|(.., reached, wanted)| reached < wanted)
             .min_by_key(|(.., reached, wanted)| u128::from(*reached) * 1_000 / u128::from(*wanted))?;
-        let end = if at + 1 < begun.len() { format!("stage {} ends", at + 1) } else { "the run ends".to_owned() };
+        let end = if at + 1 < begun.len() { format!("stage {} ends", at + 1) } else { end.to_owned() };
         let rate = stage.rate.as_per_second();
         let text = format!(
             "only {} of {} users start before {end}: the spawn rate is {rate} a second",
