@@ -357,6 +357,60 @@ def test_a_ramp_replaces_an_ended_user_once_a_second(project, target, program):
     assert target.paths.count("/seed") in ([4] if program == "stock" else [3, 4, 5])
 
 
+SLOW_INIT = """
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        gevent.sleep({})
+
+    def on_start(self):
+        self.client.get("/login")
+"""
+RISING = """
+class Rising(LoadTestShape):
+    def tick(self):
+        return (4 * (1 + int(self.get_run_time())), 4) if self.get_run_time() < 6 else None
+"""
+
+
+@pytest.mark.parametrize(
+    ("seconds", "load", "more"),
+    [
+        (1000, "-u 4 -r 100 -t 4", ""),
+        extended(1000, "-u 4 -r 100 -t 4", WORKERS),
+        extended(1000, "-u 4 -r 100 -t 4", OLDEST_LOCUST),
+        extended(1, "-u 20 -r 4 -t 6", ""),
+        extended(1, "-u 20 -r 4 -t 6", WORKERS),
+        extended(1.5, "", ""),
+        extended(1.5, "", WORKERS),
+    ],
+)
+def test_users_that_a_slow_constructor_holds_up_are_a_shortfall(project, target, seconds, load, more):
+    _, log, _ = visit(project, target, SLOW_INIT.format(seconds) + ("" if load else RISING), more, load=load)
+    summary = json.loads((project.directory / "summary.json").read_text())
+    (check,) = [one for one in summary["verdict"]["checks"] if one["code"] == "load_shortfall"]
+    assert (check["status"], check["actual"] < 0.7 * check["expected"]) == ("invalid", True)
+    assert ("their __init__ waits" in log, "had ended" in log) == (True, False)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS])
+def test_a_constructor_that_keeps_up_with_the_ramp_is_no_shortfall(project, target, more):
+    _, log, _ = visit(project, target, SLOW_INIT.format(0.05), more, load="-u 20 -r 5 -t 6")
+    assert (target.paths.count("/login"), "below the plan" in log, "start late" in log) == (20, False, False)
+
+
+@pytest.mark.extended
+def test_the_steps_of_a_ramp_do_not_interrupt_every_constructor(project, target):
+    visit(project, target, SLOW_INIT.format(0.3), WORKERS, load="-u 100 -r 10 -t 5")
+    assert target.paths.count("/login") > 16
+
+
+@pytest.mark.extended
+def test_a_ramp_that_the_file_ends_says_so(project, target):
+    _, log, _ = visit(project, target, "gevent.sleep(1), self.environment.runner.quit()", load="-u 20 -r 2 -t 30")
+    assert "of 20 users start before the locustfile ends the run" in log
+
+
 @pytest.mark.extended
 @pytest.mark.parametrize("more", ["", WORKERS])
 def test_an_on_stop_that_never_returns_fails_the_run(project, target, more):

@@ -26,6 +26,9 @@ pub const MAILBOX: usize = 1_024;
 /// Shortest time between two changes of the users of a process: Locust gives up the last one to begin with the next.
 pub const SPAWN_EVERY: Duration = Duration::from_millis(200);
 
+/// How long further users wait for a process that is still creating the last ones. Locust's master allows as much.
+pub const SPAWN_WAIT: Duration = Duration::from_secs(1);
+
 /// How long after a change a process may report the wrong user counts before the spawn command is resent.
 pub const SPAWN_AGAIN: Duration = Duration::from_secs(1);
 

@@ -185,8 +185,8 @@ impl Sealing {
         last: bool,
     ) -> Option<Delta> {
         let Seal { to_us, closes, opens_segment, ends_warm_up, mut load, loads } = self.asked.take()?;
-        let without_process_us = sealed.users_without_process.saturating_mul(to_us - self.open_from_us);
-        load.delivered_us = load.delivered_us.saturating_sub(without_process_us);
+        let not_started_us = sealed.users_not_started.saturating_mul(to_us - self.open_from_us);
+        load.delivered_us = load.delivered_us.saturating_sub(not_started_us);
         let of_old_side = sealed.old_side.iter_mut().map(|old| &mut old.measurements);
         for measured in of_old_side.chain([&mut sealed.measurements]) {
             measured.resolution.interval_s = Some(self.width_s()).filter(|width_s| *width_s > 1).unwrap_or(0);

@@ -23,8 +23,13 @@ class UserGroup(Group):  # type: ignore[misc]
     def __init__(self, runner: Any) -> None:
         super().__init__()
         self.runner = runner
+        self.starts = 0
         # The users that each step of a ramp-down is stopping. A `stop` of the file's own may be slow to call Locust's.
         self.chosen: dict[Any, list[Any]] = {}
+
+    def add(self, greenlet: Any) -> None:
+        super().add(greenlet)
+        self.starts += 1
 
     def __iter__(self) -> Iterator[Any]:
         if gevent.getcurrent() in self.chosen:

@@ -36,6 +36,7 @@ pub(super) struct LocalReports {
     /// `None` before the launch.
     clock: Option<PlanClock>,
     users: Vec<u64>,
+    late_users: u64,
     vitals: Vitals,
     stalls: StallDetector,
     measured: Measurements,
@@ -65,6 +66,7 @@ impl LocalReports {
                 let mut measured = report::measurements(&report, self.clock.map_or(0, |clock| clock.now_us()));
                 self.stalls.add_unsent("0", &report, &mut measured);
                 self.measured.merge(&measured);
+                self.late_users = report.late_users;
                 self.users = report::in_order(&self.classes, &report.user_classes_count.unwrap_or_default());
             }
             FromWorker::Captured(captured) => {
@@ -91,6 +93,7 @@ impl LocalReports {
             self.measured.generator_errors.insert(LOST_WITH_PROCESS.into(), self.users.iter().sum::<u64>().max(1));
         }
         self.users.fill(0);
+        self.late_users = 0;
         self.has_stopped = true;
     }
 
@@ -105,6 +108,7 @@ impl LocalReports {
         }
         Sealed {
             users: self.users.clone(),
+            users_not_started: self.late_users,
             cpu_permille: (self.vitals.current_cpu_usage * 10.0).min(1_000.0) as u16,
             measurements: if is_held { Measurements::default() } else { std::mem::take(&mut self.measured) },
             ..Sealed::default()

@@ -55,6 +55,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "flush",
         "forks",
         "initialization",
+        "late_users",
         "listeners",
         "loading",
         "local",

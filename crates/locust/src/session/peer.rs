@@ -38,6 +38,8 @@ pub(super) struct Peer {
     pub(super) target: Counts,
     /// The users that it last reported.
     pub(super) reported: Counts,
+    /// Those that were due by its last report, and that it had not created.
+    pub(super) late_users: u64,
     pub(super) order: SpawnCommand,
     pub(super) ending: Ending,
     pub(super) past: Past,
@@ -96,6 +98,7 @@ impl Peer {
             users_measured: 0,
             target: nobody.clone(),
             reported: nobody.clone(),
+            late_users: 0,
             order: SpawnCommand { told: nobody, ..SpawnCommand::default() },
             ending: Ending::Not,
             past: Past::default(),
@@ -104,7 +107,7 @@ impl Peer {
 
     /// Another run is to come.
     pub(super) fn begin(&mut self, nobody: Counts) {
-        self.users_measured = 0;
+        (self.users_measured, self.late_users) = (0, 0);
         (self.target, self.reported, self.stalls) = (nobody.clone(), nobody.clone(), StallDetector::default());
         (self.order, self.ending) = (SpawnCommand { told: nobody, ..SpawnCommand::default() }, Ending::Not);
     }
@@ -131,7 +134,7 @@ impl Peer {
         let Some(counts) = &report.user_classes_count else { return false };
         // Programs other than Locust only echo the classes that they were sent.
         self.known = (self.program == Program::Locust).then(|| counts.keys().cloned().collect());
-        self.reported = in_order(classes, counts);
+        (self.reported, self.late_users) = (in_order(classes, counts), report.late_users);
         counts.values().any(|count| *count > 0)
     }
 
@@ -172,7 +175,9 @@ impl Peer {
     pub(super) fn spawns_at(&self) -> Option<Duration> {
         let SpawnCommand { told, told_at, first_at, is_done, leaving_until, .. } = &self.order;
         if *told != self.target {
-            return Some(told_at.map_or(Duration::ZERO, |at| at + limits::SPAWN_EVERY));
+            let would_interrupt = !is_done && self.target.iter().sum::<u64>() > told.iter().sum();
+            let wait = if would_interrupt { limits::SPAWN_WAIT } else { limits::SPAWN_EVERY };
+            return Some(told_at.map_or(Duration::ZERO, |at| at + wait));
         }
         let Some(told_at) = *told_at else { return *first_at };
         let again_at = told_at + limits::SPAWN_AGAIN;

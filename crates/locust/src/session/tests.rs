@@ -301,6 +301,18 @@ fn users_that_were_counted_while_they_left_are_started_again() {
 }
 
 #[test]
+fn a_process_that_is_still_creating_users_gets_further_ones_after_a_second() {
+    let mut stage = Stage::new(1, MANNERS);
+    let mut is_told_of = |users| {
+        stage.now += limits::SPAWN_EVERY;
+        stage.session.want(vec![users, 0], None, stage.now);
+        stage.session.tick(stage.now).iter().any(|send| matches!(send.message, ToWorker::Spawn(_)))
+    };
+    assert_eq!([2, 3, 4, 5, 6, 7].map(&mut is_told_of), [true, false, false, false, false, true]);
+    assert!(is_told_of(1), "a stop does not wait");
+}
+
+#[test]
 fn users_that_end_by_themselves_are_not_started_again() {
     let mut stage = Stage::new(1, MANNERS);
     stage.want([2, 0]);
