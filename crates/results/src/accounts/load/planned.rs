@@ -15,6 +15,7 @@ use akrida_state::run::Run;
 
 use crate::accounts::{Scope, unless};
 use crate::check::{Check, Status, to_s};
+use crate::view::shortfall::Shortfall;
 
 /// A level counts as reached at this share.
 const REACHED_PERCENT: u128 = 90;
@@ -113,7 +114,7 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     checks
 }
 
-/// The most users that the closed loads had in their plans, and the most that were asked for.
+/// The most users that the closed loads had, and the most that were asked for.
 pub(super) fn count_users(run: &Run) -> (u64, u64) {
     let loads = list_loads(run.spec(), find_end_us(run));
     let closed = loads.iter().filter(|load| load.plan.arrivals().is_none());
@@ -121,7 +122,11 @@ pub(super) fn count_users(run: &Run) -> (u64, u64) {
         (Author::Operator, Some(last)) => load.cap(last.to_users).max(load.peak_users()),
         _ => load.cap(load.plan.users_max()),
     };
-    closed.fold((0, 0), |(reached, wanted), load| (reached + load.peak_users(), wanted + count_wanted(load)))
+    let (planned, wanted) =
+        closed.fold((0, 0), |(planned, wanted), load| (planned + load.peak_users(), wanted + count_wanted(load)));
+    // Without a shortfall all have started, although some may have ended between two reports.
+    let seen = Shortfall::from_run(run).and_then(|_| run.stats().series.points().map(|(_, point)| point.users).max());
+    (planned.min(seen.unwrap_or(planned)), wanted)
 }
 
 fn check_unstarted<'s>(
