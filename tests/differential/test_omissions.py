@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import socket
 import time
 from threading import Thread
@@ -80,6 +81,12 @@ def visit(project, target, action, more="", user="HttpUser", load=LOAD):
 def uncounted(project, code="requests_uncounted"):
     checks = json.loads((project.directory / "summary.json").read_text())["verdict"]["checks"]
     return {check["subject"]: check["actual"] for check in checks if check["code"] == code}
+
+
+def delivered_share(project):
+    checks = json.loads((project.directory / "summary.json").read_text())["verdict"]["checks"]
+    (shortfall,) = [check for check in checks if check["code"] == "load_shortfall"]
+    return shortfall["actual"] / shortfall["expected"]
 
 
 CLIENTS = [
@@ -386,10 +393,29 @@ class Rising(LoadTestShape):
 )
 def test_users_that_a_slow_constructor_holds_up_are_a_shortfall(project, target, seconds, load, more):
     _, log, _ = visit(project, target, SLOW_INIT.format(seconds) + ("" if load else RISING), more, load=load)
-    summary = json.loads((project.directory / "summary.json").read_text())
-    (check,) = [one for one in summary["verdict"]["checks"] if one["code"] == "load_shortfall"]
-    assert (check["status"], check["actual"] < 0.7 * check["expected"]) == ("invalid", True)
+    assert delivered_share(project) < 0.7
     assert ("their __init__ waits" in log, "had ended" in log) == (True, False)
+    reached, wanted = map(int, re.search(r"Load: (\d+) of (\d+) users", log).groups())
+    assert reached <= target.paths.count("/login") < wanted
+
+
+SLOW_TEST_START = """
+import ctypes
+from locust.runners import MasterRunner
+
+@events.test_start.add_listener
+def seed(environment, **_):
+    if not isinstance(environment.runner, MasterRunner):
+        {}
+"""
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS])
+@pytest.mark.parametrize("action", ["gevent.sleep(5)", "ctypes.CDLL(None).usleep(5_000_000)"])
+def test_users_that_a_slow_test_start_holds_up_are_a_shortfall(project, target, more, action):
+    _, log, _ = visit(project, target, SLOW_TEST_START.format(action), more, load="-u 10 -r 10 -t 8")
+    assert (0.3 < delivered_share(project) < 0.7, "__init__" in log) == (True, False)
 
 
 @pytest.mark.extended

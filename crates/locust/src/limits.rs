@@ -29,6 +29,9 @@ pub const SPAWN_EVERY: Duration = Duration::from_millis(200);
 /// How long further users wait for a process that is still creating the last ones. Locust's master allows as much.
 pub const SPAWN_WAIT: Duration = Duration::from_secs(1);
 
+/// A process that runs alone and has sent no report by then is blocked, as by a database driver in `test_start`.
+pub const FIRST_REPORT_MAX: Duration = Duration::from_millis(1_900);
+
 /// How long after a change a process may report the wrong user counts before the spawn command is resent.
 pub const SPAWN_AGAIN: Duration = Duration::from_secs(1);
 

@@ -1,4 +1,4 @@
-"""Users that start late. Locust creates one after another, so a slow `__init__` holds up the whole ramp."""
+"""Users that start late: Locust waits for `test_start`, and then creates one user after another."""
 
 from __future__ import annotations
 
@@ -9,56 +9,63 @@ import gevent
 
 from .patching import wrap
 
-REPORT_KEY = "akrida_late_users"
-# Locust starts the users of this time at once, so the next ones are due only after it.
+# The time that Locust gives each step of a ramp.
 STEP_S = 1.0
 SLOW_INIT = "users start late, because their __init__ waits and holds up the others; do slow work in on_start"
 
 
 class LateUsers:
-    def __init__(self, runner: Any, warn: Callable[[str], None]) -> None:
-        self.runner, self.warn = runner, warn
-        # Of the ramp that the runner starts next. A worker gets each step as a ramp of its own.
-        self.next_rate_per_s = 0.0
-        self.reset()
-        runner.environment.events.test_start.add_listener(self.reset)
+    """For one process. With workers, the bridge knows which of its commands are not executed."""
+
+    def __init__(self, runner: Any) -> None:
+        self.runner = runner
+        # The plan of the last ramp.
+        self.began_at = self.rate_per_s = 0.0
+        self.from_users = self.to_users = 0
+        # Its last step: the users before and after it, and the group's count of starts before it.
+        self.before = self.after = self.starts_before = 0
         wrap(runner, "spawn_users", self.spawn_users)
 
-    def reset(self, **_: Any) -> None:
-        # The greenlet of the last ramp, and its course.
-        self.ramp: Any = None
-        self.began_at = self.rate_per_s = 0.0
-        self.first_due = self.target = 0
-        # Of its last step: the users before and after it, and the group's count of starts before it.
-        self.before = self.after = self.starts_before = 0
-        self.unfinished_since: float | None = None
+    def begin_ramp(self, users: int, rate_per_s: float) -> None:
+        behind = self.count()
+        self.begin_step(0)
+        self.from_users, self.to_users = self.before + behind, users
+        self.began_at, self.rate_per_s = time.monotonic(), rate_per_s
+
+    def begin_step(self, added: int) -> None:
+        self.before = sum(self.runner.user_classes_count.values())
+        self.after, self.starts_before = self.before + added, self.runner.user_greenlets.starts
 
     def spawn_users(
         self, spawn: Callable[..., Any], user_classes_spawn_count: dict[str, int], wait: bool = False
     ) -> Any:
-        runner, now = self.runner, time.monotonic()
-        if gevent.getcurrent() is not runner.spawning_greenlet:
+        if gevent.getcurrent() is self.runner.spawning_greenlet:
+            self.begin_step(sum(user_classes_spawn_count.values()))
+        return spawn(user_classes_spawn_count, wait)
+
+    def count(self) -> int:
+        if not self.runner.spawning_greenlet:
+            return 0
+        due = min(self.from_users + self.rate_per_s * (time.monotonic() - self.began_at), self.to_users)
+        reached: int = min(self.before + self.runner.user_greenlets.starts - self.starts_before, self.after)
+        return max(int(due) - reached, 0)
+
+
+def on_slow_constructor(runner: Any, warn: Callable[[str], None]) -> None:
+    """The next step may kill one that is too slow, so the time runs until a step is complete."""
+    watchdog: Any = None
+
+    def spawn_users(spawn: Callable[..., Any], user_classes_spawn_count: dict[str, int], wait: bool = False) -> Any:
+        nonlocal watchdog
+        if wait or gevent.getcurrent() is not runner.spawning_greenlet:
             return spawn(user_classes_spawn_count, wait)
-        before = sum(runner.user_classes_count.values())
-        after = before + sum(user_classes_spawn_count.values())
-        if self.ramp is not runner.spawning_greenlet:
-            was_interrupted = self.ramp is not None and isinstance(self.ramp.value, gevent.GreenletExit)
-            self.first_due = after + (self.count_behind() if was_interrupted else 0)
-            self.ramp, self.began_at = runner.spawning_greenlet, now
-            self.target, self.rate_per_s = runner.target_user_count, self.next_rate_per_s
-        self.before, self.after, self.starts_before = before, after, runner.user_greenlets.starts
-        self.unfinished_since = self.unfinished_since or now
+        watchdog = watchdog or gevent.spawn_later(STEP_S, warn_if_spawning)
         users = spawn(user_classes_spawn_count, wait)
-        self.unfinished_since = None
+        watchdog.kill(block=False)
         return users
 
-    def count_behind(self) -> int:
-        further = int(self.rate_per_s * max(time.monotonic() - self.began_at - STEP_S, 0))
-        reached: int = min(self.before + self.runner.user_greenlets.starts - self.starts_before, self.after)
-        return max(min(self.first_due + further, self.target) - reached, 0)
+    def warn_if_spawning() -> None:
+        if runner.spawning_greenlet:
+            warn(SLOW_INIT)
 
-    def report(self) -> dict[str, int]:
-        late = self.count_behind() if self.ramp else 0
-        if late and self.unfinished_since and time.monotonic() > self.unfinished_since + STEP_S:
-            self.warn(SLOW_INIT)
-        return {REPORT_KEY: late}
+    wrap(runner, "spawn_users", spawn_users)

@@ -15,7 +15,7 @@ from . import listeners, user_group, user_stops
 from .arrivals import ArrivalPool
 from .channel import OWN_REPORT, Channel
 from .controller import Controller, load_of
-from .late_users import LateUsers
+from .late_users import LateUsers, on_slow_constructor
 from .patching import wrap
 from .run_limits import exempt_startup, hold_tasks_after_run_time
 from .run_link import RunLink
@@ -42,7 +42,8 @@ class LocalController(Controller):
         report = functools.partial(self.send, "exception")
         UncaughtExceptions(self.runner, report, self.warn)
         user_stops.install(self.runner, report, self.warn)
-        self.late_users = LateUsers(self.runner, self.warn)
+        self.late_users = LateUsers(self.runner)
+        on_slow_constructor(self.runner, self.warn)
 
     def command_connect(self, options: dict[str, Any]) -> None:
         # The run may have been given up.
@@ -70,7 +71,7 @@ class LocalController(Controller):
     def start_users(self, start: Callable[..., Any], users: int, rate: float, **keywords: Any) -> None:
         if not self.is_open:
             self.channel.emit("load", load_of(users, rate))
-        self.late_users.next_rate_per_s = float(rate)
+        self.late_users.begin_ramp(int(users), float(rate))
         start(users, rate, **keywords)
         if self.is_open:
             self.launch_after_test_start(load_of(users, rate))
@@ -118,7 +119,7 @@ class LocalController(Controller):
         memory_bytes = self.process.memory_info().rss
         self.send("heartbeat", {"current_cpu_usage": self.process.cpu_percent(), "current_memory_usage": memory_bytes})
         self.recorder.sampler.flush(self.send)
-        report = {**self.recorder.take_report(is_last), **self.late_users.report()}
+        report = {**self.recorder.take_report(is_last), "akrida_late_users": self.late_users.count()}
         self.send("stats", {**report, "user_classes_count": user_group.count_users(self.runner)})
 
     def log_exception(self, log: Callable[..., None], node_id: str, msg: str, formatted_tb: str) -> None:

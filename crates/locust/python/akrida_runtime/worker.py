@@ -25,7 +25,7 @@ from .arrivals import ArrivalPool
 from .client import real_sockets
 from .ended_users import EndedUsers
 from .forks import block_if_forked, is_forked
-from .late_users import LateUsers
+from .late_users import on_slow_constructor
 from .patching import module_of, wrap
 from .recorder import Recorder
 from .run_limits import exempt_startup, hold_tasks_after_run_time
@@ -130,8 +130,7 @@ class Worker:
         user_stops.install(runner, report, self.warn_of_delay)
         listeners.on_late_stop_timeout(environment, self.warn)
         exempt_startup(runner)
-        # Inside the next, so that it sees only the users that are to start.
-        self.late_users = LateUsers(runner, self.warn)
+        on_slow_constructor(runner, self.warn)
         EndedUsers(runner)
         if self.link_options:
             self.pool = RunLink(self.link_options, self.recorder, self.report_exception).pool
@@ -183,7 +182,6 @@ class Worker:
 
     def count_users(self, data: dict[str, Any], **_: Any) -> None:
         data.update(user_classes_count=user_group.count_users(self.runner), user_count=self.runner.user_count)
-        data.update(self.late_users.report())
 
     def report_before_reset(self) -> None:
         """The bridge and the master side wait for this report."""

@@ -36,7 +36,8 @@ pub(super) struct LocalReports {
     /// `None` before the launch.
     clock: Option<PlanClock>,
     users: Vec<u64>,
-    late_users: u64,
+    /// `None` before the first report.
+    late_users: Option<u64>,
     vitals: Vitals,
     stalls: StallDetector,
     measured: Measurements,
@@ -66,7 +67,7 @@ impl LocalReports {
                 let mut measured = report::measurements(&report, self.clock.map_or(0, |clock| clock.now_us()));
                 self.stalls.add_unsent("0", &report, &mut measured);
                 self.measured.merge(&measured);
-                self.late_users = report.late_users;
+                self.late_users = Some(report.late_users);
                 self.users = report::in_order(&self.classes, &report.user_classes_count.unwrap_or_default());
             }
             FromWorker::Captured(captured) => {
@@ -93,7 +94,7 @@ impl LocalReports {
             self.measured.generator_errors.insert(LOST_WITH_PROCESS.into(), self.users.iter().sum::<u64>().max(1));
         }
         self.users.fill(0);
-        self.late_users = 0;
+        self.late_users = Some(0);
         self.has_stopped = true;
     }
 
@@ -106,9 +107,11 @@ impl LocalReports {
         if !is_held {
             self.capture.submit(&std::mem::take(&mut self.samples));
         }
+        let is_overdue =
+            self.clock.is_some_and(|clock| Duration::from_micros(clock.now_us()) > limits::FIRST_REPORT_MAX);
         Sealed {
             users: self.users.clone(),
-            users_not_started: self.late_users,
+            users_not_started: self.late_users.unwrap_or(if is_overdue { u64::MAX } else { 0 }),
             cpu_permille: (self.vitals.current_cpu_usage * 10.0).min(1_000.0) as u16,
             measurements: if is_held { Measurements::default() } else { std::mem::take(&mut self.measured) },
             ..Sealed::default()

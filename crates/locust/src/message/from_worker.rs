@@ -103,7 +103,7 @@ pub struct Report {
     /// ones come from workers that we start. Their prefix keeps them apart from the keys that a locustfile adds.
     #[serde(rename = "akrida_http_exchanges", deserialize_with = "or_default")]
     pub http_exchanges: Option<u64>,
-    /// Users that are due, and that wait for the creation of others.
+    /// Users that are due, and that a listener or a constructor holds up. Only from a process that runs alone.
     #[serde(rename = "akrida_late_users", deserialize_with = "or_default")]
     pub late_users: u64,
     /// Names and methods of the entries that are not part of the total.

@@ -330,14 +330,15 @@ impl Session {
         users
     }
 
-    /// Users that are wanted and that no process has been given or has created in time, unless the locustfile's code has stopped them.
+    /// Users that are wanted and that no process has been given or has started in time, unless the locustfile's code has
+    /// stopped them.
     #[must_use]
-    pub fn users_not_started(&self) -> u64 {
+    pub fn users_not_started(&self, now: Duration) -> u64 {
         if self.phase != Phase::Running || self.is_paused || self.quits > 0 {
             return 0;
         }
         let assigned: u64 = self.peers.values().flat_map(|peer| &peer.target).sum();
-        let late = self.peers.values().map(|peer| peer.late_users.min(peer.target.iter().sum())).sum::<u64>();
+        let late: u64 = self.peers.values().map(|peer| peer.count_late_users(now)).sum();
         self.wanted.iter().sum::<u64>().saturating_sub(assigned - late)
     }
 

@@ -38,8 +38,6 @@ pub(super) struct Peer {
     pub(super) target: Counts,
     /// The users that it last reported.
     pub(super) reported: Counts,
-    /// Those that were due by its last report, and that it had not created.
-    pub(super) late_users: u64,
     pub(super) order: SpawnCommand,
     pub(super) ending: Ending,
     pub(super) past: Past,
@@ -57,6 +55,9 @@ pub(super) struct SpawnCommand {
     pub(super) unheard: u32,
     /// Whether it has executed the last one.
     pub(super) is_done: bool,
+    /// The users in the last one that it has executed, and when the next one was sent.
+    done_users: u64,
+    pending_since: Duration,
     /// Whether it was notified that all users of the run exist.
     pub(super) knows_all: bool,
     /// Until when stopping users may still exit. The process counts them, so it may have too few users afterwards.
@@ -98,7 +99,6 @@ impl Peer {
             users_measured: 0,
             target: nobody.clone(),
             reported: nobody.clone(),
-            late_users: 0,
             order: SpawnCommand { told: nobody, ..SpawnCommand::default() },
             ending: Ending::Not,
             past: Past::default(),
@@ -107,7 +107,7 @@ impl Peer {
 
     /// Another run is to come.
     pub(super) fn begin(&mut self, nobody: Counts) {
-        (self.users_measured, self.late_users) = (0, 0);
+        self.users_measured = 0;
         (self.target, self.reported, self.stalls) = (nobody.clone(), nobody.clone(), StallDetector::default());
         (self.order, self.ending) = (SpawnCommand { told: nobody, ..SpawnCommand::default() }, Ending::Not);
     }
@@ -134,7 +134,7 @@ impl Peer {
         let Some(counts) = &report.user_classes_count else { return false };
         // Programs other than Locust only echo the classes that they were sent.
         self.known = (self.program == Program::Locust).then(|| counts.keys().cloned().collect());
-        (self.reported, self.late_users) = (in_order(classes, counts), report.late_users);
+        self.reported = in_order(classes, counts);
         counts.values().any(|count| *count > 0)
     }
 
@@ -202,11 +202,23 @@ impl Peer {
         self.order.told == self.target && self.order.is_done && no_more
     }
 
+    /// Users that a slow listener or constructor holds up. Those that have ended by themselves are not among them.
+    pub(super) fn count_late_users(&self, now: Duration) -> u64 {
+        let SpawnCommand { told_at, is_done, done_users, pending_since, .. } = self.order;
+        if is_done || told_at.is_none() || now < pending_since + limits::SPAWN_WAIT {
+            return 0;
+        }
+        self.target.iter().sum::<u64>().saturating_sub(done_users.max(self.reported.iter().sum()))
+    }
+
     /// Records that a spawn command was sent. Users that stop get `stop_timeout` to finish their tasks.
     pub(super) fn record_spawn_sent(&mut self, stop_timeout: Duration, now: Duration) {
         let order = &mut self.order;
         if order.told.iter().zip(&self.target).any(|(before, target)| target < before) {
             order.leaving_until = now + stop_timeout + 3 * limits::SPAWN_AGAIN;
+        }
+        if order.is_done || order.told_at.is_none() {
+            (order.done_users, order.pending_since) = (order.told.iter().sum(), now);
         }
         order.told.clone_from(&self.target);
         (order.told_at, order.is_done) = (Some(now), false);

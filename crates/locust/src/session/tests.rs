@@ -313,6 +313,21 @@ fn a_process_that_is_still_creating_users_gets_further_ones_after_a_second() {
 }
 
 #[test]
+fn users_are_late_while_their_spawn_command_is_not_executed() {
+    let mut stage = Stage::new(1, MANNERS);
+    stage.want([2, 0]);
+    stage.pass();
+    stage.processes[0].users.insert("A".to_owned(), 0);
+    stage.pass();
+    stage.want([5, 0]);
+    let sends = stage.session.tick(stage.now);
+    let late = [Duration::ZERO, limits::SPAWN_WAIT].map(|wait| stage.session.users_not_started(stage.now + wait));
+    assert_eq!(late, [0, 3], "the first two have ended by themselves");
+    stage.obey(sends);
+    assert_eq!(stage.session.users_not_started(stage.now + limits::SPAWN_WAIT), 0);
+}
+
+#[test]
 fn users_that_end_by_themselves_are_not_started_again() {
     let mut stage = Stage::new(1, MANNERS);
     stage.want([2, 0]);
