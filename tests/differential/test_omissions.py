@@ -431,9 +431,19 @@ def test_the_steps_of_a_ramp_do_not_interrupt_every_constructor(project, target)
     assert target.paths.count("/login") > 16
 
 
+FAILING_SHAPE = """
+class Failing(LoadTestShape):
+    def tick(self):
+        return [(20, 2), (20, 2)][int(self.get_run_time())]
+"""
+
+
 @pytest.mark.extended
-def test_a_ramp_that_the_file_ends_says_so(project, target):
-    _, log, _ = visit(project, target, "gevent.sleep(1), self.environment.runner.quit()", load="-u 20 -r 2 -t 30")
+@pytest.mark.parametrize(
+    ("action", "load"), [("gevent.sleep(1), self.environment.runner.quit()", "-u 20 -r 2 -t 30"), (FAILING_SHAPE, "")]
+)
+def test_a_ramp_that_the_file_ends_says_so(project, target, action, load):
+    _, log, _ = visit(project, target, action, load=load)
     assert "of 20 users start before the locustfile ends the run" in log
 
 

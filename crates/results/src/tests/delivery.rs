@@ -89,6 +89,14 @@ impl Log {
         intervals.map(|gap| (gap.from_s, gap.to_s, gap.missing.round())).collect()
     }
 
+    /// The users in the account of the load.
+    fn final_users(&mut self) -> String {
+        self.final_reasons();
+        let checks = RunView::from_run(self.run()).evidence.expect("collected").checks;
+        let mut accounts = checks.iter().filter(|check| check.message.contains("% delivered"));
+        accounts.find_map(|check| Some(check.message.split_once(" users")?.0.to_owned())).expect("has an account")
+    }
+
     fn report_both(&mut self, seconds: Range<u64>, load: &Option<LoadReport>) {
         self.report("a", seconds.clone(), load);
         self.report("b", seconds, load);
@@ -252,9 +260,21 @@ fn users_that_an_edit_has_withdrawn_are_not_expected() {
     let mut log = with_accounts(RunSpec::of_one_class("test", "A", plan));
     log.edit(3, 20);
     log.report_both(0..20, &load(10, 0));
-    log.final_reasons();
-    let checks = RunView::from_run(log.run()).evidence.expect("collected").checks;
-    assert!(checks.iter().any(|check| check.message.starts_with("20 of 20 users")), "{checks:#?}");
+    assert_eq!(log.final_users(), "20 of 20");
+}
+
+#[test]
+fn planned_users_count_as_started_unless_load_is_missing_at_their_peak() {
+    let count = |behind: Range<u64>| {
+        let mut log = with_accounts(closed(20));
+        log.edit(10, 2);
+        log.report_both(0..behind.start, &load(10, 0));
+        log.report_both(behind.clone(), &load(9, 0));
+        log.report_both(behind.end..20, &load(10, 0));
+        log.final_users()
+    };
+    assert_eq!(count(7..10), "0 of 20", "too little is missing for a shortfall");
+    assert_eq!(count(1..7), "20 of 20");
 }
 
 #[test]

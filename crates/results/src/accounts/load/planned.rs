@@ -11,11 +11,11 @@ use akrida_model::plan::{Plan, Stage};
 use akrida_model::settings::REPLAY;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::command::RunSpec;
+use akrida_state::delivery::Gap;
 use akrida_state::run::Run;
 
 use crate::accounts::{Scope, unless};
 use crate::check::{Check, Status, to_s};
-use crate::view::shortfall::Shortfall;
 
 /// A level counts as reached at this share.
 const REACHED_PERCENT: u128 = 90;
@@ -25,6 +25,9 @@ const CLASS_SCAN_USERS_MAX: u64 = 65_536;
 
 /// A load shape may change the plan so shortly before its end that the change never takes effect.
 const LAST_EDIT_US: u64 = 1_000_000;
+
+/// A gap may end so long before a change of the plan: spans are whole seconds, and workers may follow a second late.
+const GAP_MARGIN_US: u64 = 2_000_000;
 
 const RUN_END: &str = "the run ends";
 
@@ -106,8 +109,7 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
         Some(StopReason::Quit) => author == Author::Shape || spec.run_time_ms.is_some(),
         _ => false,
     };
-    let has_quit = stop_reason == Some(StopReason::Quit) && author != Author::Shape;
-    let end = if has_quit { "the locustfile ends the run" } else { RUN_END };
+    let end = if stop_reason == Some(StopReason::Quit) { "the locustfile ends the run" } else { RUN_END };
     checks.extend(check_levels(spec, end_us, author, !is_cut_off, end));
     checks.extend(check_warm_up(spec, end_us).filter(|_| run.is_warming_up()));
     checks.extend(list_loads(spec, end_us).iter().flat_map(|load| load.check_classes(spec, author)));
@@ -117,15 +119,17 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
 /// The most users that the closed loads had, and the most that were asked for.
 pub(super) fn count_users(run: &Run) -> (u64, u64) {
     let loads = list_loads(run.spec(), find_end_us(run));
-    let closed = loads.iter().filter(|load| load.plan.arrivals().is_none());
+    let mut closed = loads.iter().filter(|load| load.plan.arrivals().is_none());
     let count_wanted = |load: &Load<'_>| match (find_author(run), load.plan.stages().last()) {
         (Author::Operator, Some(last)) => load.cap(last.to_users).max(load.peak_users()),
         _ => load.cap(load.plan.users_max()),
     };
-    let (planned, wanted) =
-        closed.fold((0, 0), |(planned, wanted), load| (planned + load.peak_users(), wanted + count_wanted(load)));
-    // Without a shortfall all have started, although some may have ended between two reports.
-    let seen = Shortfall::from_run(run).and_then(|_| run.stats().series.points().map(|(_, point)| point.users).max());
+    let (planned, wanted) = closed
+        .clone()
+        .fold((0, 0), |(planned, wanted), load| (planned + load.peak_users(), wanted + count_wanted(load)));
+    // Otherwise all have started, although some may have ended between two reports.
+    let is_behind = run.delivery().is_some_and(|delivery| closed.any(|load| load.is_behind_at_peak(&delivery.gaps)));
+    let seen = run.stats().series.points().map(|(_, point)| point.users).max().filter(|_| is_behind);
     (planned.min(seen.unwrap_or(planned)), wanted)
 }
 
@@ -182,6 +186,14 @@ impl Load<'_> {
 
     fn peak_users(&self) -> u64 {
         self.list_begun().iter().map(|(_, reached)| *reached).max().unwrap_or(0)
+    }
+
+    /// Whether load was missing until the plan left its peak for the last time.
+    fn is_behind_at_peak(&self, gaps: &[Gap]) -> bool {
+        let (begun, peak) = (self.list_begun(), self.peak_users());
+        let next = begun.iter().rposition(|(_, reached)| *reached == peak).and_then(|at| begun.get(at + 1));
+        let until_us = next.map_or(self.end_us, |(stage, _)| stage.starts_at_us);
+        gaps.iter().any(|gap| gap.from_us < until_us && until_us <= gap.to_us + GAP_MARGIN_US)
     }
 
     /// The ramp that falls shortest. One that the next stage continues is judged with that.
