@@ -418,6 +418,33 @@ def test_users_that_a_slow_test_start_holds_up_are_a_shortfall(project, target, 
     assert (0.3 < delivered_share(project) < 0.7, "__init__" in log) == (True, False)
 
 
+SPIKE = """
+class Spike(LoadTestShape):
+    def tick(self):
+        if self.get_run_time() < 9:
+            return (40 if {0} <= self.get_run_time() < {0} + 2 else 4), 40
+"""
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS])
+@pytest.mark.parametrize(
+    "action",
+    [SLOW_INIT.format(0.4) + SPIKE.format(4), SLOW_TEST_START.format("gevent.sleep(2.5)") + SPIKE.format(0)],
+    ids=["constructor", "test_start"],
+)
+def test_a_short_spike_whose_users_do_not_start_is_a_shortfall(project, target, action, more):
+    _, log, _ = visit(project, target, action, more, load="")
+    assert delivered_share(project) < 0.85
+    assert int(re.search(r"Load: (\d+) of 40 users", log)[1]) < 20
+
+
+@pytest.mark.extended
+def test_the_reset_of_reset_stats_follows_a_slow_test_start(project, target):
+    _, log, _ = visit(project, target, SLOW_TEST_START.format("gevent.sleep(3)"), load="-u 5 -r 5 -t 6 --reset-stats")
+    assert "Load: 5 of 5 users, 100.0 % delivered" in log
+
+
 @pytest.mark.extended
 @pytest.mark.parametrize("more", ["", WORKERS])
 def test_a_constructor_that_keeps_up_with_the_ramp_is_no_shortfall(project, target, more):

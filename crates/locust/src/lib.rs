@@ -25,6 +25,7 @@ pub mod host;
 pub mod limits;
 pub mod log_line;
 pub mod message;
+mod missing_load;
 pub mod python;
 pub mod report;
 pub mod samples;

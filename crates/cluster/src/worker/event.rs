@@ -80,8 +80,9 @@ pub struct Sealed {
     pub measurements: Measurements,
     /// Users that ended since the last time because a feeder had no row for them.
     pub users_out_of_rows: UsersOutOfRows,
-    /// Users that were to start in another program, which has no process for them or is slow to create them.
-    pub users_not_started: u64,
+    /// The time since the last drain, summed over the users that were to start in another program, which has no process
+    /// for them or is slow to create them.
+    pub not_started_us: u64,
     /// For each load of a plan that has several: what became of its iterations, if it counts them.
     pub iterations: Vec<Option<IterationTally>>,
     /// Only in a paired run.

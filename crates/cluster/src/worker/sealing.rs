@@ -185,8 +185,10 @@ impl Sealing {
         last: bool,
     ) -> Option<Delta> {
         let Seal { to_us, closes, opens_segment, ends_warm_up, mut load, loads } = self.asked.take()?;
-        let not_started_us = sealed.users_not_started.saturating_mul(to_us - self.open_from_us);
-        load.delivered_us = load.delivered_us.saturating_sub(not_started_us);
+        // As withheld load, so that it is not taken for the usual delay after a change of the plan.
+        let not_started_us = sealed.not_started_us.min(load.delivered_us);
+        load.delivered_us -= not_started_us;
+        load.suspended_us = load.suspended_us.saturating_add(not_started_us);
         let of_old_side = sealed.old_side.iter_mut().map(|old| &mut old.measurements);
         for measured in of_old_side.chain([&mut sealed.measurements]) {
             measured.resolution.interval_s = Some(self.width_s()).filter(|width_s| *width_s > 1).unwrap_or(0);

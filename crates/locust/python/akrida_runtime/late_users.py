@@ -27,7 +27,7 @@ class LateUsers:
         wrap(runner, "spawn_users", self.spawn_users)
 
     def begin_ramp(self, users: int, rate_per_s: float) -> None:
-        behind = self.count()
+        behind = self.count_behind(0)
         self.begin_step(0)
         self.from_users, self.to_users = self.before + behind, users
         self.began_at, self.rate_per_s = time.monotonic(), rate_per_s
@@ -44,9 +44,14 @@ class LateUsers:
         return spawn(user_classes_spawn_count, wait)
 
     def count(self) -> int:
+        """None are late until the ramp is more than a step behind."""
+        return self.count_behind(0) if self.count_behind(STEP_S) else 0
+
+    def count_behind(self, grace_s: float) -> int:
         if not self.runner.spawning_greenlet:
             return 0
-        due = min(self.from_users + self.rate_per_s * (time.monotonic() - self.began_at), self.to_users)
+        elapsed_s = max(time.monotonic() - self.began_at - grace_s, 0)
+        due = min(self.from_users + self.rate_per_s * elapsed_s, self.to_users)
         reached: int = min(self.before + self.runner.user_greenlets.starts - self.starts_before, self.after)
         return max(int(due) - reached, 0)
 

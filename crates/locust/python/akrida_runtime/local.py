@@ -43,6 +43,9 @@ class LocalController(Controller):
         UncaughtExceptions(self.runner, report, self.warn)
         user_stops.install(self.runner, report, self.warn)
         self.late_users = LateUsers(self.runner)
+        # Since the last reset.
+        self.has_late_users = False
+        environment.events.spawning_complete.add_listener(self.reset_after_late_start)
         on_slow_constructor(self.runner, self.warn)
 
     def command_connect(self, options: dict[str, Any]) -> None:
@@ -75,6 +78,15 @@ class LocalController(Controller):
         start(users, rate, **keywords)
         if self.is_open:
             self.launch_after_test_start(load_of(users, rate))
+
+    def reset_after_late_start(self, **_: Any) -> None:
+        """The recorder passes on no reset of empty statistics, but this one also ends the time without users."""
+        if self.environment.reset_stats and self.has_late_users:
+            self.on_reset()
+
+    def on_reset(self) -> None:
+        self.has_late_users = False
+        super().on_reset()
 
     def launch_after_test_start(self, load: dict[str, Any]) -> None:
         self.runner.spawning_greenlet.join()
@@ -119,7 +131,9 @@ class LocalController(Controller):
         memory_bytes = self.process.memory_info().rss
         self.send("heartbeat", {"current_cpu_usage": self.process.cpu_percent(), "current_memory_usage": memory_bytes})
         self.recorder.sampler.flush(self.send)
-        report = {**self.recorder.take_report(is_last), "akrida_late_users": self.late_users.count()}
+        late_users = self.late_users.count()
+        self.has_late_users |= late_users > 0
+        report = {**self.recorder.take_report(is_last), "akrida_late_users": late_users}
         self.send("stats", {**report, "user_classes_count": user_group.count_users(self.runner)})
 
     def log_exception(self, log: Callable[..., None], node_id: str, msg: str, formatted_tb: str) -> None:

@@ -247,7 +247,7 @@ impl Handler<Drain> for Bridge {
             users: bridge.session.users(),
             cpu_permille: bridge.session.cpu_permille(),
             measurements: bridge.session.drain(),
-            users_not_started: bridge.session.users_not_started(bridge.now()),
+            not_started_us: bridge.session.take_not_started_us(bridge.now()),
             ..Sealed::default()
         }))
     }

@@ -26,6 +26,7 @@ use super::old_side::OldSideRunner;
 use super::{Host, Request};
 use crate::extensions::Extensions;
 use crate::message::from_worker::{FromWorker, Vitals};
+use crate::missing_load::MissingLoad;
 use crate::stall_detector::StallDetector;
 use crate::{limits, report, samples};
 
@@ -38,6 +39,7 @@ pub(super) struct LocalReports {
     users: Vec<u64>,
     /// `None` before the first report.
     late_users: Option<u64>,
+    not_started: MissingLoad,
     vitals: Vitals,
     stalls: StallDetector,
     measured: Measurements,
@@ -107,11 +109,12 @@ impl LocalReports {
         if !is_held {
             self.capture.submit(&std::mem::take(&mut self.samples));
         }
-        let is_overdue =
-            self.clock.is_some_and(|clock| Duration::from_micros(clock.now_us()) > limits::FIRST_REPORT_MAX);
+        let now = Duration::from_micros(self.clock.map_or(0, |clock| clock.now_us()));
+        let is_overdue = now > limits::FIRST_REPORT_MAX;
+        self.not_started.add(self.late_users.unwrap_or(if is_overdue { u64::MAX } else { 0 }), now);
         Sealed {
             users: self.users.clone(),
-            users_not_started: self.late_users.unwrap_or(if is_overdue { u64::MAX } else { 0 }),
+            not_started_us: self.not_started.take_us(),
             cpu_permille: (self.vitals.current_cpu_usage * 10.0).min(1_000.0) as u16,
             measurements: if is_held { Measurements::default() } else { std::mem::take(&mut self.measured) },
             ..Sealed::default()

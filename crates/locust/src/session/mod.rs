@@ -27,6 +27,7 @@ use serde_json::Value;
 use crate::limits;
 use crate::message::from_worker::Program;
 use crate::message::to_worker::{File, Locustfile, Spawn, ToWorker};
+use crate::missing_load::MissingLoad;
 use crate::zmtp::router::ConnectionId;
 use assignment::Counts;
 use class_settings::ClassSettings;
@@ -109,6 +110,7 @@ pub struct Session {
     /// What was reported before the first run here.
     measured_before: Measurements,
     order_times: CommandTimes,
+    not_started: MissingLoad,
 }
 
 impl Session {
@@ -131,6 +133,7 @@ impl Session {
             stop_timeout: Duration::ZERO,
             measured: Measurements::default(),
             measured_before: Measurements::default(),
+            not_started: MissingLoad::default(),
         }
     }
 
@@ -140,6 +143,7 @@ impl Session {
         self.stop_timeout = run.stop_timeout;
         (self.run, self.phase, self.measured) = (run, Phase::Running, Measurements::default());
         (self.is_launched, self.all_exist, self.quits, self.is_paused) = (false, None, 0, false);
+        self.not_started = MissingLoad::default();
         let nobody = &self.wanted;
         self.peers.values_mut().for_each(|peer| peer.begin(nobody.clone()));
     }
@@ -164,6 +168,8 @@ impl Session {
     /// stop timeout if it is `None`.
     pub fn want(&mut self, wanted: Counts, stop_timeout: Option<Duration>, now: Duration) {
         if self.phase == Phase::Running {
+            // A spike may be over by the next drain.
+            self.not_started.add(self.users_not_started(now), now);
             // An operator may start users again while the master side is lost.
             if self.wanted.iter().all(|count| *count == 0) && wanted.iter().any(|count| *count > 0) {
                 self.resume();
@@ -330,10 +336,15 @@ impl Session {
         users
     }
 
+    /// The time that users have waited for their start since the last call, summed over them.
+    pub fn take_not_started_us(&mut self, now: Duration) -> u64 {
+        self.not_started.add(self.users_not_started(now), now);
+        self.not_started.take_us()
+    }
+
     /// Users that are wanted and that no process has been given or has started in time, unless the locustfile's code has
     /// stopped them.
-    #[must_use]
-    pub fn users_not_started(&self, now: Duration) -> u64 {
+    fn users_not_started(&self, now: Duration) -> u64 {
         if self.phase != Phase::Running || self.is_paused || self.quits > 0 {
             return 0;
         }

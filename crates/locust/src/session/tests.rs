@@ -321,10 +321,20 @@ fn users_are_late_while_their_spawn_command_is_not_executed() {
     stage.pass();
     stage.want([5, 0]);
     let sends = stage.session.tick(stage.now);
-    let late = [Duration::ZERO, limits::SPAWN_WAIT].map(|wait| stage.session.users_not_started(stage.now + wait));
-    assert_eq!(late, [0, 3], "the first two have ended by themselves");
+    let late_us = [0, 1].map(|wait_s| stage.session.take_not_started_us(stage.now + Duration::from_secs(wait_s)));
+    assert_eq!(late_us, [0, 3_000_000], "the first two have ended by themselves");
     stage.obey(sends);
-    assert_eq!(stage.session.users_not_started(stage.now + limits::SPAWN_WAIT), 0);
+    assert_eq!(stage.session.take_not_started_us(stage.now + Duration::from_secs(2)), 0);
+}
+
+#[test]
+fn late_users_count_although_they_are_no_longer_wanted_at_the_drain() {
+    let mut stage = Stage::new(1, MANNERS);
+    stage.want([4, 0]);
+    assert_eq!(stage.session.tick(stage.now).len(), 1);
+    stage.now += Duration::from_millis(1_500);
+    stage.want([0, 0]);
+    assert_eq!(stage.session.take_not_started_us(stage.now + Duration::from_millis(400)), 6_000_000);
 }
 
 #[test]

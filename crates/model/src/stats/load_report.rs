@@ -15,7 +15,8 @@ use crate::rows::iterations::IterationProgress;
 pub struct LoadTime {
     /// What was generated. A user that ended by itself still counts: the test meant that.
     pub delivered_us: u64,
-    /// What the worker owed and did not generate, because its lease had expired, it was paused or it had no memory.
+    /// What the worker owed and did not generate: its lease had expired, it was paused or had no memory, or a locustfile
+    /// held its users up.
     pub suspended_us: u64,
 }
 
