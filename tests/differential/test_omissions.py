@@ -440,6 +440,14 @@ def test_a_short_spike_whose_users_do_not_start_is_a_shortfall(project, target, 
 
 
 @pytest.mark.extended
+@pytest.mark.parametrize("more", ["", WORKERS])
+def test_a_few_users_that_never_start_fail_a_short_strict_run(project, target, more):
+    action = SLOW_INIT.format(f"0 if self.environment.runner.user_count < {8 if more else 16} else 1000")
+    exit_code, log, _ = visit(project, target, action, f"--strict {more}", load="-u 20 -r 20 -t 4")
+    assert (exit_code != 0, "at most 16 of 20 users ran" in log, target.paths.count("/login")) == (True, True, 16)
+
+
+@pytest.mark.extended
 def test_the_reset_of_reset_stats_follows_a_slow_test_start(project, target):
     _, log, _ = visit(project, target, SLOW_TEST_START.format("gevent.sleep(3)"), load="-u 5 -r 5 -t 6 --reset-stats")
     assert "Load: 5 of 5 users, 100.0 % delivered" in log

@@ -2,8 +2,10 @@
 
 use std::ops::Range;
 
+use akrida_criteria::check_code::Code;
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_model::plan::classes::ClassShare;
+use akrida_model::plan::loads::{ClassLoad, Start};
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
 use akrida_model::stats::measurements::Arrivals;
@@ -12,6 +14,7 @@ use akrida_model::stop_reason::StopReason;
 use akrida_state::command::UniqueFeeder;
 
 use super::*;
+use crate::check::Status;
 use crate::validity::Verdict;
 use crate::view::RunView;
 
@@ -50,12 +53,23 @@ fn load(delivered: u64, suspended: u64) -> Option<LoadReport> {
 impl Log {
     /// One delta of a worker for each of these seconds, in one batch. No user exists, as if all had ended by themselves.
     fn report(&mut self, name: &str, seconds: Range<u64>, load: &Option<LoadReport>) {
+        self.report_with_users(name, seconds, load, 0);
+    }
+
+    /// Each worker has so many users, and delivers `delivered` of them.
+    fn report_users(&mut self, seconds: Range<u64>, users: u64, delivered: u64) {
+        for name in ["a", "b"] {
+            self.report_with_users(name, seconds.clone(), &load(delivered, 0), users);
+        }
+    }
+
+    fn report_with_users(&mut self, name: &str, seconds: Range<u64>, load: &Option<LoadReport>, users: u64) {
         let mut intervals = MergedIntervals::default();
         for second in seconds.clone() {
             let measurements = Measurements::default().with(&HTTP_EXCHANGES, 1);
             let (from_us, to_us, segment) = (second * SECOND, (second + 1) * SECOND, self.run().stats().segment);
-            let interval =
-                Interval { from_us, to_us, segment, measurements, load: load.clone(), ..Interval::default() };
+            let (load, users) = (load.clone(), vec![users]);
+            let interval = Interval { from_us, to_us, segment, measurements, load, users, ..Interval::default() };
             intervals.add(&worker(name), &interval);
         }
         let parts = vec![part(name, seconds.start + 1, seconds.end)];
@@ -95,6 +109,12 @@ impl Log {
         let checks = RunView::from_run(self.run()).evidence.expect("collected").checks;
         let mut accounts = checks.iter().filter(|check| check.message.contains("% delivered"));
         accounts.find_map(|check| Some(check.message.split_once(" users")?.0.to_owned())).expect("has an account")
+    }
+
+    /// The checks of an ended run that have this code.
+    fn find_checks(&self, code: Code) -> Vec<(Status, String)> {
+        let checks = RunView::from_run(self.run()).evidence.expect("collected").checks.into_iter();
+        checks.filter(|check| check.code == code).map(|check| (check.status, check.message.to_string())).collect()
     }
 
     fn report_both(&mut self, seconds: Range<u64>, load: &Option<LoadReport>) {
@@ -278,6 +298,57 @@ fn planned_users_count_as_started_unless_load_is_missing_at_their_peak() {
 }
 
 #[test]
+fn late_users_are_a_gap_although_too_little_load_is_missing_for_a_shortfall() {
+    let judge = |users| {
+        let mut log = with_accounts(closed(4));
+        log.report_users(0..4, users, users);
+        assert_eq!(log.final_users(), format!("{} of 20", 2 * users));
+        assert_eq!(log.find_checks(Code::LoadShortfall), []);
+        log.find_checks(Code::UsersNotReached)
+    };
+    assert_eq!(judge(8), [(Status::Gap, "at most 16 of 20 users ran: the others were late".to_owned())]);
+    assert_eq!(judge(9), []);
+}
+
+#[test]
+fn the_users_before_a_reset_are_not_in_the_account() {
+    for keep_series in [false, true] {
+        let mut log = with_accounts(closed(20));
+        log.report_users(0..5, 1, 1);
+        log.edit(5, 4);
+        log.report_users(5..6, 2, 2);
+        log.apply(Command::ResetStatistics { run: RUN, at_us: 6 * SECOND, keep_series }).expect("resets");
+        log.report_users(6..20, 2, 2);
+        assert_eq!(log.final_users(), "4 of 4");
+    }
+}
+
+#[test]
+fn loads_that_follow_each_other_need_not_have_their_users_at_once() {
+    let of_class = |class, start| ClassLoad::new(vec![class], closed(10).plan, start, None);
+    let plan = Plan::of_loads(vec![of_class(0, Start::At(0)), of_class(1, Start::After(0))], None);
+    let shares = vec![ClassShare { fixed_count: 0, weight_milli: 1_000 }; 2];
+    let mut log = with_accounts(RunSpec { plan, shares, classes: vec!["A".into(), "B".into()], ..closed(20) });
+    log.report_users(0..19, 10, 10);
+    log.report_users(19..20, 10, 9);
+    assert_eq!(log.final_users(), "40 of 40");
+}
+
+#[test]
+fn users_count_as_ended_only_if_they_were_gone_before_a_ramp_down() {
+    let judge = |users_before| {
+        let mut log = with_accounts(closed(14));
+        log.apply(Command::EditRun { run: RUN, at_us: 10 * SECOND, users: 2, rate: SpawnRate::ONE_PER_SECOND })
+            .expect("is active");
+        log.report_users(0..10, users_before, 10);
+        log.report_users(10..14, 1, 10);
+        log.final_reasons();
+        log.find_checks(Code::UsersEnded).len()
+    };
+    assert_eq!([10, 1].map(judge), [0, 1]);
+}
+
+#[test]
 fn a_widened_interval_counts_from_a_reset_on() {
     let mut log = running(closed(20));
     log.report_at_once(1, 0..10, 10, &load(100, 0));
@@ -438,8 +509,7 @@ fn a_threshold_with_for_is_undecided_by_late_statistics() {
         }
         log.final_reasons();
         let checks = RunView::from_run(log.run()).verdict.checks;
-        let undecided =
-            checks.iter().filter(|check| check.code == akrida_criteria::check_code::Code::ThresholdUndecided);
+        let undecided = checks.iter().filter(|check| check.code == Code::ThresholdUndecided);
         assert_eq!(undecided.count(), usize::from(is_late), "{checks:?}");
     }
 }

@@ -7,6 +7,7 @@ use akrida_model::stop_reason::StopReason;
 use akrida_state::run::Run;
 
 use super::planned::is_reached;
+use super::users;
 use crate::accounts::{Scope, count_of, judge_loss, unless};
 use crate::check::{Check, Status, to_s};
 use crate::view::loads::{IterationsView, LoadView};
@@ -23,9 +24,10 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
         Check::new(Code::UsersWithoutMemory, Status::Degraded, text)
     });
     let shortfall = Shortfall::from_run(run).as_ref().and_then(Shortfall::to_check);
-    let ended = (scope == Scope::Accounts && shortfall.is_none()).then(|| check_ended_users(run, view)).flatten();
+    let counts_users = scope == Scope::Accounts && shortfall.is_none() && !run.spec().is_segmented();
+    let of_users = counts_users.then(|| users::check(run, view)).flatten();
     let of_loads = view.loads.iter().flat_map(|load| check_load(run, view, load, scope));
-    [arrivals, held_back, shortfall, ended].into_iter().flatten().chain(of_loads).collect()
+    [arrivals, held_back, shortfall, of_users].into_iter().flatten().chain(of_loads).collect()
 }
 
 /// `excused` of the lost arrivals are listed and do not count.
@@ -43,26 +45,6 @@ fn check_arrivals(arrivals: ArrivalsView, invalid_ppm: u64, excused: u64, had_ro
     );
     let check = Check::new(Code::ArrivalsLost, status, text).with_counts(due, due.saturating_sub(dropped + missed));
     (dropped + missed > 0).then_some(check)
-}
-
-/// Users that their test has ended count as delivered, so only this note reports them.
-fn check_ended_users(run: &Run, view: &RunView) -> Option<Check> {
-    let plan = run.plan();
-    let end_us =
-        plan.ends_at_us().filter(|_| !run.spec().is_segmented() && view.incidents.users_out_of_rows.is_empty())?;
-    let points = run.stats().series.points().map(|(_, point)| point);
-    let last = points.rev().find(|point| point.to_us.saturating_add(1_000_000) <= end_us)?;
-    let planned = plan.users_at(last.to_us);
-    // Workers may follow the plan a second late.
-    let least = plan.users_at(last.from_us.checked_sub(1_000_000)?).min(planned);
-    let text = format!(
-        "{} of {} users were left at {:.0} s: the others had ended",
-        grouped(last.users),
-        grouped(planned),
-        to_s(last.to_us)
-    );
-    (least > 0 && last.users <= least / 2)
-        .then(|| Check::new(Code::UsersEnded, Status::Note, text).with_counts(planned, last.users))
 }
 
 fn check_load(run: &Run, view: &RunView, load: &LoadView, scope: Scope) -> Vec<Check> {

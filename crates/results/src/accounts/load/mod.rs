@@ -4,6 +4,7 @@ mod delivery;
 mod idle;
 pub(crate) mod planned;
 mod segments;
+mod users;
 mod workers;
 
 use akrida_criteria::check_code::Code;
@@ -12,6 +13,7 @@ use akrida_model::numbers::grouped;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::run::Run;
 
+use self::users::PeakUsers;
 use super::{Scope, count_of, has_reports};
 use crate::check::{Check, Status, to_s};
 use crate::view::RunView;
@@ -66,8 +68,9 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let shares = LoadTotals::find_least_share(&view.load_totals, &[]).into_iter().chain(of_arrivals);
     let percent = shares.reduce(f64::min).map(|share| 100.0 * share);
     let iterations = || view.loads.iter().filter_map(|load| load.iterations);
+    let PeakUsers { started, wanted, .. } = PeakUsers::from_run(run);
     let amounts = [
-        (planned::count_users(run), "users"),
+        ((started, wanted), "users"),
         (view.arrivals.map_or((0, 0), |arrivals| (arrivals.started, arrivals.due)), "arrivals"),
         ((iterations().map(|one| one.completed).sum(), iterations().map(|one| one.planned).sum()), "iterations"),
     ];

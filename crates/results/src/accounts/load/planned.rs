@@ -11,7 +11,6 @@ use akrida_model::plan::{Plan, Stage};
 use akrida_model::settings::REPLAY;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::command::RunSpec;
-use akrida_state::delivery::Gap;
 use akrida_state::run::Run;
 
 use crate::accounts::{Scope, unless};
@@ -26,14 +25,11 @@ const CLASS_SCAN_USERS_MAX: u64 = 65_536;
 /// A load shape may change the plan so shortly before its end that the change never takes effect.
 const LAST_EDIT_US: u64 = 1_000_000;
 
-/// A gap may end so long before a change of the plan: spans are whole seconds, and workers may follow a second late.
-const GAP_MARGIN_US: u64 = 2_000_000;
-
 const RUN_END: &str = "the run ends";
 
 /// Who has made the stages of a plan.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Author {
+pub(super) enum Author {
     Scenario,
     Shape,
     /// Each change by hand withdraws what was asked for before it.
@@ -41,18 +37,18 @@ enum Author {
 }
 
 /// One load of a run, up to an instant.
-struct Load<'s> {
-    plan: &'s Plan,
-    of_classes: Option<&'s ClassLoad>,
+pub(super) struct Load<'s> {
+    pub(super) plan: &'s Plan,
+    pub(super) of_classes: Option<&'s ClassLoad>,
     shares: Vec<ClassShare>,
-    end_us: u64,
+    pub(super) end_us: u64,
 }
 
 pub(super) fn is_reached(actual: u64, expected: u64) -> bool {
     u128::from(actual) * 100 >= u128::from(expected) * REACHED_PERCENT
 }
 
-fn list_loads(spec: &RunSpec, end_us: u64) -> Vec<Load<'_>> {
+pub(super) fn list_loads(spec: &RunSpec, end_us: u64) -> Vec<Load<'_>> {
     let load = |plan, of_classes, shares| {
         let end_us = Plan::ends_at_us(plan).map_or(end_us, |own_us| own_us.min(end_us));
         Load { plan, of_classes, shares, end_us }
@@ -64,7 +60,7 @@ fn list_loads(spec: &RunSpec, end_us: u64) -> Vec<Load<'_>> {
     begun.map(|one| load(one.plan(), Some(one), one.shares(&spec.shares))).collect()
 }
 
-fn find_author(run: &Run) -> Author {
+pub(super) fn find_author(run: &Run) -> Author {
     match (run.spec().gate.as_ref().is_some_and(|gate| gate.has_shape), run.edited_at_us()) {
         (true, _) => Author::Shape,
         (false, 0) => Author::Scenario,
@@ -72,7 +68,7 @@ fn find_author(run: &Run) -> Author {
     }
 }
 
-fn find_end_us(run: &Run) -> u64 {
+pub(super) fn find_end_us(run: &Run) -> u64 {
     run.plan().ends_at_us().unwrap_or(run.stats().until_us)
 }
 
@@ -101,36 +97,23 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
         return checks;
     }
     let author = find_author(run);
-    // Otherwise the end is the test's own choice, or has a check of its own.
-    let is_cut_off = match stop_reason {
-        Some(StopReason::RunTime | StopReason::Iterations) => true,
-        Some(StopReason::Requested) => spec.run_time_ms.is_none() && author != Author::Shape,
-        // Without a run time that is the usual end, as with a limit of iterations.
-        Some(StopReason::Quit) => author == Author::Shape || spec.run_time_ms.is_some(),
-        _ => false,
-    };
     let end = if stop_reason == Some(StopReason::Quit) { "the locustfile ends the run" } else { RUN_END };
-    checks.extend(check_levels(spec, end_us, author, !is_cut_off, end));
+    checks.extend(check_levels(spec, end_us, author, !is_cut_off(run), end));
     checks.extend(check_warm_up(spec, end_us).filter(|_| run.is_warming_up()));
     checks.extend(list_loads(spec, end_us).iter().flat_map(|load| load.check_classes(spec, author)));
     checks
 }
 
-/// The most users that the closed loads had, and the most that were asked for.
-pub(super) fn count_users(run: &Run) -> (u64, u64) {
-    let loads = list_loads(run.spec(), find_end_us(run));
-    let mut closed = loads.iter().filter(|load| load.plan.arrivals().is_none());
-    let count_wanted = |load: &Load<'_>| match (find_author(run), load.plan.stages().last()) {
-        (Author::Operator, Some(last)) => load.cap(last.to_users).max(load.peak_users()),
-        _ => load.cap(load.plan.users_max()),
-    };
-    let (planned, wanted) = closed
-        .clone()
-        .fold((0, 0), |(planned, wanted), load| (planned + load.peak_users(), wanted + count_wanted(load)));
-    // Otherwise all have started, although some may have ended between two reports.
-    let is_behind = run.delivery().is_some_and(|delivery| closed.any(|load| load.is_behind_at_peak(&delivery.gaps)));
-    let seen = run.stats().series.points().map(|(_, point)| point.users).max().filter(|_| is_behind);
-    (planned.min(seen.unwrap_or(planned)), wanted)
+/// Otherwise the end is the test's own choice, or has a check of its own.
+pub(super) fn is_cut_off(run: &Run) -> bool {
+    let (has_run_time, has_shape) = (run.spec().run_time_ms.is_some(), find_author(run) == Author::Shape);
+    match run.stop_reason() {
+        Some(StopReason::RunTime | StopReason::Iterations) => true,
+        Some(StopReason::Requested) => !has_run_time && !has_shape,
+        // Without a run time that is the usual end, as with a limit of iterations.
+        Some(StopReason::Quit) => has_shape || has_run_time,
+        _ => false,
+    }
 }
 
 fn check_unstarted<'s>(
@@ -171,12 +154,12 @@ fn check_levels(spec: &RunSpec, end_us: u64, author: Author, is_excused: bool, e
 
 impl Load<'_> {
     /// Classes with fixed counts alone may have fewer users than the plan.
-    fn cap(&self, users: u64) -> u64 {
+    pub(super) fn cap(&self, users: u64) -> u64 {
         users.min(classes::users_max(&self.shares).unwrap_or(u64::MAX))
     }
 
     /// The stages that began, each with its users at its end.
-    fn list_begun(&self) -> Vec<(Stage, u64)> {
+    pub(super) fn list_begun(&self) -> Vec<(Stage, u64)> {
         let stages = self.plan.stages();
         let ends_us = stages.iter().skip(1).map(|next| next.starts_at_us).chain([self.end_us]);
         let begun = stages.iter().zip(ends_us).filter(|(stage, _)| stage.starts_at_us < self.end_us);
@@ -186,14 +169,6 @@ impl Load<'_> {
 
     fn peak_users(&self) -> u64 {
         self.list_begun().iter().map(|(_, reached)| *reached).max().unwrap_or(0)
-    }
-
-    /// Whether load was missing until the plan left its peak for the last time.
-    fn is_behind_at_peak(&self, gaps: &[Gap]) -> bool {
-        let (begun, peak) = (self.list_begun(), self.peak_users());
-        let next = begun.iter().rposition(|(_, reached)| *reached == peak).and_then(|at| begun.get(at + 1));
-        let until_us = next.map_or(self.end_us, |(stage, _)| stage.starts_at_us);
-        gaps.iter().any(|gap| gap.from_us < until_us && until_us <= gap.to_us + GAP_MARGIN_US)
     }
 
     /// The ramp that falls shortest. One that the next stage continues is judged with that.
