@@ -364,6 +364,21 @@ def test_a_ramp_replaces_an_ended_user_once_a_second(project, target, program):
     assert target.paths.count("/seed") in ([4] if program == "stock" else [3, 4, 5])
 
 
+@pytest.mark.extended
+@pytest.mark.parametrize("program", ["akrida", "stock"])
+def test_a_ramp_of_one_second_replaces_no_ended_user(project, target, program):
+    code = VISITOR.format(user="HttpUser", action="raise StopUser\n\nfrom locust.exception import StopUser")
+    run(project, program, code, f"-u 20 -r 20 -t 4 {WORKERS} -H {target.host}")
+    assert len(target.paths) == 20
+
+
+@pytest.mark.extended
+def test_the_load_account_names_a_stall(project, target):
+    action = "gevent.sleep(1.5), __import__('ctypes').CDLL(None).usleep(3_000_000), gevent.sleep(1000)"
+    _, log, _ = visit(project, target, action, load="-u 1 -t 7")
+    assert re.search(r"Load: .*, but a Locust process stalled for [23]\.\d s", log)
+
+
 SLOW_INIT = """
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -444,7 +459,7 @@ def test_a_short_spike_whose_users_do_not_start_is_a_shortfall(project, target, 
 def test_a_few_users_that_never_start_fail_a_short_strict_run(project, target, more):
     action = SLOW_INIT.format(f"0 if self.environment.runner.user_count < {8 if more else 16} else 1000")
     exit_code, log, _ = visit(project, target, action, f"--strict {more}", load="-u 20 -r 20 -t 4")
-    assert (exit_code != 0, "at most 16 of 20 users ran" in log, target.paths.count("/login")) == (True, True, 16)
+    assert (exit_code != 0, "only 16 of 20 users had started" in log, target.paths.count("/login")) == (True, True, 16)
 
 
 @pytest.mark.extended

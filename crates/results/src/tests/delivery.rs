@@ -306,7 +306,25 @@ fn late_users_are_a_gap_although_too_little_load_is_missing_for_a_shortfall() {
         assert_eq!(log.find_checks(Code::LoadShortfall), []);
         log.find_checks(Code::UsersNotReached)
     };
-    assert_eq!(judge(8), [(Status::Gap, "at most 16 of 20 users ran: the others were late".to_owned())]);
+    assert_eq!(judge(8), [(Status::Gap, "only 16 of 20 users had started at 4 s: the others were late".to_owned())]);
+    assert_eq!(judge(9), []);
+}
+
+#[test]
+fn each_peak_must_be_reached() {
+    let judge = |users| {
+        let mut log = with_accounts(closed(40));
+        log.report_users(0..30, 10, 10);
+        log.edit(30, 2);
+        log.report_users(30..34, 1, 1);
+        log.edit(34, 20);
+        log.report_users(34..38, users, users);
+        log.edit(38, 2);
+        log.report_users(38..40, 1, 1);
+        assert_eq!(log.final_users(), "20 of 20");
+        log.find_checks(Code::UsersNotReached)
+    };
+    assert_eq!(judge(2), [(Status::Gap, "only 4 of 20 users had started at 38 s: the others were late".to_owned())]);
     assert_eq!(judge(9), []);
 }
 
@@ -323,12 +341,27 @@ fn the_users_before_a_reset_are_not_in_the_account() {
     }
 }
 
-#[test]
-fn loads_that_follow_each_other_need_not_have_their_users_at_once() {
+fn with_two_loads_in_turn() -> Log {
     let of_class = |class, start| ClassLoad::new(vec![class], closed(10).plan, start, None);
     let plan = Plan::of_loads(vec![of_class(0, Start::At(0)), of_class(1, Start::After(0))], None);
     let shares = vec![ClassShare { fixed_count: 0, weight_milli: 1_000 }; 2];
-    let mut log = with_accounts(RunSpec { plan, shares, classes: vec!["A".into(), "B".into()], ..closed(20) });
+    with_accounts(RunSpec { plan, shares, classes: vec!["A".into(), "B".into()], ..closed(20) })
+}
+
+#[test]
+fn the_ended_users_of_each_load_are_a_note() {
+    for (users, notes) in [([10, 10], 0), ([0, 10], 1), ([10, 0], 1)] {
+        let mut log = with_two_loads_in_turn();
+        log.report_users(0..10, users[0], 10);
+        log.report_users(10..20, users[1], 10);
+        log.final_reasons();
+        assert_eq!(log.find_checks(Code::UsersEnded).len(), notes);
+    }
+}
+
+#[test]
+fn loads_that_follow_each_other_need_not_have_their_users_at_once() {
+    let mut log = with_two_loads_in_turn();
     log.report_users(0..19, 10, 10);
     log.report_users(19..20, 10, 9);
     assert_eq!(log.final_users(), "40 of 40");

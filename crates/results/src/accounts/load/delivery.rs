@@ -7,7 +7,7 @@ use akrida_model::stop_reason::StopReason;
 use akrida_state::run::Run;
 
 use super::planned::is_reached;
-use super::users;
+use super::users::Users;
 use crate::accounts::{Scope, count_of, judge_loss, unless};
 use crate::check::{Check, Status, to_s};
 use crate::view::loads::{IterationsView, LoadView};
@@ -24,8 +24,12 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
         Check::new(Code::UsersWithoutMemory, Status::Degraded, text)
     });
     let shortfall = Shortfall::from_run(run).as_ref().and_then(Shortfall::to_check);
-    let counts_users = scope == Scope::Accounts && shortfall.is_none() && !run.spec().is_segmented();
-    let of_users = counts_users.then(|| users::check(run, view)).flatten();
+    let users = (scope == Scope::Accounts && !run.spec().is_segmented()).then(|| Users::from_run(run));
+    let of_users = users.and_then(|users| match shortfall.as_ref().map(|check| check.status) {
+        Some(Status::Invalid) => None,
+        Some(_) => users.check_late(),
+        None => users.check_late().or_else(|| users.check_ended(view)),
+    });
     let of_loads = view.loads.iter().flat_map(|load| check_load(run, view, load, scope));
     [arrivals, held_back, shortfall, of_users].into_iter().flatten().chain(of_loads).collect()
 }

@@ -10,10 +10,12 @@ mod workers;
 use akrida_criteria::check_code::Code;
 use akrida_criteria::search::step::{Step, StepVerdict};
 use akrida_model::numbers::grouped;
+use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::builtin::PROCESS_STALL;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::run::Run;
 
-use self::users::PeakUsers;
+use self::users::Users;
 use super::{Scope, count_of, has_reports};
 use crate::check::{Check, Status, to_s};
 use crate::view::RunView;
@@ -68,9 +70,8 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let shares = LoadTotals::find_least_share(&view.load_totals, &[]).into_iter().chain(of_arrivals);
     let percent = shares.reduce(f64::min).map(|share| 100.0 * share);
     let iterations = || view.loads.iter().filter_map(|load| load.iterations);
-    let PeakUsers { started, wanted, .. } = PeakUsers::from_run(run);
     let amounts = [
-        ((started, wanted), "users"),
+        (Users::from_run(run).count(), "users"),
         (view.arrivals.map_or((0, 0), |arrivals| (arrivals.started, arrivals.due)), "arrivals"),
         ((iterations().map(|one| one.completed).sum(), iterations().map(|one| one.planned).sum()), "iterations"),
     ];
@@ -83,6 +84,9 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     parts.extend((out_of_rows > 0).then(|| format!("{} ran out of rows", count_of(out_of_rows, "user"))));
     let end_us = run.plan().ends_at_us().filter(|_| run.stop_reason() == Some(StopReason::DataExhausted));
     parts.extend(end_us.map(|end_us| format!("until its data ran out at {:.1} s", to_s(end_us))));
+    // Its users exist, so they count as delivered.
+    let stall_us = run.stats().total.times(&PROCESS_STALL).and_then(Histogram::max_us);
+    parts.extend(stall_us.map(|stall_us| format!("but a Locust process stalled for {:.1} s", to_s(stall_us))));
     let check = passed(if parts.is_empty() { "none was planned".to_owned() } else { parts.join(", ") });
     Some(check.with_values(100.0, percent.unwrap_or(100.0)))
 }
