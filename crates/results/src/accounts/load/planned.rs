@@ -134,6 +134,7 @@ fn check_warm_up(spec: &RunSpec, end_us: u64) -> Option<Check> {
 fn check_levels(spec: &RunSpec, end_us: u64, author: Author, is_excused: bool, end: &str) -> Vec<Check> {
     let mut checks = Vec::new();
     for load in list_loads(spec, end_us).iter().filter(|load| load.end_us > 0) {
+        let end = if load.end_us < end_us { "its load ends" } else { end };
         let found = match load.plan.arrivals() {
             Some(arrivals) if replays(spec, load) => [check_replay(arrivals, load.end_us), None],
             Some(arrivals) => [check_rates(arrivals, load.end_us), None],
