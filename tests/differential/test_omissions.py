@@ -463,6 +463,53 @@ def test_a_few_users_that_never_start_fail_a_short_strict_run(project, target, m
 
 
 @pytest.mark.extended
+def test_users_after_a_constructor_that_raises_are_a_shortfall(project, target):
+    action = SLOW_INIT.format("0 if self.environment.runner.user_count < 3 else 1 / 0")
+    _, log, _ = visit(project, target, action, load="-u 10 -r 4 -t 6")
+    assert ("Load: 3 of 10 users" in log, "had ended" in log, delivered_share(project) < 0.6) == (True, False, True)
+
+
+WAIT_IN_ON_START = """
+    def on_start(self):
+        gevent.sleep({})
+"""
+DOWN_TO_NONE = """
+class Down(LoadTestShape):
+    def tick(self):
+        return (2 * (self.get_run_time() < 7), 10) if self.get_run_time() < 10 else None
+"""
+SLOW_TASK_SET = """
+class Page(TaskSet):
+    def on_start(self):
+        self.client.get("/page")
+        gevent.sleep(4)
+
+    @task
+    def leave(self):
+        self.interrupt()
+
+Visitor.tasks = [Page]
+"""
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("action", "load", "is_warned_of"),
+    [
+        (WAIT_IN_ON_START.format(1000), "-u 2 -r 100 -t 7", True),
+        (WAIT_IN_ON_START.format(1000), f"-u 2 -r 100 -t 7 {WORKERS}", True),
+        (WAIT_IN_ON_START.format(1000) + DOWN_TO_NONE, "", True),
+        (WAIT_IN_ON_START.format(2), "-u 7 -r 1 -t 7", False),
+        (WAIT_IN_ON_START.format(0), "--arrival-rate 1 -t 7", False),
+        (SLOW_TASK_SET, "-u 2 -r 100 -t 7", False),
+    ],
+)
+def test_users_that_never_leave_on_start_are_warned_of(project, target, action, load, is_warned_of):
+    visit(project, target, action, load=load)
+    assert ("5 s in on_start" in (project.directory / "summary.json").read_text()) == is_warned_of
+
+
+@pytest.mark.extended
 def test_the_reset_of_reset_stats_follows_a_slow_test_start(project, target):
     _, log, _ = visit(project, target, SLOW_TEST_START.format("gevent.sleep(3)"), load="-u 5 -r 5 -t 6 --reset-stats")
     assert "Load: 5 of 5 users, 100.0 % delivered" in log

@@ -7,11 +7,16 @@ from typing import Any, Callable
 
 import gevent
 
-from .patching import wrap
+from .patching import frames, wrap
 
 # The time that Locust gives each step of a ramp.
 STEP_S = 1.0
 SLOW_INIT = "users start late, because their __init__ waits and holds up the others; do slow work in on_start"
+# An on_start that a stop interrupts earlier may only have begun late in the run.
+STUCK_START_S = 5
+STUCK_START = (
+    f"users were stopped after over {STUCK_START_S} s in on_start; they count as delivered load, but have run no task"
+)
 
 
 class LateUsers:
@@ -48,7 +53,9 @@ class LateUsers:
         return self.count_behind(0) if self.count_behind(STEP_S) else 0
 
     def count_behind(self, grace_s: float) -> int:
-        if not self.runner.spawning_greenlet:
+        ramp = self.runner.spawning_greenlet
+        # After an exception in a user's `__init__`, the rest of the ramp never starts.
+        if ramp is None or ramp.successful():
             return 0
         elapsed_s = max(time.monotonic() - self.began_at - grace_s, 0)
         due = min(self.from_users + self.rate_per_s * elapsed_s, self.to_users)
@@ -74,3 +81,20 @@ def on_slow_constructor(runner: Any, warn: Callable[[str], None]) -> None:
             warn(SLOW_INIT)
 
     wrap(runner, "spawn_users", spawn_users)
+
+
+def warn_of_stuck_start(
+    runner: Any, warn: Callable[[str], None], stop_users: Callable[[dict[str, int]], None], counts: dict[str, int]
+) -> None:
+    """In a step of a ramp-down, the group yields only the users that the step stops."""
+    if any(counts.values()) and any(map(is_stuck_in_on_start, runner.user_greenlets)):
+        warn(STUCK_START)
+    stop_users(counts)
+
+
+def is_stuck_in_on_start(greenlet: Any) -> bool:
+    if not greenlet.args or time.monotonic() < greenlet.akrida_started_at + STUCK_START_S:
+        return False
+    calls = (frame for frame in frames(greenlet.gr_frame) if frame.f_code.co_name == "on_start")
+    # That of a task set runs again and again.
+    return any(value is greenlet.args[0] for frame in calls for value in frame.f_locals.values())

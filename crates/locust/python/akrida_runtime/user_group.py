@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections import Counter
 from collections.abc import Iterator
 from itertools import filterfalse, islice
@@ -30,6 +31,7 @@ class UserGroup(Group):  # type: ignore[misc]
     def add(self, greenlet: Any) -> None:
         super().add(greenlet)
         self.starts += 1
+        greenlet.akrida_started_at = time.monotonic()
 
     def __iter__(self) -> Iterator[Any]:
         if gevent.getcurrent() in self.chosen:

@@ -8,6 +8,7 @@ from typing import Any, Callable
 import gevent
 from locust.runners import STATE_CLEANUP
 
+from .late_users import warn_of_stuck_start
 from .listeners import SLOW_LISTENER_S, watch
 from .patching import wrap
 from .slow_users import SlowUsers
@@ -20,6 +21,7 @@ def install(runner: Any, report: Callable[[dict[str, str]], None], warn: Callabl
     runner.user_greenlets = UserGroup(runner)
     slow_users = SlowUsers(runner, report, warn)
     # Each runs inside the next: the limits cover the wait for earlier steps, and apply in the greenlet of a step.
+    wrap(runner, "stop_users", functools.partial(warn_of_stuck_start, runner, warn))
     wrap(runner, "stop_users", functools.partial(join_earlier_steps, runner))
     watch(runner, "stop_users", lambda: slow_users.add_stop_timeout(SLOW_LISTENER_S), slow_users.warn_of_one)
     wrap(runner, "stop_users", slow_users.stop_in_time)
