@@ -341,9 +341,9 @@ fn the_users_before_a_reset_are_not_in_the_account() {
     }
 }
 
-fn with_two_loads_in_turn() -> Log {
+fn with_two_loads_in_turn(run_time_s: u64) -> Log {
     let of_class = |class, start| ClassLoad::new(vec![class], closed(10).plan, start, None);
-    let plan = Plan::of_loads(vec![of_class(0, Start::At(0)), of_class(1, Start::After(0))], None);
+    let plan = Plan::of_loads(vec![of_class(0, Start::At(0)), of_class(1, Start::After(0))], Some(run_time_s * SECOND));
     let shares = vec![ClassShare { fixed_count: 0, weight_milli: 1_000 }; 2];
     with_accounts(RunSpec { plan, shares, classes: vec!["A".into(), "B".into()], ..closed(20) })
 }
@@ -351,7 +351,7 @@ fn with_two_loads_in_turn() -> Log {
 #[test]
 fn the_ended_users_of_each_load_are_a_note() {
     for (users, notes) in [([10, 10], 0), ([0, 10], 1), ([10, 0], 1)] {
-        let mut log = with_two_loads_in_turn();
+        let mut log = with_two_loads_in_turn(20);
         log.report_users(0..10, users[0], 10);
         log.report_users(10..20, users[1], 10);
         log.final_reasons();
@@ -360,8 +360,15 @@ fn the_ended_users_of_each_load_are_a_note() {
 }
 
 #[test]
+fn the_users_of_a_load_that_never_began_were_asked_for() {
+    let mut log = with_two_loads_in_turn(8);
+    log.report_users(0..8, 10, 10);
+    assert_eq!(log.final_users(), "20 of 40");
+}
+
+#[test]
 fn loads_that_follow_each_other_need_not_have_their_users_at_once() {
-    let mut log = with_two_loads_in_turn();
+    let mut log = with_two_loads_in_turn(20);
     log.report_users(0..19, 10, 10);
     log.report_users(19..20, 10, 9);
     assert_eq!(log.final_users(), "40 of 40");

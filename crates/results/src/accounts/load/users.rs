@@ -2,6 +2,8 @@
 
 use akrida_criteria::check_code::Code;
 use akrida_model::numbers::grouped;
+use akrida_model::plan::classes;
+use akrida_model::plan::loads::ClassLoad;
 use akrida_model::stats::load_report::scale;
 use akrida_model::stats::series::Point;
 use akrida_state::delivery::Gap;
@@ -48,7 +50,7 @@ impl<'r> Users<'r> {
 
     /// The most users that each load had, and the most that were asked for.
     pub(super) fn count(&self) -> (u64, u64) {
-        self.loads.iter().fold((0, 0), |(started, wanted), load| {
+        self.loads.iter().fold((0, self.count_unstarted()), |(started, wanted), load| {
             let peaks = self.list_peaks(load);
             let planned = peaks.iter().map(|peak| peak.level.planned).max().unwrap_or(0);
             let most = peaks.iter().map(|peak| peak.started).max().unwrap_or(0);
@@ -130,6 +132,15 @@ impl<'r> Users<'r> {
         let points = self.list_points().filter(|point| from_us < point.to_us && point.from_us < peak.end_us);
         let (seen, planned) = (points.map(|point| point.users).max()?, self.count_planned(peak.end_us - 1));
         Some(scale(peak.planned, seen.min(planned), planned))
+    }
+
+    /// The users of loads that never began.
+    fn count_unstarted(&self) -> u64 {
+        let (spec, end_us) = (self.run.spec(), find_end_us(self.run));
+        let closed = spec.plan.loads().iter().filter(|load| load.template().arrivals().is_none());
+        let unstarted = closed.filter(|load| load.starts_at_us().is_none_or(|at_us| at_us >= end_us));
+        let cap = |load: &ClassLoad| classes::users_max(&load.shares(&spec.shares)).unwrap_or(u64::MAX);
+        unstarted.map(|load| load.template().users_max().min(cap(load))).sum()
     }
 
     fn count_wanted(&self, load: &Load<'_>) -> u64 {
