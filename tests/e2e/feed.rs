@@ -75,8 +75,7 @@ fn a_master_that_ends_sends_its_pages_to_others() {
     let mut cluster = Cluster::with_workers(&[]);
     let leader = cluster.leader();
     let mut feed = Feed::open(&cluster.url(leader), None);
-    let first = feed.next().expect("an event");
-    assert_eq!(first["kind"], "state");
+    let first = feed.next_state();
     // Who leads is looked at now and then.
     let told = std::iter::from_fn(|| feed.next()).find(|event| event["master"]["leader"] == event["master"]["name"]);
     assert!(told.is_some(), "{}", cluster.logs());

@@ -143,8 +143,7 @@ impl Responses {
 
         let url = self.live.cluster.url(self.live.cluster.leader());
         let mut feed = Feed::try_open(&url, None, &[("authorization", &LiveRun::authorization())]).expect("a feed");
-        let state = std::iter::from_fn(|| feed.next()).find(|event| event["kind"] == "state");
-        add_keys(&mut self.names, "/api/v1/feed state ", &state.expect("an event with the state"));
+        add_keys(&mut self.names, "/api/v1/feed state ", &feed.next_state());
     }
 
     fn record_changes(&mut self) {

@@ -48,6 +48,11 @@ impl Feed {
             }
         }
     }
+
+    /// The next event that is no heartbeat. A master that has just started sends heartbeats until it has a view.
+    pub fn next_state(&mut self) -> Value {
+        std::iter::from_fn(|| self.next()).find(|event| event["kind"] == "state").expect("an event with the state")
+    }
 }
 
 /// What a page knows of a run.

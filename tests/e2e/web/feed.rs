@@ -10,19 +10,19 @@ use crate::support::feed::Feed;
 use crate::support::raw_http::get;
 
 #[test]
-fn the_first_event_is_the_whole_picture_and_the_next_ones_are_news() {
+fn the_first_state_is_the_whole_picture_and_the_next_ones_are_news() {
     let leader = Master::leader();
     let run = leader.start_run();
     let mut feed = Feed::open(&leader.url, None);
-    let first = feed.next().unwrap();
-    assert_eq!((&first["kind"], &first["series"]["is_whole"]), (&"state".into(), &true.into()));
+    let first = feed.next_state();
+    assert_eq!(first["series"]["is_whole"], true);
     assert_eq!(first["master"]["leader"], "leader");
     // The picture that all feeds share may be of just before the start.
     let shows_run = |event: &Value| event["run"]["run"]["id"] == *run;
     let first = std::iter::once(first).chain(std::iter::from_fn(|| feed.next())).find(shows_run).unwrap();
     assert_eq!(feed.next().unwrap()["kind"], "heartbeat");
     leader.post("/stop", &[], b"");
-    let next = std::iter::from_fn(|| feed.next()).find(|event| event["kind"] == "state").unwrap();
+    let next = feed.next_state();
     assert_eq!(next["series"]["is_whole"], false);
     assert!(next["index"].as_u64() > first["index"].as_u64());
 }
@@ -49,7 +49,7 @@ fn whoever_is_ahead_waits_for_the_master_and_not_for_ever() {
     let leader = Master::leader();
     let mut feed = Feed::open(&leader.url, Some(1_000_000));
     assert_eq!(feed.next().unwrap()["kind"], "heartbeat");
-    let whole = std::iter::from_fn(|| feed.next()).find(|event| event["kind"] == "state").unwrap();
+    let whole = feed.next_state();
     assert_eq!(whole["series"]["is_whole"], true, "another cluster, or a restored one");
 }
 
