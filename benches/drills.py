@@ -11,6 +11,7 @@ import ctypes
 import json
 import multiprocessing
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -148,6 +149,12 @@ class Site:
             [done.stderr] if done.returncode else []
         )
 
+    def has_requests(self) -> bool:
+        return re.search(r'"requests": [1-9]', self.command("runs", "list", "--json").stdout) is not None
+
+    def read_logs(self) -> str:
+        return "\n".join(f"{log.name}:\n{log.read_text()}" for log in sorted(self.directory.glob("*.log")))
+
     def count_elections(self) -> int:
         return sum(log.read_text().count("this master is the leader") for log in self.directory.glob("m?.log"))
 
@@ -194,11 +201,10 @@ def run_drills(akrida: Path, load: str, balancer: str) -> list[Result]:
             if start.returncode:
                 raise RuntimeError(start.stderr)
         run, place = starts[0].stdout.strip(), f"{load}, {balancer}"
-        wait_until(
-            lambda: any(
-                f'"requests": {digit}' in site.command("runs", "list", "--json").stdout for digit in "123456789"
-            )
-        )
+        try:
+            wait_until(site.has_requests)
+        except TimeoutError:
+            raise TimeoutError(f"{place}: no request was reported\n{site.read_logs()}") from None
         # Users of a killed worker return at the spawn rate, which in a slow ramp is real harm.
         names = [*HARMLESS, "quorum-loss", "kill-leader", "transfer" if load == "ramp" else "kill-worker"]
         results = [Result(f"{name}, {place}", None, site.drill(name, run)) for name in names]
