@@ -10,12 +10,14 @@ use crate::support::feed::Feed;
 use crate::support::raw_http::get;
 
 #[test]
-fn the_first_state_is_the_whole_picture_and_the_next_ones_are_news() {
+fn the_first_event_is_the_whole_picture_and_the_next_ones_are_news() {
     let leader = Master::leader();
     let run = leader.start_run();
+    // Waits until the master has a view.
+    Feed::open(&leader.url, None).next_state();
     let mut feed = Feed::open(&leader.url, None);
-    let first = feed.next_state();
-    assert_eq!(first["series"]["is_whole"], true);
+    let first = feed.next().unwrap();
+    assert_eq!((&first["kind"], &first["series"]["is_whole"]), (&"state".into(), &true.into()));
     assert_eq!(first["master"]["leader"], "leader");
     // The picture that all feeds share may be of just before the start.
     let shows_run = |event: &Value| event["run"]["run"]["id"] == *run;
