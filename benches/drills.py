@@ -18,7 +18,7 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -174,6 +174,17 @@ class Site:
             time.sleep(4)
 
 
+@contextlib.contextmanager
+def open_site(akrida: Path, place: str) -> Iterator[Site]:
+    """An error takes the logs with it, since their directory is deleted."""
+    with tempfile.TemporaryDirectory() as directory, contextlib.closing(Site(akrida, Path(directory))) as site:
+        try:
+            yield site
+        except Exception as error:
+            error.add_note(f"{place}\n{site.read_logs()}")
+            raise
+
+
 def wait_until(condition: Callable[[], bool]) -> None:
     deadline = time.monotonic() + 120
     while not condition():
@@ -191,7 +202,8 @@ def enter_namespace() -> None:
 
 def run_drills(akrida: Path, load: str, balancer: str) -> list[Result]:
     enter_namespace()
-    with tempfile.TemporaryDirectory() as directory, contextlib.closing(Site(akrida, Path(directory))) as site:
+    place = f"{load}, {balancer}"
+    with open_site(akrida, place) as site:
         site.write("constant.yml", SCENARIO.format(wait="1s"))
         site.write("random.yml", SCENARIO.format(wait="1s..5s"))
         site.write("locustfile.py", LOCUSTFILE)
@@ -200,11 +212,8 @@ def run_drills(akrida: Path, load: str, balancer: str) -> list[Result]:
         for start in starts:
             if start.returncode:
                 raise RuntimeError(start.stderr)
-        run, place = starts[0].stdout.strip(), f"{load}, {balancer}"
-        try:
-            wait_until(site.has_requests)
-        except TimeoutError:
-            raise TimeoutError(f"{place}: no request was reported\n{site.read_logs()}") from None
+        run = starts[0].stdout.strip()
+        wait_until(site.has_requests)
         # Users of a killed worker return at the spawn rate, which in a slow ramp is real harm.
         names = [*HARMLESS, "quorum-loss", "kill-leader", "transfer" if load == "ramp" else "kill-worker"]
         results = [Result(f"{name}, {place}", None, site.drill(name, run)) for name in names]
