@@ -4,13 +4,13 @@
 #
 # usage: scripts/check-upgrade.sh [REVISION [TESTS]]
 #
-# REVISION  a tag or commit, by default that of 0.3.0; docs/recipes/operating/upgrade.md says what must fit together
+# REVISION  a tag or commit, by default that of 0.4.0; docs/recipes/operating/upgrade.md says what must fit together
 # TESTS     those with this in their names instead of all tests of clusters, such as cluster_restore
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-# Version 0.3.0, which has no tag.
-readonly RELEASED=63a852d19b7239b529634d8bc7ee9ea6d5f2990b
+# Version 0.4.0, which has no tag.
+readonly RELEASED=cb3622cbe8a9a518425ac6f2c9df7098873c674a
 
 if [[ $# -gt 2 ]] || ! commit="$(git rev-parse --verify --quiet "${1:-$RELEASED}^{commit}")"; then
   sed -n '2,8s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2

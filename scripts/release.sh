@@ -16,7 +16,7 @@
 #   SHA256SUMS
 #
 # Runs on Linux, and installs the tools that it lacks. Dependencies are checked against the advisories first, and the tests
-# of clusters run as upgrades from the last tag such as v0.4.0, or from 0.3.0 if there is none. At the end, every file
+# of clusters run as upgrades from the last tag such as v0.5.0, or from 0.4.0 if there is none. At the end, every file
 # that can run here or under qemu is installed and used. CONTRIBUTING.md says what a version may change.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
