@@ -1,6 +1,7 @@
 //! A data directory and a backup that the released build wrote (`record.sh`) show the runs as that build showed them.
 
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 use serde_json::Value;
@@ -11,7 +12,7 @@ use crate::support::raw_http;
 use crate::support::target::Target;
 
 /// Each release, and how many runs its data has.
-const RELEASES: [(&str, usize); 3] = [("0.1.0", 2), ("0.2.0", 2), ("0.3.0", 3)];
+const RELEASES: [(&str, usize); 4] = [("0.1.0", 2), ("0.2.0", 2), ("0.3.0", 3), ("0.4.0", 6)];
 
 /// Keys whose values are no figures of a run: the build that answers, and sentences that may be reworded.
 const FREE_KEYS: [&str; 2] = ["akrida_version", "reasons"];
@@ -26,49 +27,50 @@ fn prepare_master() -> Cluster {
     cluster
 }
 
-#[test]
-fn a_master_starts_on_the_released_data_directory() {
-    RELEASES.into_iter().for_each(start_on_data_directory);
+fn unpack(release: &str, archive: &str, directory: &Path) {
+    run(Command::new("tar").args(["--no-same-owner", "-xzf"]).arg(file_of(release, archive)).arg("-C").arg(directory));
 }
 
-fn start_on_data_directory((release, runs): (&str, usize)) {
+pub(super) fn start_on_data_directory(release: &str) -> Cluster {
     let mut cluster = prepare_master();
-    let data = cluster.data(0);
-    fs::create_dir(&data).expect("a directory");
-    run(Command::new("tar")
-        .args(["--no-same-owner", "-xzf"])
-        .arg(file_of(release, "data.tar.gz"))
-        .arg("-C")
-        .arg(&data));
+    fs::create_dir(cluster.data(0)).expect("a directory");
+    unpack(release, "data.tar.gz", &cluster.data(0));
     cluster.start_master(0);
-    assert_released_responses(&cluster, release, runs);
-    assert_secret_is_decrypted(&mut cluster, release);
-
-    // A master sets aside a snapshot that it cannot read, and does without it if the log reaches back far enough.
-    let files = fs::read_dir(&data).expect("the directory").map(|file| file.expect("a file").file_name());
-    let snapshots: Vec<_> =
-        files.filter_map(|name| name.into_string().ok()).filter(|name| name.starts_with("snapshot-")).collect();
-    assert!(!snapshots.is_empty() && snapshots.iter().all(|name| name.ends_with(".akrida")), "{snapshots:?}");
+    cluster
 }
 
-#[test]
-fn the_released_backup_is_restored() {
-    RELEASES.into_iter().for_each(restore_backup);
-}
-
-fn restore_backup((release, runs): (&str, usize)) {
+pub(super) fn start_on_backup(release: &str) -> Cluster {
     let mut cluster = prepare_master();
-    run(Command::new("tar")
-        .args(["--no-same-owner", "-xzf"])
-        .arg(file_of(release, "backup.tar.gz"))
-        .arg("-C")
-        .arg(cluster.directory()));
+    unpack(release, "backup.tar.gz", cluster.directory());
     let mut restore = cluster.command(&["cluster", "restore", "cluster.backup", "--config", "masters.yml"]);
     run(restore.env("AKRIDA_NODE", cluster.name(0)).env("AKRIDA_DATA_DIR", "restored"));
     fs::rename(cluster.directory().join("restored").join(cluster.name(0)), cluster.data(0)).expect("the restored data");
     cluster.start_master(0);
-    assert_released_responses(&cluster, release, runs);
-    assert_secret_is_decrypted(&mut cluster, release);
+    cluster
+}
+
+#[test]
+fn a_master_starts_on_the_released_data_directory() {
+    for (release, runs) in RELEASES {
+        let mut cluster = start_on_data_directory(release);
+        assert_released_responses(&cluster, release, runs);
+        assert_saved_scenarios_run(&mut cluster, release);
+
+        // A master sets aside a snapshot that it cannot read, and does without it if the log reaches back far enough.
+        let files = fs::read_dir(cluster.data(0)).expect("the directory").map(|file| file.expect("a file").file_name());
+        let snapshots: Vec<_> =
+            files.filter_map(|name| name.into_string().ok()).filter(|name| name.starts_with("snapshot-")).collect();
+        assert!(!snapshots.is_empty() && snapshots.iter().all(|name| name.ends_with(".akrida")), "{snapshots:?}");
+    }
+}
+
+#[test]
+fn the_released_backup_is_restored() {
+    for (release, runs) in RELEASES {
+        let mut cluster = start_on_backup(release);
+        assert_released_responses(&cluster, release, runs);
+        assert_saved_scenarios_run(&mut cluster, release);
+    }
 }
 
 /// Asks with the API token that is part of the data.
@@ -96,26 +98,30 @@ fn assert_released_responses(cluster: &Cluster, release: &str, runs: usize) {
     );
 }
 
-/// The saved scenario fails unless its variable has the value that the release has encrypted.
-fn assert_secret_is_decrypted(cluster: &mut Cluster, release: &str) {
-    if !file_of(release, "secret.yml").exists() {
-        return;
+/// `secret` sends its request only with the value that the release has encrypted, and `replay` those of its prepared log.
+fn assert_saved_scenarios_run(cluster: &mut Cluster, release: &str) {
+    let is_saved = |(name, _): &(&str, u64)| file_of(release, &format!("{name}.yml")).exists();
+    let saved: Vec<_> = [("secret", 1), ("replay", 6)].into_iter().filter(is_saved).collect();
+    if !saved.is_empty() {
+        cluster.start_worker(0);
     }
-    let (target, masters) = (Target::start(&[]), cluster.addresses());
-    cluster.start_worker(0);
-    let start = ["scenarios", "start", "secret", "-H", target.url(), "--wait-for-turn", "5m", "--masters", &masters];
-    run(&mut cluster.command(&start));
-    assert_eq!(target.received(), 1);
+    for (name, requests) in saved {
+        let (target, masters) = (Target::start(&[]), cluster.addresses());
+        let start = ["scenarios", "start", name, "-H", target.url(), "--wait-for-turn", "5m", "--masters", &masters];
+        run(&mut cluster.command(&start));
+        assert_eq!(target.received(), requests, "{name}");
+    }
 }
 
-/// Objects may have gained keys; everything else is equal.
+/// Objects may have gained keys, and accounts another text; everything else is equal.
 fn assert_contains(current: &Value, released: &Value, path: &str) {
     match (current, released) {
         (Value::Object(current), Value::Object(released)) => {
             for (key, value) in released {
                 let path = format!("{path} .{key}");
                 let current = current.get(key).unwrap_or_else(|| panic!("{path} is missing"));
-                if !FREE_KEYS.contains(&key.as_str()) {
+                let is_text_of_account = key == "text" && path.contains(" .accounts[");
+                if !FREE_KEYS.contains(&key.as_str()) && !is_text_of_account {
                     assert_contains(current, value, &path);
                 }
             }

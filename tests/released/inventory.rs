@@ -6,7 +6,7 @@ use std::fs;
 use super::file_of;
 
 /// The releases that have inventories. What 0.2.0 added is in those of 0.3.0.
-const RELEASES: [&str; 2] = ["0.1.0", "0.3.0"];
+const RELEASES: [&str; 3] = ["0.1.0", "0.3.0", "0.4.0"];
 
 /// The lines of an inventory.
 pub(super) type Names = BTreeSet<String>;
