@@ -20,6 +20,15 @@ enum Tree {
     Bytes(ByteBuf),
     Fields(BTreeMap<String, Tree>),
     Numbered(BTreeMap<u64, Tree>),
+    /// A `layout!` with later fields.
+    Mixed(BTreeMap<Key, Tree>),
+}
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(untagged)]
+enum Key {
+    Position(u64),
+    Name(String),
 }
 
 /// Checks that this build reads each sample of a file, and writes all its fields again with the same names and values.
