@@ -23,8 +23,8 @@ if [[ ! -x "$PROGRAM" ]]; then
   sources="$(mktemp -d)"
   trap 'git worktree remove --force "$sources"' EXIT
   git worktree add --quiet --detach "$sources" "$commit"
-  # Without pages, at which these tests do not look: they would need Node. Not in our own build folder, whose program is ours.
-  (cd "$sources" && CARGO_TARGET_DIR="$BUILDS" cargo build --locked --profile ci --no-default-features --bin akrida)
+  # With pages, which need Node: 0.4.0 does not compile without them. Not in our own build folder, whose program is ours.
+  (cd "$sources" && CARGO_TARGET_DIR="$BUILDS" cargo build --locked --profile ci --bin akrida)
   mv "$BUILDS/ci/akrida" "$PROGRAM"
 fi
 
