@@ -74,6 +74,7 @@ readonly PACKAGES=(
   shellcheck:shellcheck
   systemd-analyze:systemd
   tinyproxy:tinyproxy-bin
+  xz:xz-utils
 )
 readonly FULL_PACKAGES=(
   adduser:adduser

@@ -27,21 +27,21 @@ fn prepare_master() -> Cluster {
     cluster
 }
 
-fn unpack(release: &str, archive: &str, directory: &Path) {
-    run(Command::new("tar").args(["--no-same-owner", "-xzf"]).arg(file_of(release, archive)).arg("-C").arg(directory));
+fn unpack(archive: &Path, directory: &Path) {
+    run(Command::new("tar").args(["--no-same-owner", "-xf"]).arg(archive).arg("-C").arg(directory));
 }
 
-pub(super) fn start_on_data_directory(release: &str) -> Cluster {
+pub(super) fn start_on_data_directory(archive: &Path) -> Cluster {
     let mut cluster = prepare_master();
     fs::create_dir(cluster.data(0)).expect("a directory");
-    unpack(release, "data.tar.gz", &cluster.data(0));
+    unpack(archive, &cluster.data(0));
     cluster.start_master(0);
     cluster
 }
 
-pub(super) fn start_on_backup(release: &str) -> Cluster {
+pub(super) fn start_on_backup(archive: &Path) -> Cluster {
     let mut cluster = prepare_master();
-    unpack(release, "backup.tar.gz", cluster.directory());
+    unpack(archive, cluster.directory());
     let mut restore = cluster.command(&["cluster", "restore", "cluster.backup", "--config", "masters.yml"]);
     run(restore.env("AKRIDA_NODE", cluster.name(0)).env("AKRIDA_DATA_DIR", "restored"));
     fs::rename(cluster.directory().join("restored").join(cluster.name(0)), cluster.data(0)).expect("the restored data");
@@ -52,7 +52,7 @@ pub(super) fn start_on_backup(release: &str) -> Cluster {
 #[test]
 fn a_master_starts_on_the_released_data_directory() {
     for (release, runs) in RELEASES {
-        let mut cluster = start_on_data_directory(release);
+        let mut cluster = start_on_data_directory(&file_of(release, "data.tar.gz"));
         assert_released_responses(&cluster, release, runs);
         assert_saved_scenarios_run(&mut cluster, release);
 
@@ -67,7 +67,7 @@ fn a_master_starts_on_the_released_data_directory() {
 #[test]
 fn the_released_backup_is_restored() {
     for (release, runs) in RELEASES {
-        let mut cluster = start_on_backup(release);
+        let mut cluster = start_on_backup(&file_of(release, "backup.tar.gz"));
         assert_released_responses(&cluster, release, runs);
         assert_saved_scenarios_run(&mut cluster, release);
     }

@@ -13,6 +13,7 @@ mod metrics;
 mod prelude;
 mod reports;
 mod routes;
+mod verdicts;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
