@@ -1,9 +1,9 @@
 # The image of masters, workers and `akrida run`.
 #
-#   docker build -t akrida:0.4.0-dev --build-arg COMMIT="$(git rev-parse --short=12 HEAD)" .
-#   docker run --rm akrida:0.4.0-dev --help
-#   docker build -t akrida-locust:0.4.0-dev --target locust .        with Python and Locust, for locustfiles
-#   docker build -t akrida-k6:0.4.0-dev --target k6 --build-arg K6_IMAGE=IMAGE .        with the k6 of that image
+#   docker build -t akrida:0.5.0-dev --build-arg COMMIT="$(git rev-parse --short=12 HEAD)" .
+#   docker run --rm akrida:0.5.0-dev --help
+#   docker build -t akrida-locust:0.5.0-dev --target locust .        with Python and Locust, for locustfiles
+#   docker build -t akrida-k6:0.5.0-dev --target k6 --build-arg K6_IMAGE=IMAGE .        with the k6 of that image
 
 # Builders reject an empty name even in a stage that they skip.
 ARG K6_IMAGE=scratch

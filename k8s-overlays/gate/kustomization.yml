@@ -12,4 +12,4 @@ images:
   - name: akrida
     # That of the masters.
     newName: registry.example/akrida
-    newTag: 0.4.0-dev
+    newTag: 0.5.0-dev

@@ -10,7 +10,7 @@ images:
   - name: akrida
     newName: registry.example/akrida
     # A version, never `latest`: masters and workers are upgraded when you say so.
-    newTag: 0.4.0-dev
+    newTag: 0.5.0-dev
 
 patches:
   - target:

@@ -10,7 +10,7 @@ resources:
 
 images:
   - name: akrida
-    newTag: 0.4.0-dev
+    newTag: 0.5.0-dev
 
 patches:
   - target:

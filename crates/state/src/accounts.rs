@@ -1,9 +1,16 @@
 //! What a run keeps for the accounts of its verdict.
 
+use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4};
 use crate::earlier_names::EarlierNames;
 use crate::run::Run;
 
 impl Run {
+    /// The cluster version whose rules count and judge it, for as long as it is stored. All before 0.4.0 had the same.
+    #[must_use]
+    pub fn rules_version(&self) -> u32 {
+        self.extension.rules_version.max(if self.extension.keeps_accounts { RELEASE_0_4 } else { RELEASE_0_3 })
+    }
+
     /// Whether its verdict needs the evidence of all accounts. An earlier run keeps the verdict that it had.
     #[must_use]
     pub fn keeps_accounts(&self) -> bool {

@@ -6,7 +6,7 @@
 use crate::ClusterState;
 
 /// The highest version that this build knows.
-pub const NEWEST: u32 = RELEASE_0_4;
+pub const NEWEST: u32 = RELEASE_0_5;
 
 /// The lowest version of a master that can connect to this build. Logs and snapshots of earlier ones are only read.
 pub const OLDEST: u32 = RELEASE_0_2;
@@ -17,8 +17,11 @@ pub const RELEASE_0_2: u32 = 5;
 /// The version of release 0.3.0.
 pub const RELEASE_0_3: u32 = 6;
 
-/// The version that has all that release 0.4.0 adds. It may change until that release.
+/// The version of release 0.4.0.
 pub const RELEASE_0_4: u32 = 7;
+
+/// The version that has all that release 0.5.0 adds. It may change until that release.
+pub const RELEASE_0_5: u32 = 8;
 
 /// The highest version that all masters know, of what each has announced. One that is away may come back with the oldest.
 #[must_use]

@@ -128,6 +128,9 @@ pub(super) struct Extension {
     /// In a paired run.
     #[serde(default)]
     pub(super) old_side: Option<Box<OldSide>>,
+    /// The cluster version at its start, from version 8 on.
+    #[serde(default)]
+    pub(super) rules_version: u32,
 }
 
 layout!(Extension {
@@ -138,6 +141,8 @@ layout!(Extension {
     row_sharing, is_concurrent, placed_workers
 } since 7 {
     keeps_accounts, has_older_worker, earlier_names, has_trend_record, old_side
+} since 8 {
+    rules_version
 });
 
 impl Extension {

@@ -11,7 +11,7 @@ use akrida_model::rows::iterations::IterationPool;
 use akrida_model::rows::ranges::RowRange;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4};
+use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4, RELEASE_0_5};
 use crate::command::{Refusal, RunDescription, RunSpec};
 use crate::packed_size::packed_size;
 use crate::participant::{Participant, ParticipantState};
@@ -100,6 +100,9 @@ impl ClusterState {
         }
         run.extension.is_concurrent = self.cluster_version >= RELEASE_0_3 && self.has_active_run();
         run.extension.keeps_accounts = self.cluster_version >= RELEASE_0_4;
+        if self.cluster_version >= RELEASE_0_5 {
+            run.extension.rules_version = self.cluster_version;
+        }
         self.push_run(run);
         self.store_content(id);
         vec![Effect::BeginRun(id, positions)]

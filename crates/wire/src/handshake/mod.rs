@@ -37,7 +37,7 @@ use super::frame::{Frame, FrameKind};
 const HANDSHAKE_VERSION: u8 = 1;
 
 /// The protocol versions that this build speaks: its own, and those of releases 0.2.0 and 0.3.0.
-pub const PROTOCOL: ProtocolRange = ProtocolRange { min: 5, max: 7 };
+pub const PROTOCOL: ProtocolRange = ProtocolRange { min: 5, max: 8 };
 
 /// A random number that is used once.
 pub type Nonce = [u8; 32];
