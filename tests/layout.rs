@@ -20,11 +20,12 @@ const CRATE_LINES_MAX: usize = 12_000;
 const CYCLE_FILES_MAX: usize = 15;
 
 /// The crates without clock, socket or disk. Their `clippy.toml` bans those of the standard library.
-const PURE: [&str; 15] = [
+const PURE: [&str; 17] = [
     "access-log",
     "analysis",
     "cluster",
     "criteria",
+    "document",
     "draft",
     "import",
     "import-locust",
@@ -35,6 +36,7 @@ const PURE: [&str; 15] = [
     "scenario",
     "state",
     "template",
+    "text",
     "wire",
 ];
 

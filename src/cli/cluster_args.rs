@@ -6,8 +6,8 @@ use std::time::Duration;
 use akrida_api::masters::{Authorization, Trust, parse_list};
 use akrida_api::{MasterUrl, WEB_PORT};
 use akrida_criteria::accepted_gap::AcceptedGap;
-use akrida_model::line_break::without_line_break;
 use akrida_state::command::LossPolicy;
+use akrida_text::line_break::without_line_break;
 use akrida_tls::master_client;
 
 use super::{Environment, duration, values};

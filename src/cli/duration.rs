@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use akrida_kind::options::SPAN_MAX;
-use akrida_model::document::duration_of;
+use akrida_text::duration::duration_of;
 
 /// Parses a duration; a bare number means seconds.
 ///

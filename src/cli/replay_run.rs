@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use akrida_kind::option_problem::Problem;
-use akrida_model::document::duration_of;
+use akrida_text::duration::duration_of;
 use clap::{CommandFactory, FromArgMatches};
 
 use super::locustfile_options::Claims;

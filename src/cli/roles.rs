@@ -13,10 +13,10 @@ use akrida_config::written::{MasterFile, RawCluster, WorkerFile};
 use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
 use akrida_kind::option_problem::{Origin, Problem};
 use akrida_kind::options::{Log, ProjectOptions, RunOptions, StartMode};
-use akrida_model::text_file;
 use akrida_node::role::{MasterRole, OptionalDefaults, WorkerRole};
 use akrida_os::file::read_up_to;
 use akrida_state::limits::LOST_AFTER;
+use akrida_text::text_file;
 
 use super::flags::Flags;
 use super::flags::cluster::ClusterFlags;

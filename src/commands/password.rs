@@ -3,8 +3,8 @@
 use std::io::{self, BufRead, IsTerminal};
 use std::thread;
 
-use akrida_model::line_break::without_line_break;
 use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_text::line_break::without_line_break;
 use akrida_web::hash_password;
 use anyhow::{Context, anyhow, bail};
 use nix::sys::signal::{SigSet, Signal, raise};

@@ -7,10 +7,10 @@ use akrida_api::scenarios::{ScenarioDetails, ScenarioListed};
 use akrida_api::{MasterUrl, RunParams};
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
-use akrida_model::one_line::one_line;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::fit::{Fit, Layout};
 use akrida_state::provenance::short_version;
+use akrida_text::one_line::one_line;
 use anyhow::bail;
 use serde_json::{Map, Value, json};
 

@@ -1,9 +1,9 @@
 //! Formats the trend of a scenario for people.
 
 use akrida_api::trend::{Trend, TrendRun};
-use akrida_model::numbers::{grouped, ms, percent, rate};
 use akrida_report::fit::{Fit, Layout};
 use akrida_state::provenance::short_version;
+use akrida_text::numbers::{grouped, ms, percent, rate};
 
 use super::runs_text::{utc, verdict};
 

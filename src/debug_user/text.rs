@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use akrida_http::observe::{Event, Sent, Took};
 use akrida_http::response::Response;
-use akrida_model::numbers::ms;
 use akrida_samples::mask::{Masker, mask_header};
 use akrida_scenario::body::ParsedBody;
 use akrida_scenario::response::ResponseView;
 use akrida_template::value::json;
+use akrida_text::numbers::ms;
 use minijinja::Value;
 
 /// Default number of body bytes that are shown.

@@ -7,8 +7,8 @@ use std::time::Duration;
 use akrida_api::Drill;
 use akrida_drill::verdict::format_seconds as seconds;
 use akrida_drill::{DrillOutcome, Goals, Load};
-use akrida_model::one_line::one_line;
 use akrida_report::table::{self, Column};
+use akrida_text::one_line::one_line;
 
 use super::report::{DrillReport, Outcome, describe_balancer, describe_failures};
 

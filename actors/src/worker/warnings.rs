@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use actix::Message;
 use akrida_model::ids::RunId;
-use akrida_model::one_line::one_line;
 use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
+use akrida_text::one_line::one_line;
 use akrida_wire::FromWorker;
 
 /// A warning for the output and the report of a run. Duplicates, and those past a limit, are dropped.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read, Seek, Write};
 
-use akrida_model::numbers::count_of;
+use akrida_text::numbers::count_of;
 
 use crate::blocks::REQUEST_HEAD_BYTES;
 use crate::formats::{Entry, FORMATS, Line, NginxFormat, describe_nearest};

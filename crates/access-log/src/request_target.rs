@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use akrida_model::secret_names::is_secret_name;
+use akrida_text::secret_names::is_secret_name;
 
 /// Names of parameters whose verdict is remembered.
 const KNOWN_NAMES_MAX: usize = 1_000;

@@ -6,9 +6,9 @@ use std::ops::Range;
 use std::time::Duration;
 
 use akrida_model::limits::{ARRIVAL_PLAN_MAX, DATA_BYTES_MAX, LATENCY_DIGITS};
-use akrida_model::numbers::{count_of, grouped};
 use akrida_model::replay::RecordedName;
 use akrida_model::stats::histogram::Histogram;
+use akrida_text::numbers::{count_of, grouped};
 
 use crate::blocks::{BLOCK_BYTES, BlockWriter, Request};
 use crate::intake::describe_spool_error;

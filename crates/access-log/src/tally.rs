@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use akrida_model::numbers::{count_of, grouped};
+use akrida_text::numbers::{count_of, grouped};
 
 use crate::limits::UNREADABLE_PERCENT_MAX;
 use crate::selection::without_port;

@@ -3,7 +3,7 @@
 //! A backlog raises the measured rates and widens their intervals. Arrivals and iterations are a fixed amount of work, so
 //! the counts of the whole run still show what is missing.
 
-use akrida_model::numbers::whole;
+use akrida_text::numbers::whole;
 
 use crate::comparison::Rules;
 use crate::distributions::{count_errors_below, critical_z};

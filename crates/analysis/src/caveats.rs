@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use akrida_model::numbers::{grouped, whole};
 use akrida_model::scenario_name::is_same_scenario;
 use akrida_model::stats::metrics::StreamMetric;
 use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, RESPONSES_NOT_200};
+use akrida_text::numbers::{grouped, whole};
 
 use crate::baseline::leaves_out_outliers;
 use crate::comparison::{ListedMetric, Rules};

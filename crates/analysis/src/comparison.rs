@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use akrida_model::numbers::grouped;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::metrics::StreamMetric;
+use akrida_text::numbers::grouped;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

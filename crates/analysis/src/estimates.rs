@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use akrida_model::numbers::{grouped, ms, percent, rate};
 use akrida_model::stats::metrics::builtin::{Builtin, SENT_BEFORE_RESET};
+use akrida_text::numbers::{grouped, ms, percent, rate};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,6 @@
 //! The change in one statistic, and whether it is a regression.
 
-use akrida_model::numbers::grouped;
+use akrida_text::numbers::grouped;
 use libm::hypot;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use akrida_model::numbers::grouped;
 use akrida_model::plan::Plan;
 use akrida_model::stats::breakdown::Span;
+use akrida_text::numbers::grouped;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use akrida_model::numbers::grouped;
 use akrida_model::side::Side;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_text::numbers::grouped;
 
 use crate::caveats::{find_changed_sizes, find_changed_streams, find_flaw, find_unknown_names};
 use crate::comparison::{Comparison, Rules};

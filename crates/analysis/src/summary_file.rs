@@ -1,6 +1,6 @@
 //! Reads the estimates of a run from its summary. Those of summaries before 0.3.0 are derived from their percentiles.
 
-use akrida_model::text_file;
+use akrida_text::text_file;
 use libm::log;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

@@ -3,7 +3,7 @@
 //! Arrivals, iterations and logins are a fixed amount of work. A slower target does less of it in the warm-up and more
 //! afterwards, which gives it the higher rate.
 
-use akrida_model::numbers::grouped;
+use akrida_text::numbers::grouped;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

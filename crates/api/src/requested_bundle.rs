@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::class_change::ClassChange;
-use akrida_model::document::Format;
-use akrida_model::url_credentials::without_login;
+use akrida_text::file_format::Format;
+use akrida_text::url_credentials::without_login;
 
 use crate::{ClassRequest, StartRun};
 

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use akrida_model::bundle::{Bundle, BundleKind};
-use akrida_model::document::Format;
 use akrida_model::ids::RunId;
 use akrida_state::library::{NamedScenario, SavedScenario};
 use akrida_state::provenance::Source;
+use akrida_text::file_format::Format;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use utoipa::ToSchema;

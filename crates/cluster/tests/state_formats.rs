@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
-use akrida_model::document::Format;
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, RunId, Seq, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
@@ -29,6 +28,7 @@ use akrida_state::record::Record;
 use akrida_state::request::RequestKey;
 use akrida_state::worker::{LossReason, WorkerProfile};
 use akrida_state::{ClusterState, Entry};
+use akrida_text::file_format::Format;
 
 use crate::golden::named::assert_fields_kept;
 use crate::golden::variants::{assert_complete, name_of};

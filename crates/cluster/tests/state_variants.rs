@@ -7,7 +7,6 @@ use akrida_criteria::threshold::quantity::Unit;
 use akrida_criteria::threshold::result::Verdict;
 use akrida_criteria::threshold::{Judged, Metric, Operator, script};
 use akrida_model::bundle::BundleKind;
-use akrida_model::document::Format;
 use akrida_model::ids::{RunId, Seq, WorkerId};
 use akrida_model::plan::arrivals::{Distribution, LatePolicy};
 use akrida_model::rows::leases::NotLeased;
@@ -25,6 +24,7 @@ use akrida_state::participant::ParticipantState;
 use akrida_state::request::Reply;
 use akrida_state::worker::LossReason;
 use akrida_state::worker_view::WorkerState;
+use akrida_text::file_format::Format;
 
 use crate::golden::named::assert_fields_kept;
 use crate::golden::variants::samples_of;

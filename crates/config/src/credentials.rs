@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use akrida_model::line_break::without_line_break;
 use akrida_state::access::Role;
+use akrida_text::line_break::without_line_break;
 
 use crate::limits;
 use crate::secret::Secret;

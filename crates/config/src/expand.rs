@@ -1,10 +1,11 @@
 //! Replaces `${NAME}` and `${NAME:-default}` in the texts of a configuration.
 
-use akrida_model::document::node::{Node, NodeValue};
-use akrida_model::document::plain;
-use akrida_model::document::problem::{Problems, shown};
-use akrida_model::environment::EnvironmentVariable;
-use akrida_model::line_break::without_line_break;
+use akrida_document::node::{Node, NodeValue};
+use akrida_document::plain;
+use akrida_document::problem::Problems;
+use akrida_text::environment::EnvironmentVariable;
+use akrida_text::excerpt::shown;
+use akrida_text::line_break::without_line_break;
 
 use crate::{ConfigContext, keys};
 

@@ -27,8 +27,8 @@ use std::io;
 use std::num::NonZeroUsize;
 use std::path::Path;
 
-use akrida_model::document::problem::{Position, Problem, Problems};
-use akrida_model::document::{self, Format, Source};
+use akrida_document::problem::{Position, Problem, Problems};
+use akrida_document::{Format, Source};
 
 use crate::limits::CONFIG_BYTES_MAX;
 pub use master::resolve::MasterOverrides;
@@ -73,7 +73,7 @@ pub fn read(file: &Path, text: &str, surroundings: &ConfigContext<'_>) -> Result
         return Err(problems.in_order());
     }
     let source = Source { name: &name, text, format: Format::Yaml };
-    let Some(mut document) = document::read(&source, &mut problems) else { return Err(problems.in_order()) };
+    let Some(mut document) = akrida_document::read(&source, &mut problems) else { return Err(problems.in_order()) };
     expand::expand(&mut document, "", surroundings, &mut problems);
     written::decode(&document, file, surroundings, problems)
 }

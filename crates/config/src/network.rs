@@ -4,7 +4,7 @@ use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 
-use akrida_model::document::problem::shown;
+use akrida_text::excerpt::shown;
 
 use crate::limits::HOST_NAME_CHARS_MAX;
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use akrida_model::document::problem::shown;
-use akrida_model::duration::{self, Syntax};
+use akrida_text::duration::{self, Syntax};
+use akrida_text::excerpt::shown;
 
 /// The units of sizes, each with its bytes.
 const SIZE_UNITS: [(&str, u64); 17] = [

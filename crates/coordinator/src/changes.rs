@@ -1,8 +1,8 @@
 //! Logs which workers are left out, lost or readmitted, for operators.
 
-use akrida_model::excerpt::summary;
 use akrida_state::command::Command;
 use akrida_state::worker::LossReason;
+use akrida_text::excerpt::summary;
 
 /// Logs an executed command, if it matters to operators.
 pub(super) fn log(command: &Command) {

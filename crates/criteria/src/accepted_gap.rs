@@ -4,9 +4,9 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use akrida_model::document::closest;
 use akrida_model::limits::ENDPOINT_NAME_CHARS_MAX;
-use akrida_model::one_line::one_line;
+use akrida_text::likeness::closest;
+use akrida_text::one_line::one_line;
 use serde::{Deserialize, Serialize};
 
 use crate::check_code::{Acceptance, Code};

@@ -1,7 +1,7 @@
 //! The draft of a scenario, between its source and YAML. Texts in it are templates already.
 
-use akrida_model::document::problem::Position;
-use akrida_model::http_token::is_token;
+use akrida_document::problem::Position;
+use akrida_text::http_token::is_token;
 use serde_json::Value;
 
 use crate::text::identifier;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use akrida_model::document::problem::Position;
+use akrida_document::problem::Position;
 
 /// Something of the source that is not in the scenario, or not as it was.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

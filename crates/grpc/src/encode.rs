@@ -6,8 +6,8 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use akrida_model::document::problem::shown;
 use akrida_template::value::json;
+use akrida_text::excerpt::shown;
 use base64::engine::DecodePaddingMode;
 use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig};
 use base64::{Engine as _, alphabet};

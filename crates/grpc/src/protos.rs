@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::{fmt, io};
 
-use akrida_model::document::closest;
-use akrida_model::document::problem::{Position, shown};
-use akrida_model::text_file;
+use akrida_document::problem::Position;
+use akrida_text::excerpt::shown;
+use akrida_text::likeness::closest;
+use akrida_text::text_file;
 use prost_reflect::{DescriptorPool, MethodDescriptor};
 use protox::file::{File, FileResolver, GoogleFileResolver};
 

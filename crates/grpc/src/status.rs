@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use akrida_model::document::problem::cut_text;
+use akrida_text::excerpt::cut_text;
 use http::HeaderMap;
 use percent_encoding::percent_decode;
 

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use akrida_model::document::node::{Entry, NodeValue};
+use akrida_document::node::{Entry, NodeValue};
 use akrida_scenario::check::Check;
 use akrida_scenario::extract::{Extract, ExtractFrom};
 use akrida_scenario::limits::REPEAT_MAX;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use akrida_model::url_credentials::basic_authorization;
+use akrida_text::url_credentials::basic_authorization;
 use akrida_tls::client::TlsOptions;
 use akrida_tls::fault;
 use awc::error::{ConnectError, PayloadError, SendRequestError};

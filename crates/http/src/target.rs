@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 
 use actix_http::Uri;
 use actix_http::uri::{Authority, PathAndQuery, Scheme};
-use akrida_model::url_credentials::{basic_authorization, without_login};
+use akrida_text::url_credentials::{basic_authorization, without_login};
 use bytes::Bytes;
 use url::Url;
 

@@ -31,7 +31,7 @@ impl Translator<'_> {
             Arguments { positional: Vec::new(), keywords: named.filter(|(_, value)| *value != Value::None).collect() };
         let method = if parameters[0] == "method" { given.keyword("method")?.as_str()? } else { function };
         let mut request = Request { method: method.to_uppercase(), at: Some(self.position()), ..Request::default() };
-        request.url = self.url(given.keyword("url")?).filter(|_| akrida_model::http_token::is_token(method))?;
+        request.url = self.url(given.keyword("url")?).filter(|_| akrida_text::http_token::is_token(method))?;
         request.body = self.body(&given)?;
         if function == "rest" || self.is_fast() && matches!(request.body, Body::Json(_)) {
             request.headers.push(("Accept".to_owned(), JSON.to_owned()));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use akrida_model::document::problem::Position;
+use akrida_document::problem::Position;
 use serde_json::Value as Json;
 
 use crate::binding::{Key, Slot};

@@ -1,6 +1,6 @@
 //! The syntax tree of a Python file.
 
-use akrida_model::document::problem::Position;
+use akrida_document::problem::Position;
 
 /// A node of the tree, or a list of nodes.
 pub(crate) type Node = serde_json::Value;

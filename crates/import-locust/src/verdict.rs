@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use akrida_model::document::problem::Position;
+use akrida_document::problem::Position;
 use serde_json::{Map, Value as Json, json};
 
 use crate::library::seconds;

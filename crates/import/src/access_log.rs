@@ -1,11 +1,11 @@
 //! Access logs: each name becomes a task, weighted by its requests, at the log's mean rate.
 
 use akrida_access_log::Index;
+use akrida_document::problem::Position;
 use akrida_draft::draft::{Action, Class, Draft, Request, Step, Task};
 use akrida_draft::note::Notes;
 use akrida_draft::task_names::TaskNames;
 use akrida_draft::text::literal;
-use akrida_model::document::problem::Position;
 use akrida_model::limits::WEIGHT_MAX;
 use serde_json::json;
 

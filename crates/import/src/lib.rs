@@ -22,12 +22,12 @@ mod unread;
 mod write;
 mod yaml;
 
+use akrida_document::limits::SCENARIO_BYTES_MAX;
+use akrida_document::problem::{Position, Problems};
 pub use akrida_draft::note::Note;
 use akrida_draft::note::Notes;
 pub use akrida_draft::text::{decoded, literal};
 pub use akrida_import_locust as locust;
-use akrida_model::document::problem::{Position, Problems};
-use akrida_model::limits::SCENARIO_BYTES_MAX;
 pub use note_summary::summarize;
 use source::parse;
 pub use source::{ImportError, ImportOptions, ReadFile, SourceFile};

@@ -3,8 +3,8 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use akrida_model::document::node as parsed;
-use akrida_model::document::problem::Position;
+use akrida_document::node as parsed;
+use akrida_document::problem::Position;
 use serde_json::{Number, Value};
 
 /// A value whose keys may be missing or of another type. Each accessor marks what it returns as read.

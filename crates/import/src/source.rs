@@ -1,8 +1,8 @@
 //! What is imported, and why it may fail.
 
-use akrida_model::document::problem::{Problem, Problems};
-use akrida_model::document::{Format, Source, read_up_to};
-use akrida_model::limits::SCENARIO_BYTES_MAX;
+use akrida_document::limits::SCENARIO_BYTES_MAX;
+use akrida_document::problem::{Problem, Problems};
+use akrida_document::{Format, Source, read_up_to};
 
 use crate::limits::IMPORT_BYTES_MAX;
 use crate::node::Node;

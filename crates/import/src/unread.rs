@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use akrida_document::problem::Position;
 use akrida_draft::note::Notes;
 use akrida_draft::text::on_one_line;
-use akrida_model::document::problem::Position;
 
 use crate::node::{Node, NodeValue};
 

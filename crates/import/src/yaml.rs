@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::plain;
+use akrida_document::node::NodeValue;
+use akrida_document::plain;
 use serde_json::Value;
 
 /// A value whose parts can carry comments.
@@ -174,8 +174,8 @@ fn quoted(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use akrida_model::document::problem::Problems;
-    use akrida_model::document::{Format, Source, read};
+    use akrida_document::problem::Problems;
+    use akrida_document::{Format, Source, read};
     use serde_json::json;
 
     use super::*;

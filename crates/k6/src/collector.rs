@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::hooks::{Hook, HookValues};
-use akrida_model::one_line::one_line;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::builtin::SCRIPT_PAUSED_S;
@@ -13,6 +12,7 @@ use akrida_model::stats::metrics::{Fixed, MetricId, MetricKind};
 use akrida_model::stats::recorder::{EndpointId, Phases, Recorder, Sample};
 use akrida_model::stats::script::{CHECK_PREFIX, ScriptReport};
 use akrida_samples::mask::Masker;
+use akrida_text::one_line::one_line;
 use akrida_users::clock::PlanClock;
 use jiff::Timestamp;
 

@@ -6,7 +6,7 @@ use akrida_actors::engine::user_pool::Acknowledgement;
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::assignment::ProcessNumbers;
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
-use akrida_model::masking::mask_measurements;
+use akrida_model::stats::masking::mask_measurements;
 
 use crate::limits::HOOK_NAMES_MAX;
 use crate::runner::Runner;

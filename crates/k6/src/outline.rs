@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::bundle::Bundle;
-use akrida_model::duration::{self, Syntax};
 use akrida_model::hooks::{HookPlan, TIMEOUT_DEFAULT};
 use akrida_model::limits::{SCRIPT_SERIES_MAX, SPAWN_RATE_MAX_PER_S};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::script_rules::K6;
 use akrida_scenario::model::{Load, LoadModel, Scenario, TaskOrder, UserStage, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
+use akrida_text::duration::{self, Syntax};
 use akrida_users::session::functions;
 use anyhow::{Context, anyhow, ensure};
 use serde::{Deserialize, Serialize};

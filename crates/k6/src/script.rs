@@ -11,10 +11,10 @@ use akrida_kind::bundle_file::{Files, INLINE_FILES_BYTES_MAX, LargeFile, Packed,
 use akrida_kind::options::{RunOptions, ScriptOptions};
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
-use akrida_model::environment::EnvironmentVariable;
 use akrida_model::hooks::{HookPlan, HookValues};
 use akrida_os::file::read_up_to;
 use akrida_samples::mask::Masker;
+use akrida_text::environment::EnvironmentVariable;
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 

@@ -1,8 +1,8 @@
 //! Finds the credentials in a setup's data. It also holds URLs and ids, which belong in request names.
 
 use akrida_model::hooks::HookValues;
-use akrida_model::secret_names::is_secret_name;
 use akrida_samples::mask::find_in_message;
+use akrida_text::secret_names::is_secret_name;
 use serde_json::Value;
 
 /// What stands under a credential's name or its plural, and a bare string, as from `return token`.

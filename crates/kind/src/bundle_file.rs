@@ -12,10 +12,10 @@ use std::sync::Arc;
 use akrida_encryption::{FileKey, decrypt_file, decrypt_part};
 use akrida_model::bundle::{Bundle, FileContent};
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
-use akrida_model::environment::EnvironmentVariable;
 use akrida_model::limits;
 use akrida_os::file::read_up_to;
 use akrida_scenario::model::Scenario;
+use akrida_text::environment::EnvironmentVariable;
 
 /// Follows the name of a large file in the name of its key. No file has such a name, since the large one is no directory.
 const KEY_SUFFIX: &str = "/key";

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use akrida_actors::engine::{OldSide, Prepared};
 use akrida_http::{HttpOptions, pinned_addresses};
-use akrida_model::url_credentials::without_login;
 use akrida_scenario::model::Scenario;
+use akrida_text::url_credentials::without_login;
 use anyhow::{Context, anyhow, ensure};
 use futures_util::future::select_ok;
 use tokio::net::{TcpStream, lookup_host};

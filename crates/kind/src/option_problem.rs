@@ -2,8 +2,6 @@
 
 use std::fmt;
 
-use akrida_model::document;
-
 /// Where an option was given.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Origin {
@@ -70,8 +68,8 @@ impl fmt::Display for Problem {
     }
 }
 
-impl From<document::problem::Problem> for Problem {
-    fn from(problem: document::problem::Problem) -> Self {
+impl From<akrida_document::problem::Problem> for Problem {
+    fn from(problem: akrida_document::problem::Problem) -> Self {
         let name = problem.file.to_string();
         let origin = Origin::Document { name, line: problem.line, column: problem.column };
         Self { origin, key: problem.path, message: problem.message }

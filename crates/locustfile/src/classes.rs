@@ -3,7 +3,7 @@
 use akrida_locust::python::outline::{Class, Outline};
 use akrida_locust::session::class_settings::ClassSettings;
 use akrida_model::bundle::BundleSelection;
-use akrida_model::url_credentials::is_shown_as;
+use akrida_text::url_credentials::is_shown_as;
 
 /// The user classes of a locustfile, as what is selected has them.
 pub(super) fn settings(outline: &Outline, selection: &BundleSelection) -> Vec<ClassSettings> {

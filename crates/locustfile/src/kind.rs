@@ -8,9 +8,9 @@ use akrida_kind::bundle_file::ReadLarge;
 use akrida_kind::{Features, SecretOptions, TestKind};
 use akrida_locust::python::outline::Outline;
 use akrida_model::bundle::Bundle;
-use akrida_model::secret_names::is_secret_field;
-use akrida_model::url_credentials::without_login;
 use akrida_scenario::model::Scenario;
+use akrida_text::secret_names::is_secret_field;
+use akrida_text::url_credentials::without_login;
 use anyhow::bail;
 use serde_json::{Value, json};
 

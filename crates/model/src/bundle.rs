@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::chunks::{ChunkHash, ChunkedFile};
 use crate::class_change::ClassChange;
-use crate::document::Format;
+use akrida_text::file_format::Format;
 
 /// All that a worker needs to make the users of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

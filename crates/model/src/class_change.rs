@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::limits::WEIGHT_MAX;
-use crate::url_credentials::without_login;
+use akrida_text::url_credentials::without_login;
 
 /// Another weight, number or host of a class, fewer tasks, or other attributes; what is `None` stays.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! The limits of plans, statistics and documents, and those that several crates share.
+//! The limits of plans and statistics, and those that several crates share.
 
 use std::time::Duration;
 
@@ -35,12 +35,6 @@ pub const LOAD_STAGES_MAX: usize = 1_000;
 /// themselves.
 pub const LOG_PATIENCE: Duration = Duration::from_secs(1);
 
-/// Characters of a reason that others give: a worker that takes no part in a run, or a caller that ends a connection.
-pub const REASON_CHARS_MAX: usize = 1_000;
-
-/// Characters of a reason of several lines, such as the traceback of a worker that cannot run a locustfile.
-pub const EXCERPT_CHARS_MAX: usize = 3_000;
-
 /// Rows leased to a worker at once.
 pub const ROW_LEASE_MAX: u64 = 1_000_000;
 
@@ -55,21 +49,6 @@ pub const ITERATION_LEASE_INTERVALS: u64 = 10;
 
 /// Ranges in which rows are leased or settled at once.
 pub const ROW_LEASE_RANGES_MAX: usize = 1_000;
-
-/// Size of a scenario file.
-pub const SCENARIO_BYTES_MAX: usize = 4 * 1024 * 1024;
-
-/// Depth of nesting in a scenario file.
-pub const SCENARIO_DEPTH_MAX: usize = 64;
-
-/// Values that the aliases of a YAML file may repeat.
-pub const SCENARIO_ALIAS_NODES_MAX: usize = 100_000;
-
-/// What the anchors and aliases of a YAML file may repeat, by `Node::bytes`.
-pub const SCENARIO_ALIAS_BYTES_MAX: usize = 64 * 1024 * 1024;
-
-/// Problems of one scenario file that are shown; further ones are counted.
-pub const SCENARIO_PROBLEMS_MAX: usize = 200;
 
 /// Tags in one list.
 pub const TAGS_MAX: usize = 32;

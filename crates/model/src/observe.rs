@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use url::Url;
 
 use crate::limits::METRIC_NAME_CHARS_MAX;
-use crate::one_line::one_line;
 use crate::stats::metrics::is_metric_name;
+use akrida_text::one_line::one_line;
 
 /// Queries of a run.
 pub const QUERIES_MAX: usize = 10;

@@ -4,7 +4,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use akrida_config::oidc::{IssuerConfig, parse_secure_url};
 use akrida_http::destination::{Destination, Response};
-use akrida_model::document::problem::cut_text;
+use akrida_text::excerpt::cut_text;
 use akrida_tls::client::TlsOptions;
 use serde_json::Value;
 use tokio::sync::Mutex;

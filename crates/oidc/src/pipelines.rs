@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use akrida_config::oidc::PipelineConfig;
-use akrida_model::document::problem::cut_text;
+use akrida_text::excerpt::cut_text;
 use jsonwebtoken::dangerous::insecure_decode_claims;
 
 use crate::claims::Claims;

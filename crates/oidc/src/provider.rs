@@ -3,7 +3,7 @@
 use std::io;
 
 use akrida_config::oidc::{IssuerConfig, ProviderConfig};
-use akrida_model::document::problem::cut_text;
+use akrida_text::excerpt::cut_text;
 use oauth2::basic::{
     BasicErrorResponse, BasicRevocationErrorResponse, BasicTokenIntrospectionResponse, BasicTokenType,
 };

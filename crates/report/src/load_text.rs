@@ -1,9 +1,9 @@
 //! The load of a run in words: its model, its warm-up, and why it stopped.
 
-use akrida_model::numbers::{count_of, grouped};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stop_reason::StopReason;
 use akrida_results::view::RunView;
+use akrida_text::numbers::{count_of, grouped};
 
 use crate::numbers::finite;
 use crate::{duration_text, milliseconds};

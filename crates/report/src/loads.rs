@@ -1,8 +1,8 @@
 //! The loads of a run that has several, or counts iterations, in words.
 
-use akrida_model::numbers::count_of;
 use akrida_results::view::loads::{IterationsView, LoadView};
 use akrida_results::view::{RunView, Status};
+use akrida_text::numbers::count_of;
 
 use crate::numbers::finite;
 

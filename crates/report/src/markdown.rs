@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 
 use akrida_analysis::comparison::Comparison;
-use akrida_model::numbers::{grouped, ms, rate};
 use akrida_results::view::{EndpointView, RunView};
+use akrida_text::numbers::{grouped, ms, rate};
 
 use crate::compare;
 use crate::old_side::list_failures;

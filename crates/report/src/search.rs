@@ -1,8 +1,8 @@
 //! A capacity search as reports show it: its result, and a row for each step.
 
 use akrida_criteria::search::step::{Step, StepVerdict};
-use akrida_model::numbers::{grouped, ms, rate};
 use akrida_results::view::search::{SearchView, cause};
+use akrida_text::numbers::{grouped, ms, rate};
 
 use crate::fit::{Fit, Layout};
 use crate::milliseconds;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use akrida_model::numbers::{count_of, grouped};
 use akrida_results::view::RunView;
+use akrida_text::numbers::{count_of, grouped};
 use schemars::JsonSchema;
 use serde::Serialize;
 

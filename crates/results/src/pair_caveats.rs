@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use akrida_analysis::comparison::Rules;
-use akrida_model::numbers::{grouped, whole};
 use akrida_model::plan::Plan;
 use akrida_model::side::Side;
 use akrida_model::stats::destinations::find_destination;
@@ -11,6 +10,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::series::Point;
 use akrida_model::stats::unanswered::RequestState;
 use akrida_state::run::Run;
+use akrida_text::numbers::{grouped, whole};
 
 use crate::check::{list, to_s};
 use crate::pair_responses;

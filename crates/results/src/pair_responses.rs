@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use akrida_model::numbers::grouped;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_model::stats::response_kinds::ResponseKind;
+use akrida_text::numbers::grouped;
 
 /// A share has changed if it is higher on one side by the first of these and twice as high, or by the second.
 const RISES: [f64; 2] = [0.02, 0.25];

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::ViewReceiver;
-use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_os::shutdown::{Signals, note_first_request};
 use akrida_report::live::{KeyAction, LiveView, edit_of};
 use akrida_results::view::{RunView, Status};
+use akrida_text::excerpt::summary;
 use anyhow::Context;
 use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior, interval};

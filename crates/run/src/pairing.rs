@@ -4,11 +4,11 @@ use akrida_analysis::comparison::Rules;
 use akrida_kind::Features;
 use akrida_model::bundle::BundleSelection;
 use akrida_model::settings::PAIRED;
-use akrida_model::url_credentials::without_login;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::select::select;
 use akrida_state::baseline_spec::{BaselineMode, BaselineSpec};
 use akrida_state::command::RunSpec;
+use akrida_text::url_credentials::without_login;
 use anyhow::{anyhow, ensure};
 
 /// The same run, which also loads `against` if that is given, and is compared with it.

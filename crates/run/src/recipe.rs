@@ -10,11 +10,11 @@ use akrida_api::{RunParams, StartRun};
 use akrida_encryption::Keyring;
 use akrida_kind::SecretOptions;
 use akrida_model::bundle::{Bundle, BundleSelection, FileContent};
-use akrida_model::environment::EnvironmentVariable;
-use akrida_model::url_credentials::without_login;
 use akrida_state::ClusterState;
 use akrida_state::command::RunSpec;
 use akrida_state::provenance::{Content, Provenance, Recipe, Source, Version, short_version};
+use akrida_text::environment::EnvironmentVariable;
+use akrida_text::url_credentials::without_login;
 use anyhow::{Context, bail, ensure};
 use serde_json::json;
 

@@ -7,8 +7,8 @@ use akrida_kind::bundle_file::no_large_files;
 use akrida_locust::python::custom_options::CustomOption;
 use akrida_locust::python::outline::{Class, Outline, Task};
 use akrida_model::bundle::{BundleKind, BundleSelection};
-use akrida_model::document::Format;
 use akrida_state::command::WorkerPolicy;
+use akrida_text::file_format::Format;
 use serde_json::Value;
 
 use super::*;

@@ -18,7 +18,6 @@ use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::settings::{ENCRYPTED_FILES, OBSERVE, REPLAY, SEGMENTED};
 use akrida_model::stats::metrics::{MetricKind, MetricKinds, is_metric_name};
-use akrida_model::url_credentials::without_login;
 use akrida_results::verdict::gaps::Prediction;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
 use akrida_scenario::limits::THRESHOLDS_MAX;
@@ -27,6 +26,7 @@ use akrida_scenario::threshold_names::unknown_names;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
 use akrida_state::gate::Gate;
 use akrida_state::master_side::HostKind;
+use akrida_text::url_credentials::without_login;
 use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::own_file::OwnFile;

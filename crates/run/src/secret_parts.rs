@@ -2,9 +2,9 @@
 
 use akrida_kind::bundle_file::{ReadLarge, has_encrypted_files, is_key};
 use akrida_model::bundle::{Bundle, BundleKind, BundlePart};
-use akrida_model::environment::EnvironmentVariable;
-use akrida_model::url_credentials::without_login;
 use akrida_scenario::model::Scenario;
+use akrida_text::environment::EnvironmentVariable;
+use akrida_text::url_credentials::without_login;
 
 use crate::kinds;
 

@@ -6,10 +6,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use akrida_model::hooks::HookValues;
 use akrida_model::ids::RunId;
-use akrida_model::masking::{Secrets, mask_measurements};
 use akrida_model::samples::{CaptureSettings, PPM, RequestSample, Samples, TraceContext};
 use akrida_model::stats::errors::ErrorKey;
+use akrida_model::stats::masking::mask_measurements;
 use akrida_model::stats::measurements::Measurements;
+use akrida_text::secrets::Secrets;
 
 use crate::exchange::cut;
 use crate::limits::NAME_BYTES_MAX;

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use akrida_model::masking::Secrets;
 use akrida_model::samples::RequestSample;
+use akrida_text::secrets::Secrets;
 
 use crate::exchange::Exchange;
 use crate::limits::{KINDS_MAX, UNMASKED_BYTES_MAX};

@@ -4,7 +4,7 @@
 
 use std::ops::Range;
 
-use akrida_model::secret_names::is_secret_name;
+use akrida_text::secret_names::is_secret_name;
 
 /// Where a text has credentials, in order and without overlaps.
 pub(crate) fn find_secrets(text: &str) -> Vec<Range<usize>> {

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use akrida_model::hooks::HookValues;
-use akrida_model::masking::Secrets;
 use akrida_model::samples::{Message, RequestSample};
-use akrida_model::secret_names::{is_secret_header, is_secret_name};
+use akrida_text::secret_names::{is_secret_header, is_secret_name};
+use akrida_text::secrets::Secrets;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use url::form_urlencoded;
@@ -59,7 +59,7 @@ impl Masker {
 
     /// Masks the values of a setup from now on.
     pub fn add_setup_values(&mut self, values: &HookValues) {
-        self.of_setup.add(values);
+        self.of_setup.add(&values.0);
     }
 
     /// Masks a URL or a message.

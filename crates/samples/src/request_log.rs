@@ -10,9 +10,9 @@ use std::thread;
 use std::time::SystemTime;
 
 use akrida_model::ids::RunId;
-use akrida_model::masking::Secrets;
 use akrida_model::samples::PPM;
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_text::secrets::Secrets;
 use jiff::Timestamp;
 use serde::Serialize;
 

@@ -10,11 +10,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_markup::XPathQuery;
-use akrida_model::document::problem::cut_text;
 use akrida_model::limits::ERROR_TEXT_CHARS_MAX;
 use akrida_template::Template;
 use akrida_template::value::compare::{equal_loosely, equal_strictly, order};
 use akrida_template::value::{json, number};
+use akrida_text::excerpt::cut_text;
 use minijinja::Value;
 use minijinja::value::ValueKind;
 use regex::Regex;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use akrida_model::class_change::ClassChange;
 use akrida_model::limits;
-use akrida_model::url_credentials::is_shown_as;
+use akrida_text::url_credentials::is_shown_as;
 
 use crate::decode::scalars::{check_address, check_host};
 use crate::model::UserClass;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use akrida_markup::{ElementRef, Selector, TOO_MANY_MATCHES, XPathQuery, collect_matches, find_attribute};
-use akrida_model::document::problem::cut_text;
 use akrida_model::limits::ERROR_TEXT_CHARS_MAX;
+use akrida_text::excerpt::cut_text;
 use minijinja::Value;
 use regex::bytes::Regex as BytesRegex;
 

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use akrida_model::document::cursor::Cursor;
-use akrida_model::document::node::{Entry, Node, NodeValue};
-use akrida_model::document::{Format, Source, read};
-use akrida_model::limits::SCENARIO_BYTES_MAX;
-use akrida_model::text_file;
+use akrida_document::cursor::Cursor;
+use akrida_document::limits::SCENARIO_BYTES_MAX;
+use akrida_document::node::{Entry, Node, NodeValue};
+use akrida_document::{Format, Source, read};
+use akrida_text::excerpt::shown;
+use akrida_text::text_file;
 
 use crate::ReadFile;
 use crate::limits::INCLUDED_FILES_MAX;
-use crate::problem::{Position, Problems, shown};
+use crate::problem::{Position, Problems};
 
 /// The keys of an included file. Their entries have names, so that each is one more.
 const KEYS: &[&str] = &["users", "task_sets", "variables", "headers", "data", "metrics"];

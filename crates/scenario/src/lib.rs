@@ -43,16 +43,15 @@ use std::sync::Arc;
 
 use akrida_access_log::PreparedLog;
 use akrida_access_log::spec::LogSpec;
-use akrida_model::document;
-use akrida_model::document::problem::Problems;
-pub use akrida_model::document::problem::{self, Problem};
-pub use akrida_model::document::{Format, Source};
+use akrida_document::problem::Problems;
+pub use akrida_document::problem::{self, Problem};
+pub use akrida_document::{Format, Source};
 pub use decode::load::rate_per_s;
 pub use decode::wait_time::parse_step_wait;
 
 /// Reads a file that a scenario names, by its name as written. The function that reads finds relative names in the
 /// directory of the scenario, and refuses what is longer than `limits::DATA_BYTES_MAX` before reading it. A name such
-/// as `${NAME}` asks for a [variable of the environment](akrida_model::environment::EnvironmentVariable).
+/// as `${NAME}` asks for a [variable of the environment](akrida_text::environment::EnvironmentVariable).
 pub type ReadFile<'a> = dyn Fn(&str) -> io::Result<Vec<u8>> + 'a;
 
 /// Gives the log that a scenario replays, or why there is none.
@@ -105,7 +104,7 @@ pub fn load_with_steps(
     open_log: &OpenLog<'_>,
 ) -> Result<Arc<model::Scenario>, Vec<Problem>> {
     let mut problems = Problems::new(source.name);
-    let Some(document) = document::read(source, &mut problems) else { return Err(problems.in_order()) };
+    let Some(document) = akrida_document::read(source, &mut problems) else { return Err(problems.in_order()) };
     let Some(document) = include::joined(document, read_file, &mut problems) else { return Err(problems.in_order()) };
     let outside = decode::DecodeContext {
         file: source.name,

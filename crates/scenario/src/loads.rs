@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_access_log::PreparedLog;
-use akrida_model::document::closest;
 use akrida_model::limits::LOADS_MAX;
 use akrida_model::plan::Plan;
 use akrida_model::plan::classes::{self, ClassShare};
 use akrida_model::plan::loads::{ClassLoad, Start};
 use akrida_model::plan::rate::SpawnRate;
+use akrida_text::likeness::closest;
 
 use crate::model::{Load, LoadModel, Scenario, Step, TaskBody, UserClass};
 

@@ -6,9 +6,8 @@ use std::time::Duration;
 
 use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
+use akrida_document::problem::{Problem, Problems};
 use akrida_model::class_change::weight_milli;
-use akrida_model::document;
-use akrida_model::document::problem::{Problem, Problems};
 use akrida_model::http::connection::ConnectionRules;
 use akrida_model::limits::{TAGS_MAX, USERS_MAX, WAIT_MAX, WEIGHT_MAX};
 use akrida_model::stats::metrics::MetricKinds;
@@ -100,7 +99,7 @@ pub fn settings(
     read_file: &ReadFile<'_>,
 ) -> Result<Settings, Vec<Problem>> {
     let mut problems = Problems::new(source.name);
-    let Some(document) = document::read(source, &mut problems) else { return Err(problems.in_order()) };
+    let Some(document) = akrida_document::read(source, &mut problems) else { return Err(problems.in_order()) };
     let outside = decode::DecodeContext {
         file: source.name,
         templates: Templates::new(register),

@@ -8,9 +8,9 @@ pub const SCHEMA: &str = include_str!("schema.json");
 mod tests {
     use std::path::Path;
 
-    use akrida_model::document::node::{Node, NodeValue};
-    use akrida_model::document::problem::Problems;
-    use akrida_model::document::read;
+    use akrida_document::node::{Node, NodeValue};
+    use akrida_document::problem::Problems;
+    use akrida_document::read;
     use jsonschema::Validator;
     use serde_json::{Value, json};
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use akrida_model::secret_names::is_secret_name;
+use akrida_text::secret_names::is_secret_name;
 use minijinja::Value;
 use minijinja::value::ValueKind;
 

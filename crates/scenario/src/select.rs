@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use akrida_model::bundle::BundleSelection;
 use akrida_model::class_change::ClassChange;
-use akrida_model::document::closest;
-use akrida_model::url_credentials::is_shown_as;
+use akrida_text::likeness::closest;
+use akrida_text::url_credentials::is_shown_as;
 
 use crate::decode::scalars::{check_address, check_host};
 use crate::model::{Scenario, Task, TaskBody, TaskSet, UserClass};

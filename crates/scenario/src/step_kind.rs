@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-pub use akrida_model::document::cursor::{Cursor, Object};
+pub use akrida_document::cursor::{Cursor, Object};
 use akrida_template::Template;
 
 use crate::decode::keys::Keys;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use akrida_criteria::threshold::Threshold;
-use akrida_model::document::closest;
 use akrida_model::stats::metrics::StreamMetric;
 use akrida_template::Template;
+use akrida_text::likeness::closest;
 
 use crate::model::{Scenario, Step, TaskBody, TaskSet, UserClass};
 use crate::websocket::{METHOD, WebSocketStep};

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_model::document::problem::shown;
 use akrida_template::{Condition, Template};
+use akrida_text::excerpt::shown;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 

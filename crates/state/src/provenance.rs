@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
-use akrida_model::environment::EnvironmentVariable;
+use akrida_text::environment::EnvironmentVariable;
 use serde::{Deserialize, Serialize};
 
 use crate::command::RunSpec;

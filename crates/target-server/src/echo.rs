@@ -2,7 +2,7 @@
 
 use actix_web::cookie::Cookie;
 use actix_web::{HttpRequest, HttpResponse, web};
-use akrida_model::http_token::is_token;
+use akrida_text::http_token::is_token;
 use serde_json::{Map, Value, json};
 use url::form_urlencoded;
 

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use akrida_model::duration::{self, Syntax};
+use akrida_text::duration::{self, Syntax};
 use thiserror::Error;
 
 use crate::limits::DELAY_MAX;

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use akrida_model::one_line::one_line;
+use akrida_text::one_line::one_line;
 use akrida_wire::refused::{RefusedCaller, RefusedCallers};
 
 /// Callers that a master rejected. Clones are the same.
@@ -86,6 +86,6 @@ mod tests {
         rejected_peers.note("10.0.0.1", &format!("no\n\u{1b}[2J{}", "x".repeat(10_000)));
         let reason = &rejected_peers.recent()[0].reason;
         assert!(reason.starts_with("no  [2Jx"), "{reason:?}");
-        assert_eq!(reason.chars().count(), limits::REASON_CHARS_MAX);
+        assert_eq!(reason.chars().count(), akrida_text::limits::REASON_CHARS_MAX);
     }
 }

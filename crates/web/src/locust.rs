@@ -15,10 +15,10 @@ use akrida_config::limits::WEB_HOLD;
 use akrida_model::bundle::{Bundle, NO_SHAPE};
 use akrida_model::ids::RunId;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::url_credentials::without_login;
 use akrida_results::view::{RunView, Status};
 use akrida_state::command::Refusal;
 use akrida_state::request::Reply;
+use akrida_text::url_credentials::without_login;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 

@@ -8,8 +8,8 @@ use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
 use akrida_api::{Done, KeepScenario, ScenarioText, StartRun, offer_load};
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_document::limits::SCENARIO_BYTES_MAX;
 use akrida_model::bundle::Bundle;
-use akrida_model::limits;
 use akrida_state::access::Role;
 use serde_json::Value;
 
@@ -23,7 +23,7 @@ use crate::to_leader::Local;
 type Answer = Result<HttpResponse, Failure>;
 
 /// A text in JSON takes more bytes than it has.
-const BODY_BYTES_MAX: usize = 2 * limits::SCENARIO_BYTES_MAX;
+const BODY_BYTES_MAX: usize = 2 * SCENARIO_BYTES_MAX;
 
 /// The outline of the masters' own scenario, as this master has applied it. Its text is hidden from viewers: it may
 /// contain passwords for the target.

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use actix_web::web::Bytes;
-use akrida_model::document::duration_of;
 use akrida_model::limits;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_text::duration::duration_of;
 
 use crate::form_parts;
 

@@ -1,6 +1,6 @@
 //! Packs messages into the bytes of a frame (MessagePack), and unpacks them.
 
-use akrida_model::one_line::one_line;
+use akrida_text::one_line::one_line;
 use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_model::limits::SCENARIO_BYTES_MAX;
+use akrida_document::limits::SCENARIO_BYTES_MAX;
 
 /// Distinct pairs of address and reason tracked for rejected callers; further ones are counted together.
 pub const REFUSED_KINDS_MAX: usize = 256;

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use akrida_config::limits::CONFIG_BYTES_MAX;
 use akrida_kind::option_problem::{Origin, Problem};
-use akrida_model::text_file;
 use akrida_os::file::read_up_to;
+use akrida_text::text_file;
 
 use super::{IsLeft, Reading, Setting, SettingValue, entry, key_value_file, toml_file};
 use crate::cli::Environment;

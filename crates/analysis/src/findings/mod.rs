@@ -4,9 +4,9 @@ mod errors;
 mod over_time;
 mod workers;
 
-use akrida_model::numbers::grouped;
 use akrida_model::stats::breakdown::{Counts, Span};
 use akrida_model::stats::run::RunStats;
+use akrida_text::numbers::grouped;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,9 +1,9 @@
 //! Throughput that stops following the load, and latency that rises without it.
 
-use akrida_model::numbers::whole;
 use akrida_model::plan::Plan;
 use akrida_model::stats::breakdown::{self, Breakdown, Counts, Span};
 use akrida_model::stats::endpoint::EndpointKind;
+use akrida_text::numbers::whole;
 
 use super::{DIFFERENCE_MIN_US, Evidence, Finding, FindingKind, Point, clock, format_us};
 use crate::baseline::{mean, median};

@@ -3,11 +3,11 @@
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::layout::Versioned;
-use akrida_model::one_line::one_line;
 use akrida_state::command::Command;
 use akrida_state::hooks::{HookChange, HookJob, HookState};
 use akrida_state::participant::ParticipantState;
 use akrida_state::run::{Run, RunPhase};
+use akrida_text::one_line::one_line;
 use akrida_wire::ToWorker;
 use akrida_wire::hooks::{HookMessage, HookOrder, HookReport, JobId};
 

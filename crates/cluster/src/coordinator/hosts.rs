@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
-use akrida_model::one_line::one_line;
 use akrida_state::command::Command;
 use akrida_state::limits::HOST_CLAIM_TIMEOUT;
 use akrida_state::master_side::{HostAction, HostId, MasterSide};
 use akrida_state::participant::Participant;
 use akrida_state::run::{Run, RunPhase};
+use akrida_text::one_line::one_line;
 use akrida_wire::ToWorker;
 use akrida_wire::master_side::{FromHost, HostRequest, HostStatus, HostedWorker, Segment, ToHost};
 

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use akrida_model::excerpt::excerpt;
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
-use akrida_model::one_line::one_line;
 use akrida_state::command::Command;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::{LossReason, WorkerHealth};
+use akrida_text::excerpt::excerpt;
+use akrida_text::one_line::one_line;
 use akrida_wire::packed_delta::PackedDelta;
 use akrida_wire::{FromWorker, Running, ToWorker};
 

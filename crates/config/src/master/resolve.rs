@@ -96,7 +96,7 @@ pub enum MasterError {
 }
 
 fn meant(name: &str, known: &[String]) -> String {
-    let alike = akrida_model::document::closest(name, known.iter().map(String::as_str));
+    let alike = akrida_text::likeness::closest(name, known.iter().map(String::as_str));
     alike.map(|alike| format!(", did you mean {alike}?")).unwrap_or_default()
 }
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use akrida_model::document::cursor::{Cursor, Object};
-use akrida_model::document::problem::shown;
+use akrida_document::cursor::{Cursor, Object};
 use akrida_model::limits::MASTERS_MAX;
+use akrida_text::excerpt::shown;
 
 use super::reader::Reader;
 use super::shared::master_name;

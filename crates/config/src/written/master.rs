@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_model::document::cursor::Object;
+use akrida_document::cursor::Object;
 use akrida_state::command::{LossPolicy, Strategy};
 
 use super::reader::Reader;

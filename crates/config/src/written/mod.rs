@@ -12,9 +12,9 @@ mod worker;
 use std::path::Path;
 use std::time::Duration;
 
-use akrida_model::document::cursor::Cursor;
-use akrida_model::document::node::{Node, NodeValue};
-use akrida_model::document::problem::{Problem, Problems};
+use akrida_document::cursor::Cursor;
+use akrida_document::node::{Node, NodeValue};
+use akrida_document::problem::{Problem, Problems};
 use akrida_state::command::{LossPolicy, Strategy};
 
 use crate::credentials::{TlsFiles, WebTlsFiles, WebUser};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use akrida_model::document::cursor::{Cursor, Object};
+use akrida_document::cursor::{Cursor, Object};
 use akrida_model::receiver::parse_url;
 use akrida_state::access::Role;
 use akrida_state::limits::SESSION_AGE_MAX;

@@ -4,10 +4,11 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use akrida_model::document::closest;
-use akrida_model::document::cursor::{Cursor, Object};
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::problem::{Problems, shown};
+use akrida_document::cursor::{Cursor, Object};
+use akrida_document::node::NodeValue;
+use akrida_document::problem::Problems;
+use akrida_text::excerpt::shown;
+use akrida_text::likeness::closest;
 
 use crate::ConfigContext;
 use crate::keys::Section;

@@ -1,9 +1,9 @@
 //! Reads the sections that the files of masters and of workers have in common.
 
-use akrida_model::document::cursor::{Cursor, Object};
-use akrida_model::document::problem::shown;
+use akrida_document::cursor::{Cursor, Object};
 use akrida_model::limits::NODE_NAME_BYTES_MAX;
-use akrida_model::line_break::without_line_break;
+use akrida_text::excerpt::shown;
+use akrida_text::line_break::without_line_break;
 
 use super::reader::Reader;
 use super::{RawLogging, RawMonitoring, RawTrust};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use akrida_model::document::cursor::{Cursor, Object};
-use akrida_model::document::node::NodeValue;
+use akrida_document::cursor::{Cursor, Object};
+use akrida_document::node::NodeValue;
 use akrida_state::access::Role;
 
 use super::reader::Reader;

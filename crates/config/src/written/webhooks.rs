@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use akrida_model::document::cursor::{Cursor, Object};
-use akrida_model::document::node::NodeValue;
+use akrida_document::cursor::{Cursor, Object};
+use akrida_document::node::NodeValue;
 use akrida_model::receiver::{parse_signing_key, parse_url};
 use akrida_state::webhooks::WebhookEvent;
 

@@ -1,6 +1,6 @@
 //! Reads the file of a worker.
 
-use akrida_model::document::cursor::{Cursor, Object};
+use akrida_document::cursor::{Cursor, Object};
 use akrida_model::limits::{MASTER_ADDRESSES_MAX, TAGS_MAX, USERS_MAX};
 
 use super::WorkerFile;

@@ -1,9 +1,9 @@
 //! What sets thresholds on built-in metrics apart from those on custom ones.
 
-use akrida_model::document::closest;
-use akrida_model::document::problem::shown;
 use akrida_model::stats::metrics::MetricKind;
 use akrida_model::stats::metrics::builtin::{Builtin, PREFIX};
+use akrida_text::excerpt::shown;
+use akrida_text::likeness::closest;
 
 use super::{Judged, Metric, Threshold};
 

@@ -4,10 +4,10 @@
 //! `rate` are valid only for a custom metric. A duration applies to requests, and to a stream's trend only if no
 //! request has the name.
 
-use akrida_model::document::closest;
-use akrida_model::document::problem::shown;
 use akrida_model::stats::metrics::builtin::{Builtin, PREFIX};
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricKinds, MetricValues, StreamMetric, is_metric_name};
+use akrida_text::excerpt::shown;
+use akrida_text::likeness::closest;
 
 use super::measure::Fraction;
 use super::parse::{limit_of, ratio_ppm};

@@ -1,11 +1,11 @@
 //! The text of a threshold: `METRIC [(TARGET)] OPERATOR LIMIT [for SPAN]`.
 
-use akrida_model::decimal::Decimal;
-use akrida_model::document::closest;
-use akrida_model::duration::{self, DurationError, Syntax};
 use akrida_model::limits::{
     LATENCY_MAX, THRESHOLD_ABORT_AFTER, THRESHOLD_CHARS_MAX, THRESHOLD_RATE_MAX_PER_S, THRESHOLD_SPAN_MAX,
 };
+use akrida_text::decimal::Decimal;
+use akrida_text::duration::{self, DurationError, Syntax};
+use akrida_text::likeness::closest;
 
 use super::quantity::{Quantity, Unit};
 use super::{Judged, Metric, Operator, Threshold, custom};

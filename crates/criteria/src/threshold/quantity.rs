@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use akrida_model::numbers::{grouped, ms, percent, rate};
 use akrida_model::stats::metrics::Fixed;
+use akrida_text::numbers::{grouped, ms, percent, rate};
 use serde::{Deserialize, Serialize};
 
 /// An observed value or a limit.

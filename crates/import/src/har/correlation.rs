@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use akrida_document::problem::Position;
 use akrida_draft::draft::{Action, Step, unique_identifier};
 use akrida_draft::note::Notes;
 use akrida_draft::text::{literal, on_one_line};
-use akrida_model::document::problem::Position;
 use serde_json::{Value, json};
 
 use super::entry::Recorded;

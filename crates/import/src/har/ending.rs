@@ -1,7 +1,7 @@
 //! The checks by which a request must end where it did in the recording.
 
 use akrida_draft::draft::Request;
-use akrida_model::secret_names::is_secret_name;
+use akrida_text::secret_names::is_secret_name;
 use serde_json::{Value, json};
 use url::Url;
 

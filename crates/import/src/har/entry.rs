@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use akrida_document::problem::Position;
 use akrida_draft::text::on_one_line;
-use akrida_model::document::problem::Position;
-use akrida_model::http_token::is_token;
+use akrida_text::http_token::is_token;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use jiff::Timestamp;

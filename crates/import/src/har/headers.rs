@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use akrida_document::problem::Position;
 use akrida_draft::draft::{Body, Request};
 use akrida_draft::note::Notes;
 use akrida_draft::text::{literal, on_one_line};
-use akrida_model::document::problem::Position;
 
 use super::entry::Recorded;
 use super::request::Context;

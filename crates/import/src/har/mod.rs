@@ -18,9 +18,9 @@ mod value_path;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use akrida_document::problem::Position;
 use akrida_draft::draft::{Action, Class, Draft, Step, Task};
 use akrida_draft::note::Notes;
-use akrida_model::document::problem::Position;
 use akrida_model::limits::WAIT_MAX;
 use correlation::Producer;
 use entry::Recorded;

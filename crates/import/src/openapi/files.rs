@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use akrida_document::problem::Problems;
+use akrida_document::{Format, Source, read_up_to};
 use akrida_draft::note::Notes;
-use akrida_model::document::problem::Problems;
-use akrida_model::document::{Format, Source, read_up_to};
 use percent_encoding::percent_decode_str;
 
 use crate::ReadFile;

@@ -20,11 +20,11 @@ mod validate;
 mod values;
 mod xml;
 
+use akrida_document::problem::Position;
 use akrida_draft::draft::{Action, Class, Draft, Request, Step, Task};
 use akrida_draft::note::Notes;
 use akrida_draft::task_names::TaskNames;
 use akrida_draft::text::{address, literal};
-use akrida_model::document::problem::Position;
 use akrida_model::limits::TAGS_MAX;
 use files::Files;
 pub(crate) use files::load as load_files;

@@ -1,9 +1,9 @@
 //! Puts the parameters of an operation into its request.
 
+use akrida_document::problem::Position;
 use akrida_draft::draft::Request;
 use akrida_draft::note::Notes;
 use akrida_draft::text::{address, literal, on_one_line};
-use akrida_model::document::problem::Position;
 use serde_json::Value;
 
 use super::IRRELEVANT;

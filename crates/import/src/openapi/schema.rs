@@ -2,7 +2,7 @@
 
 use std::ptr;
 
-use akrida_model::document::problem::Position;
+use akrida_document::problem::Position;
 
 use super::reference::{Document, name_of};
 use crate::node::{Entry, Node};

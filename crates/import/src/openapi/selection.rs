@@ -1,7 +1,7 @@
 //! Which operations of a description are imported.
 
 use akrida_access_log::spec::fits_path;
-use akrida_model::document::closest;
+use akrida_text::likeness::closest;
 
 use super::{METHODS, Operation};
 use crate::ImportOptions;

@@ -1,8 +1,8 @@
 //! Swagger 2.0, the version before OpenAPI 3: its servers and operations are rewritten as OpenAPI 3 has them, with the
 //! positions of the source.
 
+use akrida_document::problem::Position;
 use akrida_draft::note::Notes;
-use akrida_model::document::problem::Position;
 
 use super::parameters::{collect, is_header};
 use super::reference::Document;

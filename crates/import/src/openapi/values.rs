@@ -4,10 +4,10 @@
 
 use std::ptr;
 
+use akrida_document::limits::SCENARIO_BYTES_MAX;
+use akrida_document::problem::Position;
 use akrida_draft::note::Notes;
 use akrida_draft::text::on_one_line;
-use akrida_model::document::problem::Position;
-use akrida_model::limits::SCENARIO_BYTES_MAX;
 use serde_json::{Map, Value};
 
 use super::pattern::samples;

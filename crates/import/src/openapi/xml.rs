@@ -1,6 +1,6 @@
 //! Writes a value as XML, as the `xml` keywords of its schema specify.
 
-use akrida_model::document::problem::Position;
+use akrida_document::problem::Position;
 use html_escape::encode_double_quoted_attribute as escape;
 use serde_json::Value;
 

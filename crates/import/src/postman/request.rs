@@ -1,9 +1,9 @@
 //! Translates a request: its method, headers and settings.
 
+use akrida_document::problem::Position;
 use akrida_draft::draft::Request;
 use akrida_draft::text::{literal, on_one_line};
-use akrida_model::document::problem::Position;
-use akrida_model::http_token::is_token;
+use akrida_text::http_token::is_token;
 
 use super::variables::{RequestPart, find_reference};
 use super::{Import, enabled, text_of};

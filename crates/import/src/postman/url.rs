@@ -27,7 +27,7 @@ impl Import<'_> {
         }
         let (url, is_valid) = address(&self.template(&text, RequestPart::Url, node));
         if !is_valid {
-            let shown = akrida_model::url_credentials::without_login(text.split('?').next().unwrap_or_default());
+            let shown = akrida_text::url_credentials::without_login(text.split('?').next().unwrap_or_default());
             self.notes.add(node.at, format!("the request is left out: invalid URL {:?}", on_one_line(&shown)));
         }
         is_valid.then_some(url)

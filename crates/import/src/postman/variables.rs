@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use akrida_document::problem::Position;
 use akrida_draft::draft::{Variable, unique_identifier};
 use akrida_draft::note::Notes;
 use akrida_draft::text::{literal, on_one_line};
-use akrida_model::document::problem::Position;
 
 use super::dynamic;
 use crate::node::Node;

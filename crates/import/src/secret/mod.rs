@@ -10,10 +10,10 @@ mod names;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use akrida_document::problem::Position;
 use akrida_draft::draft::{Action, Auth, Body, Draft, Request, Variable, unique_identifier};
 use akrida_draft::note::Notes;
 use akrida_draft::text::{Segment, literal_text, segments};
-use akrida_model::document::problem::Position;
 use embedded::Encoding;
 pub(crate) use names::is_secret_name;
 use regex::{Captures, Regex};
@@ -176,7 +176,7 @@ impl Redactor {
             Auth::Bearer(token) => self.field("token", true, token),
             Auth::Scheme(_, fields) => {
                 for (key, value) in fields {
-                    self.field(key, akrida_model::secret_names::is_secret_name(key), value);
+                    self.field(key, akrida_text::secret_names::is_secret_name(key), value);
                 }
             }
         }

@@ -1,6 +1,6 @@
 //! Detects from its name whether a field, header or variable holds a secret.
 
-use akrida_model::secret_names::is_secret_field;
+use akrida_text::secret_names::is_secret_field;
 
 /// Names that end so describe a secret: `token_url`, `passwordLength`.
 const DESCRIPTIONS: &[&str] = &[

@@ -13,7 +13,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use akrida_model::document::{Format, Source};
+use akrida_document::{Format, Source};
 use akrida_scenario::load;
 use minijinja::{Environment, Value};
 

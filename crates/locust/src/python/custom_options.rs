@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use akrida_model::secret_names::is_secret_field;
+use akrida_text::secret_names::is_secret_field;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

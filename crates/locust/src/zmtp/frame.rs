@@ -2,7 +2,7 @@
 //!
 //! <https://rfc.zeromq.org/spec/23/>. What peers older than version 3 send is not understood.
 
-use akrida_model::one_line::one_line;
+use akrida_text::one_line::one_line;
 
 use crate::limits::IDENTITY_BYTES_MAX;
 

@@ -3,7 +3,7 @@
 use encoding_rs::Encoding;
 
 use super::headers::Headers;
-use crate::document::problem::cut_text;
+use akrida_text::excerpt::cut_text;
 
 /// Codings on top of each other that are removed. Each may inflate to the limit of a body.
 pub const CODINGS_MAX: usize = 5;

@@ -9,7 +9,7 @@ use url::Url;
 
 use super::dns::DnsPolicy;
 use crate::limits::UNIX_SOCKET_PATH_BYTES_MAX;
-use crate::url_credentials::basic_authorization;
+use akrida_text::url_credentials::basic_authorization;
 
 /// How users connect. The default keeps connections for as long as both sides like.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use crate::document::duration_of;
-use crate::document::problem::shown;
 use crate::limits::CONNECTION_AGE_MAX;
+use akrida_text::duration::duration_of;
+use akrida_text::excerpt::shown;
 
 /// When users resolve the host name that they connect to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::text::cut_at;
 use crate::limits;
-use crate::one_line::one_line;
+use akrida_text::one_line::one_line;
 
 /// What kind of thing is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

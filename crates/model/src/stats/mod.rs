@@ -15,6 +15,7 @@ pub mod errors;
 pub mod heat;
 pub mod histogram;
 pub mod load_report;
+pub mod masking;
 pub mod measurements;
 pub mod metrics;
 pub mod observed;

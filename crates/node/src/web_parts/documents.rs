@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use akrida_kind::bundle_file::ReadLarge;
 use akrida_model::bundle::Bundle;
-use akrida_model::url_credentials::without_login;
 use akrida_report::{csv, exceptions, html, junit, markdown};
 use akrida_results::view::RunView;
 use akrida_run::{kinds, outputs};
 use akrida_scenario::model::{Scenario, TaskBody, TaskSet};
 use akrida_scenario::ratio::Ratios;
+use akrida_text::url_credentials::without_login;
 use akrida_web::{Document, DocumentSource, MakeDocument, RenderedDocument, Theme};
 use jiff::Timestamp;
 use serde_json::Value;

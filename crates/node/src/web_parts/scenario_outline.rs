@@ -6,11 +6,11 @@ use akrida_api::scenarios::format_name;
 use akrida_kind::Features;
 use akrida_kind::bundle_file::{ReadLarge, list_small_files};
 use akrida_model::bundle::{Bundle, BundleKind};
-use akrida_model::url_credentials::without_login;
 use akrida_run::kinds::scenario_file::ScenarioFileError;
 use akrida_run::{kinds, run_spec};
 use akrida_scenario::model::{Scenario, UserClass};
 use akrida_scenario::threshold_names::unknown_names;
+use akrida_text::url_credentials::without_login;
 use akrida_web::OutlineScenario;
 use serde_json::{Value, json};
 

@@ -7,8 +7,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use akrida_config::secret::Secret;
-use akrida_model::document::problem::shown;
 use akrida_model::receiver::parse_url;
+use akrida_text::excerpt::shown;
 use akrida_tls::client::TlsOptions;
 use awc::http::header::{HeaderName, HeaderValue};
 use percent_encoding::percent_decode_str;

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use akrida_config::secret::MASK;
 use akrida_http::destination::{Destination, Response, retry_delay};
-use akrida_model::one_line::one_line;
 use akrida_model::receiver::parse_url;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_results::view::{RunView, Status};
+use akrida_text::one_line::one_line;
 use anyhow::Context;
 use awc::http::StatusCode;
 use bytes::Bytes;

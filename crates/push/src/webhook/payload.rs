@@ -3,13 +3,13 @@
 use akrida_criteria::threshold::quantity::Unit;
 use akrida_criteria::threshold::result::ThresholdResult;
 use akrida_model::ids::RunId;
-use akrida_model::numbers::grouped;
-use akrida_model::one_line::one_line;
 use akrida_report::{summary, utc};
 use akrida_results::view::{RunView, Status};
 use akrida_state::owner::Owner;
 use akrida_state::unstarted::UnstartedRun;
 use akrida_state::webhooks::WebhookEvent;
+use akrida_text::numbers::grouped;
+use akrida_text::one_line::one_line;
 use serde_json::{Value, json};
 
 /// The parts of the summary JSON that an event has. Their size does not grow with the endpoints.

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use akrida_analysis::comparison::Comparison;
 use akrida_criteria::check_code::Code;
-use akrida_model::excerpt::summary;
-use akrida_model::numbers::count_of;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_results::view::{ArrivalsView, RunView};
+use akrida_text::excerpt::summary;
+use akrida_text::numbers::count_of;
 
 use super::{Rates, printable, tables};
 use crate::fit::Layout;

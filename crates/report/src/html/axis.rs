@@ -1,6 +1,6 @@
 //! Places the ticks of an axis, and labels them.
 
-use akrida_model::numbers::grouped;
+use akrida_text::numbers::grouped;
 
 pub(super) use akrida_analysis::findings::clock;
 

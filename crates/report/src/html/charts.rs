@@ -3,9 +3,9 @@
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_criteria::threshold::quantity::Unit;
 use akrida_criteria::threshold::{Metric, Threshold};
-use akrida_model::numbers::grouped;
 use akrida_model::stats::histogram::Histogram;
 use akrida_results::view::{EndpointView, HistoryPoint, RunView};
+use akrida_text::numbers::grouped;
 
 use super::axis::{self, Tick};
 use super::even_widths::with_even_widths;

@@ -1,6 +1,6 @@
 //! Numbers that may be missing.
 
-pub(super) use akrida_model::numbers::{ms, percent, rate};
+pub(super) use akrida_text::numbers::{ms, percent, rate};
 
 /// A value that does not exist.
 pub(super) const NONE: &str = "–";

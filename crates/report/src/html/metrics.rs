@@ -1,8 +1,8 @@
 //! The tables of custom and built-in metrics.
 
 use akrida_criteria::threshold::quantity::Unit;
-use akrida_model::numbers::grouped;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
+use akrida_text::numbers::grouped;
 
 use super::format::NONE;
 use crate::metrics::Figures;

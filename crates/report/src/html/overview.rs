@@ -2,10 +2,10 @@
 
 use akrida_criteria::search::step::Step;
 use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
-use akrida_model::numbers::grouped;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_results::validity;
 use akrida_results::view::{ArrivalsView, RunView, Status};
+use akrida_text::numbers::grouped;
 use serde::Serialize;
 
 use super::format::{mean_ms, optional_ms, percent, rate};

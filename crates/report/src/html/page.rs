@@ -1,9 +1,9 @@
 //! The texts that the template of the report shows, ready to print.
 
-use akrida_model::numbers::grouped;
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths, Fallback};
 use akrida_model::stats::histogram::Histogram;
 use akrida_results::view::{EndpointView, ErrorView, ExceptionView, RunView};
+use akrida_text::numbers::grouped;
 use serde::Serialize;
 
 use super::format::{mean_ms, optional_ms, percent, rate};

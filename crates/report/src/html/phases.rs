@@ -1,8 +1,8 @@
 //! The table of phases: how long connecting, the TLS handshake and the first byte took.
 
-use akrida_model::numbers::grouped;
 use akrida_model::stats::histogram::Histogram;
 use akrida_results::view::{EndpointView, RunView};
+use akrida_text::numbers::grouped;
 use serde::Serialize;
 
 use super::format::optional_ms;

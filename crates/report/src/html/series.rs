@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use akrida_model::numbers::grouped;
 use akrida_model::stats::breakdown::{Counts, Point};
 use akrida_results::view::breakdown::{SeriesPoint, WorkerOrder};
 use akrida_results::view::{EndpointView, HistoryPoint, RunView};
+use akrida_text::numbers::grouped;
 use minijinja::{Value, context};
 
 use super::charts::{self, Series};

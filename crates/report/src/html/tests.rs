@@ -216,7 +216,7 @@ fn the_same_run_gives_the_same_page() {
 #[test]
 fn trees_as_deep_as_a_scenario_may_be_are_shown() {
     let mut tree = json!({"leaf": {"ratio": 1.0}});
-    for _ in 0..akrida_model::limits::SCENARIO_DEPTH_MAX {
+    for _ in 0..akrida_document::limits::SCENARIO_DEPTH_MAX {
         tree = json!({"set": {"ratio": 1.0, "tasks": tree}});
     }
     let html = report(&sample_view::small(), Some(&json!({"per_class": tree, "total": tree})), Theme::System).unwrap();

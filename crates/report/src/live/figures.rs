@@ -1,7 +1,7 @@
 //! Formats numbers compactly.
 
-use akrida_model::numbers::{grouped, ms};
 use akrida_model::stats::histogram::Histogram;
+use akrida_text::numbers::{grouped, ms};
 
 /// A count: exact up to six digits, then in millions or thousand millions.
 pub(super) fn count(n: u64) -> String {

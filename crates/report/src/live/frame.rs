@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::limits::CURRENT_WINDOW;
-use akrida_model::numbers::{grouped, percent, rate};
 use akrida_results::validity;
 use akrida_results::view::{EndpointView, RunView, Status};
+use akrida_text::numbers::{grouped, percent, rate};
 
 use super::figures::{clock, count, max_ms, quantile_ms, sparkline};
 use super::limits::{ERROR_LINES_MAX, OLD_FIGURES, SPARKLINE_S};

@@ -1,7 +1,7 @@
 //! Custom metrics in the live view: a line for each.
 
-use akrida_model::numbers::percent;
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues, Metrics};
+use akrida_text::numbers::percent;
 use unicode_width::UnicodeWidthStr;
 
 use super::figures::{count, max_ms, quantile_ms};

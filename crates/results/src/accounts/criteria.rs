@@ -4,10 +4,10 @@ use akrida_criteria::check_code::Code;
 use akrida_criteria::threshold::coverage::find_uncovered;
 use akrida_criteria::threshold::{Judged, Threshold};
 use akrida_model::limits::METRICS_MAX;
-use akrida_model::numbers::grouped;
 use akrida_model::stats::observed::Freshness;
 use akrida_state::baseline_spec::BaselineMode;
 use akrida_state::run::Run;
+use akrida_text::numbers::grouped;
 
 use super::{Scope, count_of, has_reports};
 use crate::check::{Check, Status, to_s};

@@ -9,8 +9,8 @@ mod requests;
 pub(crate) mod stalls;
 mod time;
 
-use akrida_model::numbers::count_of;
 use akrida_state::run::{Run, RunPhase};
+use akrida_text::numbers::count_of;
 
 use crate::check::{Check, Evidence, Status};
 use crate::view::RunView;

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use akrida_criteria::check_code::Code;
-use akrida_model::numbers::grouped;
 use akrida_model::stats::breakdown::Point;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::omissions::Omission;
 use akrida_model::stats::unanswered::RequestState;
 use akrida_state::run::{Run, RunPhase};
+use akrida_text::numbers::grouped;
 
 use super::{Scope, has_reports, stalls, unless};
 use crate::check::{Check, Status, list, to_s};

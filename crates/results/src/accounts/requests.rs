@@ -3,7 +3,6 @@
 use akrida_criteria::check_code::Code;
 use akrida_model::bundle::BundleKind;
 use akrida_model::limits::{ENDPOINTS_MAX, OTHER};
-use akrida_model::numbers::grouped;
 use akrida_model::script_rules::STORED;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements, NO_MEMORY_FOR_USERS, STATISTICS_LOST};
@@ -14,6 +13,7 @@ use akrida_model::stats::unanswered::RequestState;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::limits::GENERATOR_ERRORS_INVALID_PERMILLE;
 use akrida_state::run::Run;
+use akrida_text::numbers::grouped;
 
 use super::{Scope, count_of, has_reports, judge_loss};
 use crate::check::{Check, Status, to_s};

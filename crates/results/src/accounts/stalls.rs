@@ -5,12 +5,12 @@
 use std::collections::BTreeMap;
 
 use akrida_criteria::check_code::Code;
-use akrida_model::numbers::grouped;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::metrics::StreamMetric;
 use akrida_model::stats::unanswered::{RequestState, UnansweredRequests};
 use akrida_state::limits::{SILENCE_DEGRADED, SILENCE_REQUESTS_MIN};
 use akrida_state::run::Run;
+use akrida_text::numbers::grouped;
 
 use crate::check::{Check, Status, to_s};
 use crate::view::silence::Silence;

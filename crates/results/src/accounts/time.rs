@@ -1,7 +1,6 @@
 //! Accounts for time: a latency is the target's, or the report names its source.
 
 use akrida_criteria::check_code::Code;
-use akrida_model::numbers::{grouped, ms};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::{Measurements, requests_of};
 use akrida_model::stats::metrics::builtin::{
@@ -11,6 +10,7 @@ use akrida_model::stats::run::RunStats;
 use akrida_model::validity_limits::ValidityLimits;
 use akrida_state::limits;
 use akrida_state::run::Run;
+use akrida_text::numbers::{grouped, ms};
 
 use super::{Scope, count_of, has_reports, unless};
 use crate::check::{Check, Status, to_s};

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use akrida_criteria::check_code::Code;
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_criteria::threshold::result::ThresholdResult;
-use akrida_model::excerpt::summary;
 use akrida_model::ids::WorkerId;
-use akrida_model::numbers::grouped;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::gate::Gate;
+use akrida_text::excerpt::summary;
+use akrida_text::numbers::grouped;
 
 use super::{is_of_listener, script};
 use crate::check::{Check, Status, describe};

@@ -1,10 +1,10 @@
 //! The gaps that a run's specification, or its view and its gate, show. Each is a warning, and fails a strict run.
 
 use akrida_criteria::check_code::Code;
-use akrida_model::numbers::grouped;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::command::RunSpec;
 use akrida_state::gate::Gate;
+use akrida_text::numbers::grouped;
 
 use super::{flaws, script};
 use crate::accounts::criteria::check_too_long;

@@ -3,10 +3,10 @@
 use akrida_criteria::check_code::Code;
 use akrida_criteria::threshold::script::{NO_SAMPLES, WITHIN_ROUNDING};
 use akrida_model::limits::{OTHER, SCRIPT_SERIES_MAX};
-use akrida_model::numbers::grouped;
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::script::{CHECK_PREFIX, SEGMENT_FAILED};
 use akrida_model::stop_reason::StopReason;
+use akrida_text::numbers::grouped;
 
 use super::flaws;
 use crate::check::{Check, Status};

@@ -1,12 +1,12 @@
 //! The planned load that workers did not deliver, and what that means for the validity of a run.
 
 use akrida_criteria::check_code::Code;
-use akrida_model::numbers::whole;
 use akrida_model::plan::Plan;
 use akrida_model::stats::load_report::{UsersOutOfRows, scale};
 use akrida_state::delivery::{Delivery, Gap};
 use akrida_state::limits;
 use akrida_state::run::Run;
+use akrida_text::numbers::whole;
 use serde::{Deserialize, Serialize};
 
 use crate::check::{Check, format_interval};

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use akrida_document::limits::SCENARIO_BYTES_MAX;
 use akrida_kind::bundle_file::{Files, Packed, ReadLarge, file_in, read_data};
 use akrida_kind::options::RunOptions;
 use akrida_kind::requirements::{PROGRAM, SCENARIO, describe_worker};
 use akrida_kind::{Test, TestKind, UserSource, Users, WorkerRun};
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
 use akrida_model::hooks::{Hook, HookPlan};
-use akrida_model::limits;
 use akrida_scenario::hooks::Hooks;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::native::{self, NativeClass, Settings};
@@ -149,7 +149,7 @@ fn task_names(class: &NativeClass) -> impl Iterator<Item = &str> {
 
 fn outline_in(bundle: &Bundle) -> anyhow::Result<ProgramOutline> {
     let Bundle { name, text, .. } = bundle;
-    ensure!(text.len() <= limits::SCENARIO_BYTES_MAX, "{name} describes its users in too many bytes");
+    ensure!(text.len() <= SCENARIO_BYTES_MAX, "{name} describes its users in too many bytes");
     serde_json::from_str(text).with_context(|| format!("{name}: invalid description"))
 }
 

@@ -6,18 +6,18 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use akrida_access_log::spec::LogSpec;
+use akrida_document::limits::SCENARIO_BYTES_MAX;
 use akrida_kind::bundle_file::{Files, Packed, ReadLarge, environment, file_in, in_directory_of, read_data};
 use akrida_kind::options::RunOptions;
 use akrida_kind::prepared_log::{LocalLog, open_sent};
 use akrida_kind::{Checked, FileKind, Test, TestKind, UserSource};
 use akrida_model::bundle::{Bundle, BundleKind};
-use akrida_model::limits;
-use akrida_model::text_file::{self, EncodingError};
 use akrida_os::file::read_up_to;
 use akrida_scenario::model::Scenario;
 use akrida_scenario::problem::Problem;
 use akrida_scenario::select::select;
 use akrida_scenario::{Format, OpenLog, ReadFile, Source, load_with_steps, no_logs};
+use akrida_text::text_file::{self, EncodingError};
 use akrida_users::session::functions;
 use akrida_users::steps::program::Program;
 use akrida_users::steps::step_kinds::STEP_KINDS;
@@ -32,7 +32,7 @@ struct ScenarioTest(Mutex<Option<LocalLog>>);
 impl TestKind for ScenarioKind {
     fn unpack(&self, bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
         let BundleKind::Scenario(format) = bundle.kind else { bail!("{} is no scenario file", bundle.name) };
-        ensure!(bundle.text.len() <= limits::SCENARIO_BYTES_MAX, "the scenario is too large");
+        ensure!(bundle.text.len() <= SCENARIO_BYTES_MAX, "the scenario is too large");
         let text = ScenarioText { name: bundle.name.to_string(), format, text: bundle.text.to_string() };
         select_classes(
             bundle,
@@ -187,7 +187,7 @@ pub fn text_of(file: &Path) -> Result<ScenarioText, ScenarioFileError> {
         return Err(ScenarioFileError::Several(name));
     }
     let format = Format::of_name(&name).ok_or_else(|| ScenarioFileError::UnknownExtension(name.clone()))?;
-    let bytes = read_up_to(file, limits::SCENARIO_BYTES_MAX)
+    let bytes = read_up_to(file, SCENARIO_BYTES_MAX)
         .map_err(|reason| ScenarioFileError::Unreadable { file: name.clone(), reason })?;
     let text = text_file::decode(&bytes).map_err(|error| ScenarioFileError::NotText(name.clone(), error))?.into_owned();
     Ok(ScenarioText { name, format, text })

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use akrida_model::limits::DATA_BYTES_MAX;
-use akrida_model::text_file::{self, EncodingError};
+use akrida_text::text_file::{self, EncodingError};
 use encoding_rs::{DecoderResult, Encoding, WINDOWS_1252};
 
 use super::error::{DataError, DataPosition, DataProblem};

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use akrida_model::limits::DATA_BYTES_MAX;
-use akrida_model::text_file::EncodingError;
+use akrida_text::text_file::EncodingError;
 
 use crate::limits::{DATA_COLUMNS_MAX, DATA_ROWS_MAX};
 

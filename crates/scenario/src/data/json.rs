@@ -2,7 +2,7 @@
 //!
 //! Cells are kept as they are written, so that no number is rounded on the way.
 
-use akrida_model::text_file::{count_line_ends, normalize_line_ends};
+use akrida_text::text_file::{count_line_ends, normalize_line_ends};
 use serde::de::DeserializeOwned;
 use serde_json::{Deserializer, Value};
 

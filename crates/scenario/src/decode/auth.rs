@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use akrida_model::document::node::NodeValue;
-use akrida_model::secret_names::is_secret_name;
+use akrida_document::node::NodeValue;
 use akrida_template::Template;
+use akrida_text::secret_names::is_secret_name;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};

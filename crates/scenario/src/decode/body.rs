@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use akrida_document::node::NodeValue;
 use akrida_model::bundle::FileContent;
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::problem::shown;
 use akrida_template::Template;
+use akrida_text::excerpt::shown;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 

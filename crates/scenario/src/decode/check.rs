@@ -1,8 +1,8 @@
 //! The value of `check`.
 
-use akrida_model::document::node::{Entry, NodeValue};
-use akrida_model::document::problem::shown;
+use akrida_document::node::{Entry, NodeValue};
 use akrida_template::Template;
+use akrida_text::excerpt::shown;
 use regex::Regex;
 
 use super::Decoder;

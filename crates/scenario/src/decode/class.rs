@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
+use akrida_document::node::{Entry, NodeValue};
 use akrida_model::class_change::weight_milli;
-use akrida_model::document::node::{Entry, NodeValue};
 use akrida_model::http::connection::ConnectionRules;
 use akrida_model::limits::{USERS_MAX, WEIGHT_MAX};
 use akrida_model::validity_limits::ValidityLimits;

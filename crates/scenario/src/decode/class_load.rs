@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use akrida_model::document::duration_of;
-use akrida_model::document::node::NodeValue;
+use akrida_document::node::NodeValue;
 use akrida_model::limits::{ARRIVAL_PLAN_MAX, ITERATIONS_MAX, USERS_MAX};
 use akrida_model::plan::loads::IterationCount;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_text::duration::duration_of;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};

@@ -3,11 +3,11 @@
 use core::net::IpAddr;
 use std::sync::Arc;
 
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::problem::shown;
+use akrida_document::node::NodeValue;
 use akrida_model::http::connection::{ConnectionRules, HttpClient, Proxy, check_socket_path};
 use akrida_model::http::dns::DnsPolicy;
 use akrida_model::limits::CONNECTION_AGE_MAX;
+use akrida_text::excerpt::shown;
 
 use super::Decoder;
 use super::cursor::Cursor;

@@ -1,10 +1,10 @@
 //! Steps that the decoding of all objects of a scenario has in common.
 
-pub(super) use akrida_model::document::cursor::{Cursor, Object};
-use akrida_model::document::node::Entry;
-use akrida_model::document::node::NodeValue;
-use akrida_model::masking::Secrets;
-use akrida_model::secret_names::is_secret_name;
+pub(super) use akrida_document::cursor::{Cursor, Object};
+use akrida_document::node::Entry;
+use akrida_document::node::NodeValue;
+use akrida_text::secret_names::is_secret_name;
+use akrida_text::secrets::Secrets;
 
 use super::Decoder;
 use super::keys::Keys;

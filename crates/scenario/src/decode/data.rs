@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_model::document::node::{Entry, NodeValue};
-use akrida_model::document::problem::shown;
+use akrida_document::node::{Entry, NodeValue};
+use akrida_text::excerpt::shown;
 use encoding_rs::Encoding;
 
 use super::Decoder;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use akrida_document::node::NodeValue;
 use akrida_markup::{Selector, XPathQuery};
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::problem::shown;
+use akrida_text::excerpt::shown;
 use regex::bytes::Regex;
 
 use super::Decoder;

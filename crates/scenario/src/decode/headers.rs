@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use akrida_model::document::node::NodeValue;
-use akrida_model::secret_names::is_secret_header;
+use akrida_document::node::NodeValue;
 use akrida_template::Template;
+use akrida_text::secret_names::is_secret_header;
 
 use super::Decoder;
 use super::cursor::Cursor;

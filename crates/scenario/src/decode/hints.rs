@@ -1,6 +1,6 @@
 //! Finds what templates need to know of variables, which may be set further down in the file than they are used.
 
-use akrida_model::document::node::{Entry, Node, NodeValue};
+use akrida_document::node::{Entry, Node, NodeValue};
 use akrida_template::VariableHints;
 use akrida_template::value::number;
 

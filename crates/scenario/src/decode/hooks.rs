@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use akrida_model::document::node::NodeValue;
+use akrida_document::node::NodeValue;
 use akrida_model::hooks::{DURATION_MAX, HookPlan, REFRESH_EVERY_MIN, TIMEOUT_DEFAULT};
 
 use super::Decoder;

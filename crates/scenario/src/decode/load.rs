@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::problem::shown;
+use akrida_document::node::NodeValue;
 use akrida_model::limits::{
     ARRIVAL_PLAN_MAX, ARRIVAL_RATE_MAX_PER_S, LOAD_STAGES_MAX, SPAWN_RATE_MAX_PER_S, USERS_MAX,
 };
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_model::plan::rate::SpawnRate;
+use akrida_text::excerpt::shown;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use akrida_criteria::threshold::custom::undeclared;
-use akrida_model::document::problem::shown;
 use akrida_model::limits::{METRIC_NAME_CHARS_MAX, METRICS_MAX};
 use akrida_model::stats::metrics::{MetricKind, is_metric_name};
+use akrida_text::excerpt::shown;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};

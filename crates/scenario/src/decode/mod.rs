@@ -41,8 +41,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use akrida_access_log::PreparedLog;
+use akrida_document::node::Node;
 use akrida_model::bundle::FileContent;
-use akrida_model::document::node::Node;
 use akrida_model::stats::metrics::MetricKinds;
 use akrida_template::Templates;
 use cursor::Cursor;

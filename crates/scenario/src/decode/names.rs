@@ -6,9 +6,10 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock};
 
-use akrida_model::document::closest;
-use akrida_model::document::node::{Entry, Node, NodeValue};
-use akrida_model::document::problem::{Position, shown};
+use akrida_document::node::{Entry, Node, NodeValue};
+use akrida_document::problem::Position;
+use akrida_text::excerpt::shown;
+use akrida_text::likeness::closest;
 use regex::Regex;
 
 use super::Decoder;

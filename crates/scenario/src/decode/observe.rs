@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use akrida_model::document::cursor::Cursor;
-use akrida_model::environment::EnvironmentVariable;
+use akrida_document::cursor::Cursor;
 use akrida_model::observe::{EVERY_S_MAX, ObserveSpec, ServerAccess};
 use akrida_model::stats::metrics::MetricKind;
+use akrida_text::environment::EnvironmentVariable;
 
 use super::Decoder;
 use super::keys::OBSERVE;

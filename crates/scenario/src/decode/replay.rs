@@ -4,10 +4,11 @@ use std::sync::{Arc, LazyLock};
 
 use akrida_access_log::limits::{FILES_MAX, PATTERNS_MAX, SPEEDS_MILLI};
 use akrida_access_log::spec::{Field, LogSpec, NginxFormat, Pattern, Time, check_name_rule};
-use akrida_model::document::node::{Entry, Node, NodeValue};
-use akrida_model::document::problem::{Position, shown};
+use akrida_document::node::{Entry, Node, NodeValue};
+use akrida_document::problem::Position;
 use akrida_model::limits::ARRIVAL_PLAN_MAX;
 use akrida_template::Template;
+use akrida_text::excerpt::shown;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};

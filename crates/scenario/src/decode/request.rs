@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::problem::shown;
-use akrida_model::environment::EnvironmentVariable;
-use akrida_model::http_token::is_token;
-use akrida_model::url_credentials::url_without_login;
+use akrida_document::node::NodeValue;
 use akrida_template::Template;
+use akrida_text::environment::EnvironmentVariable;
+use akrida_text::excerpt::shown;
+use akrida_text::http_token::is_token;
+use akrida_text::url_credentials::url_without_login;
 use url::Url;
 
 use super::Decoder;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_model::document::closest;
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::problem::shown;
+use akrida_document::node::NodeValue;
+use akrida_text::excerpt::shown;
+use akrida_text::likeness::closest;
 use url::Url;
 
 use super::Decoder;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::problem::shown;
-use akrida_model::secret_names::{is_secret_field, is_secret_header, is_secret_name};
-use akrida_model::url_credentials::list_secrets_of;
+use akrida_document::node::NodeValue;
 use akrida_template::{Parsed, Template};
+use akrida_text::excerpt::shown;
+use akrida_text::secret_names::{is_secret_field, is_secret_header, is_secret_name};
+use akrida_text::url_credentials::list_secrets_of;
 use minijinja::Value;
 
 use super::Decoder;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use akrida_model::document::node::{Entry, NodeValue};
+use akrida_document::node::{Entry, NodeValue};
 use akrida_template::{Condition, Template};
 
 use super::Decoder;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use akrida_model::document::node::NodeValue;
+use akrida_document::node::NodeValue;
 use akrida_model::http::StreamFormat;
 use akrida_model::limits::WAIT_MAX;
 use akrida_model::stats::metrics::StreamMetric;

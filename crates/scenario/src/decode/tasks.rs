@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use akrida_model::document::closest;
-use akrida_model::document::node::{Entry, NodeValue};
-use akrida_model::document::problem::shown;
+use akrida_document::node::{Entry, NodeValue};
 use akrida_model::limits::{TAGS_MAX, WEIGHT_MAX};
+use akrida_text::excerpt::shown;
+use akrida_text::likeness::closest;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};

@@ -3,7 +3,7 @@
 use akrida_criteria::accepted_gap::{ACCEPTED_GAPS_MAX, AcceptedGap};
 use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::parse::{Options, parse};
-use akrida_model::document::node::NodeValue;
+use akrida_document::node::NodeValue;
 use akrida_model::limits::THRESHOLD_SPAN_MAX;
 
 use super::Decoder;

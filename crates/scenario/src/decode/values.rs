@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use akrida_model::document::node::NodeValue;
-use akrida_model::document::problem::shown;
-use akrida_model::environment::EnvironmentVariable;
-use akrida_model::http_token::is_token;
+use akrida_document::node::NodeValue;
 use akrida_template::value::number;
 use akrida_template::{Parsed, Template, TemplateError};
+use akrida_text::environment::EnvironmentVariable;
+use akrida_text::excerpt::shown;
+use akrida_text::http_token::is_token;
 use minijinja::Value;
 use minijinja::value::Serde;
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use akrida_model::document::duration_of;
-use akrida_model::document::problem::shown;
 use akrida_model::limits::WAIT_MAX;
 use akrida_template::Template;
+use akrida_text::duration::duration_of;
+use akrida_text::excerpt::shown;
 
 use super::Decoder;
 use super::cursor::Cursor;

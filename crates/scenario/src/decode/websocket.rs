@@ -1,6 +1,6 @@
 //! WebSocket steps.
 
-use akrida_model::document::node::NodeValue;
+use akrida_document::node::NodeValue;
 use akrida_template::Template;
 
 use super::Decoder;

@@ -23,7 +23,7 @@ fn a_document_is_an_object() {
 
 #[test]
 fn a_file_that_is_too_large_is_not_read() {
-    let text = " ".repeat(akrida_model::limits::SCENARIO_BYTES_MAX + 1);
+    let text = " ".repeat(akrida_document::limits::SCENARIO_BYTES_MAX + 1);
     let expected = format!("1:1: the file has {} bytes, at most {} are read", text.len(), text.len() - 1);
     for format in [Format::Yaml, Format::Json, Format::Toml] {
         assert_eq!(problems(&text, format), [expected.as_str()]);

@@ -82,7 +82,7 @@ task_sets: 5
 
 #[test]
 fn problems_are_counted_beyond_the_bound() {
-    let max = akrida_model::limits::SCENARIO_PROBLEMS_MAX;
+    let max = akrida_document::limits::SCENARIO_PROBLEMS_MAX;
     let keys: String = (0..max + 5).map(|index| format!("key_{index}: 1\n")).collect();
     let found = problems(&format!("{keys}users: {{ A: {{ tasks: {{ t: / }} }} }}\n"), Format::Yaml);
     assert_eq!(found.len(), max);

@@ -1,5 +1,5 @@
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
-use akrida_model::document::Format;
+use akrida_text::file_format::Format;
 
 use super::*;
 use crate::command::RunDescription;

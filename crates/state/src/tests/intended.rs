@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
-use akrida_model::document::Format;
+use akrida_text::file_format::Format;
 
 use super::*;
 use crate::intended::IntentStatus;

@@ -2,8 +2,8 @@
 
 use akrida_model::bundle::{BundleKind, BundleSelection, FileContent};
 use akrida_model::chunks::ChunkedFile;
-use akrida_model::document::Format;
 use akrida_model::stop_reason::StopReason;
+use akrida_text::file_format::Format;
 
 use super::*;
 use crate::library::{LibraryChange, SavedScenario};

@@ -15,10 +15,10 @@ use akrida_http::target::Target;
 use akrida_http::{HeaderValue, Method};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::recorder::EndpointId;
-use akrida_model::url_credentials::url_without_login;
 use akrida_scenario::auth::{Auth, OAuth2};
 use akrida_scenario::render::Renderer;
 use akrida_template::Template;
+use akrida_text::url_credentials::url_without_login;
 
 use super::grant_identity::VolatileField;
 use crate::steps::compiler::Compiler;

@@ -11,11 +11,11 @@ use akrida_http::HttpOptions;
 use akrida_http::observe::{Event, Observer};
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues, VALUES_BYTES_MAX};
 use akrida_model::ids::UserIndex;
-use akrida_model::one_line::one_line;
 use akrida_model::stats::endpoint::EndpointKind;
 use akrida_samples::mask::Masker;
 use akrida_scenario::hooks::decode_values;
 use akrida_scenario::model::Scenario;
+use akrida_text::one_line::one_line;
 use futures_util::FutureExt as _;
 use minijinja::Value;
 

@@ -5,8 +5,8 @@ use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use akrida_model::hooks::HookValues;
-use akrida_model::masking::Secrets;
 use akrida_scenario::hooks::{decode_values, encode_values};
+use akrida_text::secrets::Secrets;
 use minijinja::Value;
 
 /// Each arbiter has its own copy, so its users never wait for the lock.
@@ -26,7 +26,7 @@ impl SetupValues {
         let decoded = decode_values(values).unwrap_or_default();
         let mut current = self.lock();
         current.values = decoded;
-        current.secrets.add(values);
+        current.secrets.add(&values.0);
     }
 
     /// All values, to be stored and sent.
@@ -60,7 +60,7 @@ impl SetupValues {
 impl Current {
     fn secrets(&mut self) -> &Secrets {
         if std::mem::take(&mut self.has_changed) {
-            self.secrets.add(&encode_values(&self.values));
+            self.secrets.add(&encode_values(&self.values).0);
         }
         &self.secrets
     }

@@ -8,7 +8,7 @@ use akrida_api::FORWARDED_BY;
 use akrida_config::credentials::WebUser;
 use akrida_config::oidc::OidcConfig;
 use akrida_model::limits::MASTERS_MAX;
-use akrida_model::one_line::one_line;
+use akrida_text::one_line::one_line;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 

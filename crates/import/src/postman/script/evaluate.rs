@@ -132,7 +132,7 @@ impl Translator<'_> {
 /// The name of a header or cookie.
 pub(super) fn header_name(term: &Term) -> Option<String> {
     let Term::Constant(Value::String(name)) = term else { return None };
-    akrida_model::http_token::is_token(name).then(|| name.clone())
+    akrida_text::http_token::is_token(name).then(|| name.clone())
 }
 
 fn method(object: Term, name: &str, arguments: &[Term]) -> Option<Term> {

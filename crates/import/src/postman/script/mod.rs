@@ -13,10 +13,10 @@ mod term;
 
 use std::collections::BTreeMap;
 
+use akrida_document::problem::Position;
 use akrida_draft::draft::{Action, Request, Step};
 use akrida_draft::note::Notes;
 use akrida_draft::text::on_one_line;
-use akrida_model::document::problem::Position;
 use assertion::Subject;
 use lexer::{TokenKind, tokenize};
 use parser::{Expression, Statement, StatementKind};

@@ -8,10 +8,10 @@ use akrida_api::schedules::{check_end, start_of};
 use akrida_cluster::peer_clocks::Agreement;
 use akrida_cluster::schedules::{Due, find_due};
 use akrida_model::ids::RunId;
-use akrida_model::one_line::one_line;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::schedules::{ScheduleChange, ScheduleSpec};
+use akrida_text::one_line::one_line;
 use akrida_web::{BuildSpec, ControlError, LibraryControl, MasterControl};
 use tokio::time::sleep;
 

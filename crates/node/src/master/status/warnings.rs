@@ -9,10 +9,10 @@ use akrida_cluster::coordinator::Now;
 use akrida_cluster::limits::OCCURRENCE_DELAY_MAX;
 use akrida_config::NodeConfig;
 use akrida_coordinator::messages::CoordinatorSnapshot;
-use akrida_model::excerpt::summary;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_storage::status::{MemberStatus, Phase, RaftStatus};
 use akrida_telemetry::monitoring::resources::{Limit, Use};
+use akrida_text::excerpt::summary;
 use akrida_wire::refused::RefusedCaller;
 
 use super::{Links, Observation};

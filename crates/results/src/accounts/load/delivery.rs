@@ -1,10 +1,10 @@
 //! Compares what workers delivered with the plan: users, arrivals, iterations and rows.
 
 use akrida_criteria::check_code::Code;
-use akrida_model::numbers::grouped;
 use akrida_model::stats::measurements::NO_MEMORY_FOR_USERS;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::run::Run;
+use akrida_text::numbers::grouped;
 
 use super::planned::is_reached;
 use super::users::Users;

@@ -2,11 +2,11 @@
 //! in runs of release 0.1.0, and before the cluster version has risen.
 
 use akrida_criteria::check_code::Code;
-use akrida_model::numbers::grouped;
 use akrida_model::plan::Plan;
 use akrida_model::stats::series::Point;
 use akrida_state::limits;
 use akrida_state::run::Run;
+use akrida_text::numbers::grouped;
 
 use crate::check::{Check, Status, format_interval, to_s};
 

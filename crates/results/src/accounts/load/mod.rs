@@ -9,11 +9,11 @@ mod workers;
 
 use akrida_criteria::check_code::Code;
 use akrida_criteria::search::step::{Step, StepVerdict};
-use akrida_model::numbers::grouped;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::builtin::PROCESS_STALL;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::run::Run;
+use akrida_text::numbers::grouped;
 
 use self::users::Users;
 use super::{Scope, count_of, has_reports};

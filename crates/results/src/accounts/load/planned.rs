@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use akrida_criteria::check_code::Code;
-use akrida_model::numbers::grouped;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::classes::{self, ClassSequence, ClassShare};
 use akrida_model::plan::loads::ClassLoad;
@@ -12,6 +11,7 @@ use akrida_model::settings::REPLAY;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::command::RunSpec;
 use akrida_state::run::Run;
+use akrida_text::numbers::grouped;
 
 use crate::accounts::{Scope, unless};
 use crate::check::{Check, Status, to_s};

@@ -2,13 +2,13 @@
 
 use akrida_criteria::check_code::Code;
 use akrida_model::ids::WorkerId;
-use akrida_model::numbers::grouped;
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::metrics::builtin::SCRIPT_PAUSED_S;
 use akrida_model::stats::script::SEGMENT_FAILED;
 use akrida_model::stop_reason::StopReason;
 use akrida_state::limits::SHORTFALL_INVALID_PPM;
 use akrida_state::run::Run;
+use akrida_text::numbers::grouped;
 
 use crate::accounts::{Scope, judge_loss};
 use crate::check::{Check, Status};

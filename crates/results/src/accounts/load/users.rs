@@ -1,13 +1,13 @@
 //! Compares the users that workers reported with the plan: a peak may be missed although little load is missing.
 
 use akrida_criteria::check_code::Code;
-use akrida_model::numbers::grouped;
 use akrida_model::plan::classes;
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::stats::load_report::scale;
 use akrida_model::stats::series::Point;
 use akrida_state::delivery::Gap;
 use akrida_state::run::Run;
+use akrida_text::numbers::grouped;
 
 use super::planned::{Author, Load, find_author, find_end_us, is_cut_off, is_reached, list_loads};
 use crate::accounts::unless;

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use akrida_model::text_file::count_line_ends;
+use akrida_text::text_file::count_line_ends;
 
 use crate::data::DataProblem;
 

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use serde_json::Number;
 
-use crate::document::problem::{Position, Problems, shown};
+use crate::problem::{Position, Problems};
+use akrida_text::excerpt::shown;
 
 /// A value and where it stands.
 #[derive(Clone, Debug, PartialEq)]

@@ -2,11 +2,13 @@
 //!
 //! A duration is a sum of terms, each a number and a unit. Callers add their own bounds and word their own errors.
 
+mod of_files;
 mod unit;
 
 use std::time::Duration;
 
 use crate::decimal::Decimal;
+pub use of_files::duration_of;
 use unit::{HOUR, NANOSECOND, SECOND, WEEK};
 
 /// What a place accepts. All accept `us`, `ms`, `s`, `m` and `h`, fractions, and spaces between terms.

@@ -4,8 +4,8 @@
 use serde_json::Number;
 
 use super::node::{Entry, Node, NodeValue, refuse_duplicates};
-use crate::document::problem::{Lines, Position, Problems};
 use crate::limits::SCENARIO_DEPTH_MAX;
+use crate::problem::{Lines, Position, Problems};
 
 pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
     if let Err(error) = serde_json::from_str::<serde::de::IgnoredAny>(text) {

@@ -6,8 +6,8 @@ use serde_json::Number;
 use toml_edit::{Document, Item, Key, TableLike, Value};
 
 use super::node::{Entry, Node, NodeValue};
-use crate::document::problem::{Lines, Position, Problems};
 use crate::limits::SCENARIO_DEPTH_MAX;
+use crate::problem::{Lines, Position, Problems};
 
 pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {
     let lines = Lines::index(text);

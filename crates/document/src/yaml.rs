@@ -7,8 +7,9 @@ use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Tag};
 
 use super::node::{Entry, Node, NodeValue, refuse_duplicates};
 use super::scalar::plain;
-use crate::document::problem::{Position, Problems, shown};
 use crate::limits::{SCENARIO_ALIAS_BYTES_MAX, SCENARIO_ALIAS_NODES_MAX, SCENARIO_DEPTH_MAX};
+use crate::problem::{Position, Problems};
+use akrida_text::excerpt::shown;
 
 /// Reads the one document of a text.
 pub(crate) fn read(text: &str, problems: &mut Problems) -> Option<Node> {

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use super::cursor::Cursor;
-use super::duration::duration_of;
 use super::node::NodeValue;
-use super::problem::{Problems, shown};
+use super::problem::Problems;
+use akrida_text::duration::duration_of;
+use akrida_text::excerpt::shown;
 
 impl Problems {
     /// The text of a scalar; numbers and switches as they are written.

@@ -6,10 +6,7 @@ use std::ops::Bound::{Included, Unbounded};
 
 use serde_json::Value;
 
-use crate::hooks::HookValues;
 use crate::secret_forms::encode;
-use crate::stats::errors::ErrorKey;
-use crate::stats::measurements::{ExceptionKey, Measurements};
 
 /// Shorter values stay readable: masking `7` or `true` would garble every text.
 const SECRET_BYTES_MIN: usize = 6;
@@ -89,10 +86,10 @@ impl Secrets {
         self.0[0].insert(value);
     }
 
-    /// Adds all strings and numbers in these values, also in the forms that they have in JSON and in URLs.
-    pub fn add(&mut self, values: &HookValues) {
+    /// Adds all strings and numbers in this JSON, also in the forms that they have in JSON and in URLs.
+    pub fn add(&mut self, json: &str) {
         let mut index = Index::default();
-        collect(&serde_json::from_str(&values.0).unwrap_or_default(), &mut index);
+        collect(&serde_json::from_str(json).unwrap_or_default(), &mut index);
         self.0.push_front(index);
         self.0.truncate(GENERATIONS_MAX);
     }
@@ -134,20 +131,6 @@ fn collect(value: &Value, index: &mut Index) {
     }
 }
 
-/// Masks the texts of failures and exceptions. Those that become equal are counted together.
-pub fn mask_measurements(measurements: &mut Measurements, mask: impl Fn(&str) -> String) {
-    measurements.script.exits.values_mut().for_each(|reason| *reason = mask(reason).into());
-    measurements.omissions.0.values_mut().for_each(|row| row.unsent_reason = mask(&row.unsent_reason).into());
-    for (key, count) in std::mem::take(&mut measurements.errors) {
-        let key = ErrorKey { text: mask(&key.text).into(), ..key };
-        measurements.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);
-    }
-    for (key, count) in std::mem::take(&mut measurements.exceptions) {
-        let key = ExceptionKey { message: mask(&key.message).into(), traceback: mask(&key.traceback).into() };
-        measurements.merge(&Measurements { exceptions: [(key, count)].into(), ..Measurements::default() });
-    }
-}
-
 /// All URLs of a server begin alike, so its origin is no sign of a secret one.
 fn count_public_bytes(secret: &str) -> usize {
     let rest = secret.strip_prefix("http://").or_else(|| secret.strip_prefix("https://"));
@@ -158,11 +141,10 @@ fn count_public_bytes(secret: &str) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::stats::recorder::Recorder;
 
     fn secrets(json: &str) -> Secrets {
         let mut secrets = Secrets::default();
-        secrets.add(&HookValues(json.into()));
+        secrets.add(json);
         secrets
     }
 
@@ -182,16 +164,10 @@ mod tests {
     }
 
     #[test]
-    fn values_from_before_a_refresh_stay_masked_and_equal_texts_are_counted_together() {
+    fn values_from_before_a_refresh_stay_masked() {
         let mut secrets = secrets(r#"{"t":"first-token"}"#);
-        secrets.add(&HookValues(r#"{"t":"second-token"}"#.into()));
-        let mut recorder = Recorder::default();
-        recorder.record_exception("bad first-token", "");
-        recorder.record_exception("bad second-token", "");
-        let mut measured = recorder.drain();
-        mask_measurements(&mut measured, |text| secrets.mask(text).into_owned());
-        let exceptions: Vec<_> = measured.exceptions.iter().map(|(key, seen)| (&*key.message, seen.count)).collect();
-        assert_eq!(exceptions, [("bad ***", 2)]);
+        secrets.add(r#"{"t":"second-token"}"#);
+        assert_eq!(secrets.mask("first-token second-token"), "*** ***");
     }
 
     #[test]

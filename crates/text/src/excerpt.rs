@@ -1,5 +1,4 @@
-//! Makes texts of several lines from outside, such as tracebacks, fit for the state and for terminals. Their cause is at
-//! the end.
+//! Shortens texts from outside, such as values of a file and tracebacks, for messages, the state and terminals.
 
 use std::sync::Arc;
 
@@ -8,6 +7,25 @@ use crate::one_line::one_line;
 
 /// Lines at the start that an excerpt keeps: what failed, and the heading of a traceback.
 const FIRST_LINES: usize = 2;
+
+/// Characters of a file's own text that a message repeats.
+const SHOWN_CHARS_MAX: usize = 60;
+
+/// A text from a file, cut so that a message stays readable.
+#[must_use]
+pub fn shown(text: &str) -> String {
+    cut_text(text, SHOWN_CHARS_MAX)
+}
+
+/// A text of at most `chars_max` characters, with an ellipsis where it was cut.
+pub fn cut_text(text: &str, chars_max: usize) -> String {
+    if text.chars().count() <= chars_max {
+        return text.to_owned();
+    }
+    let mut kept: String = text.chars().take(chars_max.saturating_sub(1)).collect();
+    kept.push('…');
+    kept
+}
 
 /// The first lines of a text and as many of its last ones as fit into about [`EXCERPT_CHARS_MAX`] characters. Line
 /// breaks are its only control characters.

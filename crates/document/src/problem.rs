@@ -153,22 +153,3 @@ impl Problems {
         self.list
     }
 }
-
-/// Characters of a file's own text that a message repeats.
-const SHOWN_CHARS_MAX: usize = 60;
-
-/// A text from the file, cut so that a message stays readable.
-#[must_use]
-pub fn shown(text: &str) -> String {
-    cut_text(text, SHOWN_CHARS_MAX)
-}
-
-/// A text of at most `chars_max` characters, with an ellipsis where it was cut.
-pub fn cut_text(text: &str, chars_max: usize) -> String {
-    if text.chars().count() <= chars_max {
-        return text.to_owned();
-    }
-    let mut kept: String = text.chars().take(chars_max.saturating_sub(1)).collect();
-    kept.push('…');
-    kept
-}

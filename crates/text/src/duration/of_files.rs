@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use super::problem::shown;
-use crate::duration::{self, DurationError, Syntax};
+use super::{DurationError, Syntax};
+use crate::excerpt::shown;
 
 /// Reads `2`, `2s`, `1.5s`, `500ms`, `1m30s`; a number without a unit is in seconds.
 ///
 /// # Errors
 /// What is wrong with the text.
 pub fn duration_of(text: &str) -> Result<Duration, String> {
-    duration::parse(text, Syntax::Standard).map_err(|error| {
+    super::parse(text, Syntax::Standard).map_err(|error| {
         let text = shown(text.trim());
         match error {
             DurationError::Negative => format!("{text:?} is negative"),

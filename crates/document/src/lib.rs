@@ -1,23 +1,22 @@
+//! Internal to Akrida: its interface may change in any release.
+//!
 //! Documents: from the text of a YAML, JSON or TOML file to a tree of nodes that know where they stand in it, and what
 //! takes such a tree apart with every problem collected. Scenarios and configurations are read this way.
 
 pub mod cursor;
-pub(crate) mod duration;
-pub(crate) mod json;
-mod likeness;
+mod json;
+pub mod limits;
 pub mod node;
 pub mod problem;
 mod scalar;
-pub(crate) mod toml;
+mod toml;
 mod values;
-pub(crate) mod yaml;
+mod yaml;
 
-use serde::{Deserialize, Serialize};
+pub use akrida_text::file_format::Format;
+use akrida_text::text_file::normalize_line_ends;
 
 use crate::limits::SCENARIO_BYTES_MAX;
-use crate::text_file::normalize_line_ends;
-pub use duration::duration_of;
-pub use likeness::closest;
 use node::Node;
 use problem::{Position, Problems};
 pub use scalar::plain;
@@ -29,29 +28,6 @@ pub struct Source<'a> {
     pub name: &'a str,
     pub text: &'a str,
     pub format: Format,
-}
-
-/// The format of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Format {
-    /// YAML 1.2.
-    Yaml,
-    Json,
-    /// TOML 1.0.
-    Toml,
-}
-
-impl Format {
-    /// That of a file, by the ending of its name.
-    #[must_use]
-    pub fn of_name(name: &str) -> Option<Self> {
-        match &*name.rsplit_once('.')?.1.to_ascii_lowercase() {
-            "yml" | "yaml" => Some(Self::Yaml),
-            "json" => Some(Self::Json),
-            "toml" => Some(Self::Toml),
-            _ => None,
-        }
-    }
 }
 
 /// Reads a file. What is wrong with it is added to the problems; `None` when there is no tree to go on with.

@@ -2,9 +2,10 @@
 
 use std::fmt::Write;
 
-use super::closest;
 use super::node::{Entry, Node, NodeValue};
-use super::problem::{Position, Problems, shown};
+use super::problem::{Position, Problems};
+use akrida_text::excerpt::shown;
+use akrida_text::likeness::closest;
 
 /// A node and its path.
 #[derive(Clone, Debug)]
