@@ -20,7 +20,7 @@ const CRATE_LINES_MAX: usize = 12_000;
 const CYCLE_FILES_MAX: usize = 15;
 
 /// The crates without clock, socket or disk. Their `clippy.toml` bans those of the standard library.
-const PURE: [&str; 17] = [
+const PURE: [&str; 18] = [
     "access-log",
     "analysis",
     "cluster",
@@ -31,6 +31,7 @@ const PURE: [&str; 17] = [
     "import-locust",
     "markup",
     "model",
+    "notice",
     "replica",
     "results",
     "scenario",

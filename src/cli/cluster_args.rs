@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use akrida_api::masters::{Authorization, Trust, parse_list};
 use akrida_api::{MasterUrl, WEB_PORT};
-use akrida_criteria::accepted_gap::AcceptedGap;
+use akrida_notice::selector::Selector;
 use akrida_state::command::LossPolicy;
 use akrida_text::line_break::without_line_break;
 use akrida_tls::master_client;
@@ -297,12 +297,12 @@ pub struct FollowArgs {
     /// Exit with 3 if the measurement is INVALID
     #[arg(long)]
     pub fail_on_invalid: bool,
-    /// Fail unless all accounts of the verdict are closed; implies --fail-on-invalid
+    /// Fail on a gap or on missing evidence; implies --fail-on-invalid
     #[arg(long)]
     pub strict: bool,
     /// Gap that does not fail a strict run, such as name_never_succeeded=/login; may be repeated
-    #[arg(long, value_name = "CODE[=NAME]")]
-    pub accept_gap: Vec<AcceptedGap>,
+    #[arg(long, value_name = "CODE[=NAME]", value_parser = Selector::parse_gap)]
+    pub accept_gap: Vec<Selector>,
 }
 
 /// Which reports to write; at least one.

@@ -105,7 +105,7 @@ pub struct TurnArgs {
     /// Exit with 3 if the measurement is INVALID
     #[arg(long)]
     pub fail_on_invalid: bool,
-    /// Fail unless all accounts of the verdict are closed; implies --fail-on-invalid
+    /// Fail on a gap or on missing evidence; implies --fail-on-invalid
     #[arg(long)]
     pub strict: bool,
 }

@@ -154,7 +154,7 @@ def test_a_ramp_of_one_second_replaces_no_ended_user(project, target, program):
 
 
 @pytest.mark.extended
-def test_the_load_account_names_a_stall(project, target):
+def test_the_evidence_of_the_load_names_a_stall(project, target):
     action = "gevent.sleep(1.5), __import__('ctypes').CDLL(None).usleep(3_000_000), gevent.sleep(1000)"
     _, log, _ = visit(project, target, action, load="-u 1 -t 7")
     assert re.search(r"Load: .*, but a Locust process stalled for [23]\.\d s", log)

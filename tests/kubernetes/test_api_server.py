@@ -67,7 +67,7 @@ def test_a_broken_manifest_is_rejected(release, right, wrong, error):
         release.apply(json.loads(json.dumps(workers).replace(right, wrong)))
 
 
-def test_accounts_webhooks_and_groups_reach_akrida(release, secrets, tmp_path):
+def test_evidence_webhooks_and_groups_reach_akrida(release, secrets, tmp_path):
     release.upgrade(VALUES)
     settings = check_configs(release, secrets, tmp_path)
     master = settings[MASTERS]["master"]

@@ -65,7 +65,7 @@ export type DrillDone = Summary["drills"][number];
 /** A setup or a teardown. */
 export type Hook = NonNullable<NonNullable<Summary["hooks"]>["setup"]>;
 
-/** How a run came out. In a list of runs it has no accounts. */
+/** How a run came out. In a list of runs it has no evidence. */
 export type Verdict = Api.RunVerdict & Pick<NonNullable<Summary["verdict"]>, "accounts">;
 
 /** The requests of a name that were in flight when their users were stopped. */

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use akrida_analysis::comparison::Rules;
 use akrida_analysis::estimates::Estimates;
-use akrida_criteria::accepted_gap::{ACCEPTED_GAPS_MAX, AcceptedGap};
 use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::observe::{ObserveSpec, ServerAccess};
 use akrida_model::samples::{CaptureSettings, PPM, check_trace_url};
 use akrida_model::settings::{self, RunSettings};
+use akrida_notice::limits::SELECTORS_MAX;
+use akrida_notice::selector::Selector;
 use akrida_state::baseline_spec::{BaselineMode, BaselineSpec};
 use akrida_state::gate::Gate;
 use serde::{Deserialize, Serialize};
@@ -263,11 +264,14 @@ impl RunParams {
     ///
     /// # Errors
     /// The first invalid one, with the reason.
-    pub fn parse_accepted_gaps(&self) -> Result<Vec<AcceptedGap>, String> {
-        if self.accept_gaps.len() > ACCEPTED_GAPS_MAX {
-            return Err(format!("accept_gaps: a run accepts at most {ACCEPTED_GAPS_MAX} gaps"));
+    pub fn parse_accepted_gaps(&self) -> Result<Vec<Selector>, String> {
+        if self.accept_gaps.len() > SELECTORS_MAX {
+            return Err(format!("accept_gaps: a run accepts at most {SELECTORS_MAX} gaps"));
         }
-        self.accept_gaps.iter().map(|text| text.parse().map_err(|reason| format!("accept_gaps: {reason}"))).collect()
+        self.accept_gaps
+            .iter()
+            .map(|text| Selector::parse_gap(text).map_err(|reason| format!("accept_gaps: {reason}")))
+            .collect()
     }
 
     /// Parses the thresholds.

@@ -2,10 +2,10 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
-mod account_formats;
 mod class_load_formats;
 mod client_path_formats;
 mod comparison_formats;
+mod evidence_formats;
 mod failure_class_formats;
 mod fixtures;
 mod golden;

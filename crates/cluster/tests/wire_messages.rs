@@ -365,7 +365,7 @@ fn messages_of_an_earlier_build_are_understood() {
     understand(
         "to-worker",
         &a_draw().messages_to(),
-        &[crate::row_formats::to_worker(), crate::account_formats::flush()],
+        &[crate::row_formats::to_worker(), crate::evidence_formats::flush()],
     );
     understand("from-worker", &a_draw().messages_of(), &[crate::row_formats::from_worker(), FromWorker::NoLeader]);
 }

@@ -122,7 +122,7 @@ pub struct Load {
 
 impl Load {
     /// Compares the control window, which lies between the checkpoints, with the `observed` time after it. `None` if the
-    /// run has neither a load account nor requests in the control window.
+    /// run has neither evidence of its load nor requests in the control window.
     #[must_use]
     pub fn measure([start, begin]: &[Checkpoint; 2], end: &RunView, observed: Duration) -> Option<Self> {
         let after = Checkpoint::from_view(end);

@@ -1,7 +1,7 @@
 //! What a script has not delivered. It has no plan to compare with, and its request rate alone hides too much in chance.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::script_rules::STORED;
+use akrida_notice::Code;
 use akrida_results::view::RunView;
 use serde::{Deserialize, Serialize};
 

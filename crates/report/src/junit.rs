@@ -25,7 +25,7 @@ pub fn to_text(view: &RunView) -> String {
     cases.extend(names.zip(&missed).map(|(name, missed)| case(&class, name, 0.0, missed.as_deref())));
     let mut output = vec![view.verdict.as_str().to_owned()];
     output.extend(view.verdict.warnings.iter().map(|warning| format!("Warning: {}", escaped(warning))));
-    output.extend(crate::accounts::lines(view).iter().map(|line| escaped(line)));
+    output.extend(crate::evidence::lines(view).iter().map(|line| escaped(line)));
     output.extend(view.findings().iter().map(|finding| format!("Finding: {}", escaped(&finding.text))));
     output.push(format!("Validity: {}", view.validity.verdict.as_str()));
     let output = output.join("\n");

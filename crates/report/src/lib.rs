@@ -24,13 +24,13 @@
 //! Undefined values (a percentile without samples) are shown as zero, `N/A` or `null`, depending on the format; no
 //! output ever contains NaN or infinity.
 
-mod accounts;
 mod client_paths;
 pub mod compare;
 pub mod console;
 pub mod csv;
 pub mod drill_text;
 pub mod duration_text;
+mod evidence;
 pub mod exceptions;
 pub mod file;
 pub mod fit;

@@ -12,7 +12,7 @@ use crate::old_side::list_failures;
 /// The first line. A pipeline finds its earlier comment by it.
 pub const MARKER: &str = "<!-- akrida -->";
 
-/// Of each list and table. A run has eight and its short accounts, so the whole stays below 60 000; GitHub takes 65 536 characters.
+/// Of each list and table. A run has eight and its short evidence, so the whole stays below 60 000; GitHub takes 65 536 characters.
 const SECTION_BYTES_MAX: usize = 7_000;
 
 const SECTION_LINES_MAX: usize = 25;
@@ -41,7 +41,7 @@ pub fn of_run(view: &RunView) -> String {
         &list_with_code("", verdict.reasons.iter().cloned().chain(capacity).chain(warnings).chain(doubts), &written);
     let steps = view.search.iter().flat_map(|search| search.steps.iter().enumerate().map(crate::search::describe));
     text += &list_with_code("### Steps\n\n", steps, &written);
-    text += &list("### Accounts\n\n", crate::accounts::lines(view));
+    text += &list("### Evidence\n\n", crate::evidence::lines(view));
     text += &list("### Findings\n\n", view.findings().iter().map(|finding| finding.text.clone()));
     text.extend(view.comparison().map(|comparison| format!("#{}{}", conclusion(comparison), changes(comparison))));
     if let Some((old, comparison)) = view.old_side.as_ref().zip(view.comparison()) {

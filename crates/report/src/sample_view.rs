@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use akrida_criteria::threshold::quantity::{Quantity, Unit};
+use akrida_criteria::threshold::result::Reason;
 use akrida_criteria::threshold::result::{self, ThresholdResult, Violation};
 use akrida_model::ids::RunId;
 use akrida_model::limits;
@@ -153,7 +154,7 @@ fn thresholds() -> Vec<ThresholdResult> {
         verdict,
         observed,
         violation,
-        reason: reason.map(Into::into),
+        reason: reason.map(|text| Reason::Other(text.into())),
     };
     let figure = |value, unit| Some(Quantity { value, unit });
     let violated = Some(Violation { since_s: 21, failed_at_s: 51 });
@@ -223,7 +224,9 @@ pub(crate) fn hostile() -> RunView {
     view.client_paths.add(ClientPath::Stock, &text, 1);
     view.validity.reasons = vec![(Verdict::Invalid, text.to_string())];
     view.thresholds = thresholds();
-    view.thresholds.iter_mut().for_each(|result| (result.text, result.reason) = (text.clone(), Some(text.clone())));
+    view.thresholds
+        .iter_mut()
+        .for_each(|result| (result.text, result.reason) = (text.clone(), Some(Reason::Other(text.clone()))));
     (view.run.scenario, view.run.host, view.run.profile) = (text.clone(), Some(text.clone()), Some(text.clone()));
     view.run.classes = vec![text.clone()];
     view.users_per_class = vec![(text, 1)];

@@ -2,8 +2,9 @@
 
 use std::ops::Range;
 
-use akrida_criteria::accepted_gap::AcceptedGap;
-use akrida_criteria::check_code::Code;
+use akrida_notice::Code;
+use akrida_notice::selector::Selector;
+use akrida_state::cluster_version::{RELEASE_0_3, RELEASE_0_4};
 use serde::{Deserialize, Serialize};
 
 /// Names that one reason lists.
@@ -12,7 +13,7 @@ const LISTED_MAX: usize = 5;
 /// What a check means for its run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Status {
-    /// It is the evidence of its account.
+    /// It is one of the five pieces of evidence.
     Passed,
     /// Worth knowing; listed with the validity.
     Note,
@@ -38,19 +39,43 @@ pub struct Check {
     pub message: String,
     /// The part of the message in which it differs from the checks of other subjects.
     item: Option<Range<usize>>,
+    /// The first cluster version of its rule, if that is later than its code.
+    #[serde(skip)]
+    since: u32,
 }
 
 /// The checks that a master has made on the state of a run. Those that need only its view and its gate are not among them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Evidence {
     pub checks: Vec<Check>,
-    /// Whether an account without its evidence is open. Not so in a run from before cluster version 7.
-    pub keeps_accounts: bool,
+    /// For clients of 0.4.0: whether the rules are those of cluster version 7 or later.
+    #[serde(rename = "keeps_accounts")]
+    pub is_required: bool,
+    /// The cluster version of the run's rules; `None` from masters before 0.5.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rules_version: Option<u32>,
+}
+
+impl Evidence {
+    /// The cluster version whose rules judge the run.
+    #[must_use]
+    pub fn rules_version(&self) -> u32 {
+        self.rules_version.unwrap_or(if self.is_required { RELEASE_0_4 } else { RELEASE_0_3 })
+    }
 }
 
 impl Check {
     pub(crate) fn new(code: Code, status: Status, message: impl Into<String>) -> Self {
-        Self { code, status, subject: None, expected: None, actual: None, message: message.into(), item: None }
+        Self {
+            code,
+            status,
+            subject: None,
+            expected: None,
+            actual: None,
+            message: message.into(),
+            item: None,
+            since: 0,
+        }
     }
 
     /// One whose message shares its beginning and its end with those of other subjects, so that [`join`] lists them.
@@ -68,6 +93,16 @@ impl Check {
         Self { message: format!("{classes}: {}", self.message), ..self }.about(classes)
     }
 
+    /// A rule that was added to a released code. One with a new code has its version in the table.
+    pub(crate) fn since(self, version: u32) -> Self {
+        Self { since: version, ..self }
+    }
+
+    /// Whether the rules of a cluster version have it. A stored run keeps its verdict, because later checks are dropped.
+    pub(crate) fn is_in_rules(&self, version: u32) -> bool {
+        self.since.max(self.code.row().since) <= version
+    }
+
     pub(crate) fn with_values(self, expected: f64, actual: f64) -> Self {
         Self { expected: Some(expected), actual: Some(actual), ..self }
     }
@@ -76,7 +111,7 @@ impl Check {
         self.with_values(expected as f64, actual as f64)
     }
 
-    pub(crate) fn accept(&mut self, accepted: &[AcceptedGap]) {
+    pub(crate) fn accept(&mut self, accepted: &[Selector]) {
         if self.status == Status::Gap && accepted.iter().any(|gap| gap.covers(self.code, self.subject.as_deref())) {
             self.status = Status::Accepted;
         }

@@ -1,13 +1,13 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
 //! The results of a run, derived from the replicated state: the [`view`] that tables, files and pages show, and the
-//! [checks](check) of its accounts. Its [`validity`] and its [`verdict`] are readings of those.
+//! [checks](check) of its evidence. Its [`validity`] and its [`verdict`] are readings of those.
 //!
 //! Nothing here is stored, and nothing here changes the state.
 
-mod accounts;
 pub mod baseline;
 pub mod check;
+mod evidence;
 mod pair_caveats;
 mod pair_responses;
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! Commands, and the results that follow from them.
 
-mod accounts;
 mod breakdown;
 mod delivery;
+mod evidence;
 mod hooks;
 mod hosting;
 mod judging;

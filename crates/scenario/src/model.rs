@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_access_log::PreparedLog;
-use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
 use akrida_model::bundle::FileContent;
 use akrida_model::http::connection::ConnectionRules;
@@ -16,6 +15,7 @@ use akrida_model::plan::loads::IterationCount;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::validity_limits::ValidityLimits;
+use akrida_notice::selector::Selector;
 use akrida_template::{Condition, Template, Templates};
 use serde::{Deserialize, Serialize};
 
@@ -53,7 +53,7 @@ pub struct Scenario {
     /// Whether gaps in its checks fail a run.
     pub is_strict: bool,
     /// The gaps that do not fail it then.
-    pub accepted_gaps: Vec<AcceptedGap>,
+    pub accepted_gaps: Vec<Selector>,
     /// The queries that observe its target.
     pub observe: Observe,
     /// Its setup, refresh and teardown.

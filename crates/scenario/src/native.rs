@@ -4,7 +4,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
 use akrida_document::problem::{Problem, Problems};
 use akrida_model::class_change::weight_milli;
@@ -12,6 +11,7 @@ use akrida_model::http::connection::ConnectionRules;
 use akrida_model::limits::{TAGS_MAX, USERS_MAX, WAIT_MAX, WEIGHT_MAX};
 use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::validity_limits::ValidityLimits;
+use akrida_notice::selector::Selector;
 use akrida_template::{RegisterFunctions, Templates};
 use serde::{Deserialize, Serialize};
 
@@ -49,7 +49,7 @@ pub struct Settings {
     /// Whether gaps in its checks fail a run.
     pub is_strict: bool,
     /// The gaps that do not fail it then.
-    pub accepted_gaps: Vec<AcceptedGap>,
+    pub accepted_gaps: Vec<Selector>,
     /// The queries that observe its target.
     pub observe: Observe,
     /// Which data columns are secret.

@@ -73,7 +73,7 @@ impl Run {
     pub(super) fn deal_afresh(&mut self) -> Vec<Effect> {
         let users = self.plan().users_max();
         // Classes alternate as workers do. Masters before 0.4.0 must deal alike, and arrivals have no class by slot.
-        let mixes_classes = self.keeps_accounts() && self.spec().classes.len() > 1 && self.plan().arrivals().is_none();
+        let mixes_classes = self.keeps_evidence() && self.spec().classes.len() > 1 && self.plan().arrivals().is_none();
         let concerned = self.slots.deal(&self.shares(), users, mixes_classes);
         self.slots_changed(concerned)
     }

@@ -154,8 +154,8 @@ impl Run {
 
     /// A span that begins before the reset is not compared. In a long outage it would widen, and hide missing load.
     fn skip_load_before_reset(&mut self) {
-        let keeps_accounts = self.keeps_accounts();
-        for (delivery, ..) in self.deliveries().filter(|_| keeps_accounts) {
+        let keeps_evidence = self.keeps_evidence();
+        for (delivery, ..) in self.deliveries().filter(|_| keeps_evidence) {
             let reset_us = delivery.reset_us;
             let mut until_us = reset_us.div_ceil(SECOND_US).saturating_mul(SECOND_US);
             while let Some(span) = delivery.pending.pop_front_if(|span| span.from_us < reset_us) {
@@ -174,7 +174,7 @@ impl Run {
     }
 
     fn find_rules(&self) -> Rules {
-        if !self.keeps_accounts() {
+        if !self.keeps_evidence() {
             return Rules { allowance: Allowance::Always, provisional_until_us: 0 };
         }
         let first_loss_us = self.losses.iter().map(|loss| loss.reported_until_us).fold(u64::MAX, u64::min);

@@ -37,9 +37,9 @@ impl ClusterState {
         let mut effects = vec![Effect::Acknowledge { run: batch.run, safe }];
         let version = self.cluster_version;
         let mut workers = batch.parts.iter().filter_map(|part| self.workers.get(&part.worker));
-        let has_older_worker = workers.any(|worker| worker.profile.is_before_accounts());
+        let has_older_worker = workers.any(|worker| worker.profile.is_before_evidence());
         let run = self.active_run(batch.run)?;
-        run.extension.has_older_worker |= has_older_worker && run.keeps_accounts();
+        run.extension.has_older_worker |= has_older_worker && run.keeps_evidence();
         run.add_iterations(&batch.intervals, &positions);
         effects.extend(run.merge(&batch.intervals, version));
         for (part, is_late) in batch.parts.iter().zip(late) {

@@ -49,7 +49,7 @@ impl ClusterState {
         let mut effects = Vec::from_iter(self.add_spares(id, position));
         let run = self.active_run(id)?;
         let was_under_load = run.was_launched() && run.participants[position].is_live();
-        let takes_late_deltas = reason == LossReason::Silence && run.keeps_accounts();
+        let takes_late_deltas = reason == LossReason::Silence && run.keeps_evidence();
         effects.extend(run.lose(position, reason, time_ms));
         if let Some(known) = self.workers.get_mut(worker).filter(|_| was_under_load && reason != LossReason::Goodbye) {
             known.losses = known.losses.saturating_add(1);
@@ -194,7 +194,7 @@ impl Run {
             RunPhase::Preparing => _ = self.stop_reason.get_or_insert(StopReason::NoWorkerReady),
             RunPhase::Active if !is_through => _ = self.stop_reason.get_or_insert(StopReason::WorkerLost),
             // The verdict must not depend on whether the timeout expires before or after the run time.
-            RunPhase::Stopping if has_lost_last_worker && self.has_reached_its_end() && self.keeps_accounts() => {
+            RunPhase::Stopping if has_lost_last_worker && self.has_reached_its_end() && self.keeps_evidence() => {
                 self.stop_reason = Some(StopReason::WorkerLost);
             }
             RunPhase::Active | RunPhase::Stopping | RunPhase::Ended => {}

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_model::layout;
+use akrida_notice::selector::Selector;
 use serde::Deserialize;
 
 /// The exit code of a run whose locustfile was to choose one, and could not.
@@ -26,7 +26,7 @@ pub struct Gate {
     #[serde(default)]
     pub has_shape: bool,
     #[serde(default)]
-    pub accept_gaps: Vec<AcceptedGap>,
+    pub accept_gaps: Vec<Selector>,
 }
 
 layout!(Gate {

@@ -7,7 +7,6 @@
 //! no clock and no randomness here: the time of a command is part of it.
 
 pub mod access;
-mod accounts;
 mod admission;
 mod archive;
 pub mod audit;
@@ -59,6 +58,7 @@ pub mod requirements;
 mod restore;
 pub mod retention;
 pub mod rows;
+mod rules;
 pub mod run;
 mod run_course;
 mod run_spec;

@@ -113,13 +113,13 @@ pub(super) struct Extension {
     /// How many workers it started with, if it has requirements.
     #[serde(default)]
     pub(super) placed_workers: u64,
-    /// From version 7 on.
+    /// From version 7 on: [`Run::keeps_evidence`], under its released name.
     #[serde(default)]
     pub(super) keeps_accounts: bool,
-    /// Whether it keeps accounts, and a worker of a release without them has reported.
+    /// Whether it keeps evidence, and a worker of a release without that has reported.
     #[serde(default)]
     pub(super) has_older_worker: bool,
-    /// If it keeps accounts.
+    /// If it keeps evidence.
     #[serde(default)]
     pub(super) earlier_names: EarlierNames,
     /// Whether it was added to the trend of its named scenario.

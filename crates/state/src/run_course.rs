@@ -80,7 +80,7 @@ impl Run {
         self.refuse_if_searching()?;
         self.refuse_if_segmented()?;
         // An automatic reset is dated back, and another one may have been applied since it was proposed.
-        let at_us = if self.keeps_accounts() { at_us.max(self.stats.since_us) } else { at_us };
+        let at_us = if self.keeps_evidence() { at_us.max(self.stats.since_us) } else { at_us };
         let next = self.stats.segment + 1;
         if self.fresh_start_us(at_us).is_some_and(|fresh_us| at_us < fresh_us) {
             // What is measured from now on is still to be forgotten.
@@ -88,7 +88,7 @@ impl Run {
         }
         self.watch = ThresholdWatch::default();
         self.reset_load(at_us);
-        if self.keeps_accounts() {
+        if self.keeps_evidence() {
             self.extension.earlier_names.add(&self.stats.total);
         }
         self.reset_breakdown(next, keep_series);
@@ -98,7 +98,7 @@ impl Run {
         } else {
             let exceptions = std::mem::take(&mut self.stats.total.exceptions);
             self.stats.reset(next, at_us);
-            if self.keeps_accounts() {
+            if self.keeps_evidence() {
                 self.stats.total.exceptions = exceptions;
             }
         }
@@ -129,7 +129,7 @@ impl Run {
         self.exchanges_merged = self.exchanges_merged.saturating_add(intervals.exchanges());
         self.add_load(intervals);
         self.stats.merge(intervals);
-        if self.keeps_accounts() {
+        if self.keeps_evidence() {
             let late = intervals.seconds.range(..(self.stats.segment, 0));
             late.for_each(|(_, interval)| self.extension.earlier_names.add(&interval.measurements));
             let before_reset = intervals.seconds.range(..(self.stats.series_since_segment, 0));

@@ -3,7 +3,7 @@
 use akrida_criteria::search::bracket::Bracket;
 use akrida_criteria::search::{Criteria, Progress, Rules, Search};
 use akrida_criteria::threshold::Threshold;
-use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
+use akrida_criteria::threshold::result::{Reason, ThresholdResult, Verdict};
 use akrida_model::plan::Plan;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::stop_reason::StopReason;
@@ -67,7 +67,7 @@ impl Run {
             verdict: Verdict::NoData,
             observed: None,
             violation: None,
-            reason: Some("no step of the search was completed".into()),
+            reason: Some(Reason::Other("no step of the search was completed".into())),
         };
         let step = Bracket::from_steps(self.search()?.steps()).reported();
         Some(step.map_or_else(|| self.spec.thresholds.iter().map(unknown).collect(), |step| step.thresholds.clone()))

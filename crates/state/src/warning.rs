@@ -41,7 +41,7 @@ impl Run {
         let has_room = of_source().count() < limits::WARNINGS_PER_SOURCE_MAX
             && (worker.is_none() || self.warnings().len() < limits::WARNINGS_MAX);
         // The verdict depends on that of a late reset.
-        let is_needed = self.keeps_accounts()
+        let is_needed = self.keeps_evidence()
             && worker.is_none()
             && text.starts_with(LATE_RESET)
             && !self.warnings().iter().any(Warning::is_of_late_reset);

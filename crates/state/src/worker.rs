@@ -90,7 +90,7 @@ layout!(WorkerProfile {
 });
 
 impl WorkerProfile {
-    pub(crate) fn is_before_accounts(&self) -> bool {
+    pub(crate) fn is_before_evidence(&self) -> bool {
         ["0.2.", "0.3."].iter().any(|release| self.version.starts_with(release))
     }
 

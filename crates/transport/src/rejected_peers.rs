@@ -76,7 +76,6 @@ impl Drop for Caller {
 
 #[cfg(test)]
 mod tests {
-    use akrida_model::limits;
 
     use super::*;
 

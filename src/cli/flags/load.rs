@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use akrida_api::RunParams;
-use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
+use akrida_notice::selector::Selector;
 
 use crate::cli::duration;
 use crate::cli::values::{self, Autoquit, Processes};
@@ -61,12 +61,12 @@ pub struct LoadFlags {
     /// Exit with 3 if the measurement is INVALID
     #[arg(long)]
     pub fail_on_invalid: bool,
-    /// Fail unless all accounts of the verdict are closed; implies --fail-on-invalid
+    /// Fail on a gap or on missing evidence; implies --fail-on-invalid
     #[arg(long)]
     pub strict: bool,
     /// Gap that does not fail a strict run, such as name_never_succeeded=/login; may be repeated
-    #[arg(long, value_name = "CODE[=NAME]")]
-    pub accept_gap: Vec<AcceptedGap>,
+    #[arg(long, value_name = "CODE[=NAME]", value_parser = Selector::parse_gap)]
+    pub accept_gap: Vec<Selector>,
     /// Seed of the users' random values, to repeat those of an earlier run [default: a new one]
     #[arg(long, value_name = "N", value_parser = values::seed, allow_negative_numbers = true)]
     pub seed: Option<u64>,

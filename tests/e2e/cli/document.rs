@@ -52,6 +52,6 @@ fn every_exit_code_is_in_the_manual() {
 #[test]
 fn the_manual_has_the_code_of_every_check() {
     let manual = include_str!("../../../docs/reference/checks.md");
-    let codes = akrida_criteria::check_code::Code::ALL.iter().map(|code| code.as_str());
+    let codes = akrida_notice::Code::ALL.iter().map(|code| code.as_str());
     assert_eq!(Vec::from_iter(codes.filter(|code| !manual.contains(&format!("`{code}`")))), [""; 0]);
 }

@@ -79,7 +79,7 @@ function standingOf({ run, totals, search, failure_reasons: reasons }: Run): Par
 function Headline({ run: whole }: { run: Run }) {
   const { run, verdict, validity, search, failure_reasons: reasons = [] } = whole;
   const standing = standingOf(whole);
-  const accounts = verdict?.accounts ?? [];
+  const evidence = verdict?.accounts ?? [];
   // Notes lower no validity, and a warning may repeat a reason.
   const doubts = validity.reasons.filter(
     ({ verdict: weight, reason }) =>
@@ -105,11 +105,11 @@ function Headline({ run: whole }: { run: Run }) {
         <LongList kind="reasons" lines={doubts.map(({ reason }) => <li key={reason}>{reason}</li>)} />
         <p class="muted">
           {facts.filter(Boolean).join(" · ")}
-          {accounts.length > 0 && (
+          {evidence.length > 0 && (
             <>
               {" · "}
-              <a href={linkTo("statistics")} title={accounts.map(({ text }) => text).join("\n")}>
-                {accounts.filter(({ status }) => status === "closed").length} of {accounts.length} accounts closed
+              <a href={linkTo("statistics")} title={evidence.map(({ text }) => text).join("\n")}>
+                Evidence: {evidence.filter(({ status }) => status === "closed").length} of {evidence.length} ok
               </a>
             </>
           )}

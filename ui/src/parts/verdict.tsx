@@ -33,7 +33,12 @@ export function ResultBadge({ result }: { result: Comparison["result"] }) {
   return <Badge word={result.replace("_", " ")} tone={RESULT_TONES[result]} />;
 }
 
-const ACCOUNT_TONES = { closed: "good", open: "warning", failed: "bad" } as const;
+/** By the statuses of the summary, which keep their released names. */
+const EVIDENCE = {
+  closed: { word: "ok", tone: "good" },
+  open: { word: "missing", tone: "warning" },
+  failed: { word: "failed", tone: "bad" },
+} as const;
 
 /** Whether a run has passed, and why. */
 export function VerdictView({ verdict }: { verdict: Verdict }) {
@@ -43,10 +48,10 @@ export function VerdictView({ verdict }: { verdict: Verdict }) {
       <VerdictBadge verdict={verdict} /> <span class="muted">exit code {verdict.exit_code}</span>
       <LongList kind="reasons" lines={lines.map((line) => <li key={line}>{line}</li>)} />
       {verdict.accounts && verdict.accounts.length > 0 && (
-        <ul class="thresholds" aria-label="Accounts">
+        <ul class="thresholds" aria-label="Evidence">
           {verdict.accounts.map(({ name, status, text }) => (
             <li key={name}>
-              <Badge word={status} tone={ACCOUNT_TONES[status]} /> {text}
+              <Badge {...EVIDENCE[status]} /> {text}
             </li>
           ))}
         </ul>

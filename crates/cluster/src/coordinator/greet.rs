@@ -242,7 +242,7 @@ fn assignment(run: &Run, position: usize, has_bundle: bool) -> Assignment {
         is_hosted: run.master_side().is_some(),
         shares_rows: run.shares_rows(),
         // The step of a search that could not build its requests has failed.
-        keeps_unsent_apart: run.keeps_accounts() && run.search().is_none(),
+        keeps_unsent_apart: run.keeps_evidence() && run.search().is_none(),
         warm_up_end_us: super::resets::find_warm_up_end_us(run),
         has_hooks: run.hooks().is_some(),
         max_names: spec.max_names,

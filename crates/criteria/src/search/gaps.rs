@@ -3,7 +3,7 @@
 use akrida_model::stats::measurements::Measurements;
 
 use super::Criteria;
-use crate::threshold::result::{ThresholdResult, Verdict};
+use crate::threshold::result::{Reason, ThresholdResult, Verdict};
 
 /// Takes the pass from thresholds that could not have failed: without requests, or because the step is too short.
 pub(super) fn fail_untested(results: &mut [ThresholdResult], measured: &Measurements, criteria: Criteria<'_>) {
@@ -15,6 +15,6 @@ pub(super) fn fail_untested(results: &mut [ThresholdResult], measured: &Measurem
         } else {
             continue;
         };
-        (result.verdict, result.observed, result.reason) = (Verdict::NoData, None, Some(reason.into()));
+        (result.verdict, result.observed, result.reason) = (Verdict::NoData, None, Some(Reason::Other(reason.into())));
     }
 }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub use super::measure::Observations;
 use super::measure::{Found, Fraction};
 use super::quantity::Quantity;
-use super::result::{ThresholdResult, Verdict, Violation};
+use super::result::{Reason, ThresholdResult, Verdict, Violation};
 use super::seconds::Seconds;
 use super::{Judged, Operator, Threshold, script};
 
@@ -170,7 +170,7 @@ impl ThresholdState {
             verdict,
             observed,
             violation,
-            reason: reason.map(Into::into),
+            reason: reason.map(|text| Reason::Other(text.into())),
         };
         if let Some((violation, observed)) = self.failed {
             let verdict = if threshold.abort { Verdict::Aborted } else { Verdict::Failed };

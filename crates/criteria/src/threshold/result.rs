@@ -21,7 +21,31 @@ pub struct ThresholdResult {
     /// When it failed in the course of the run.
     pub violation: Option<Violation>,
     /// Why the observed value is missing or inexact.
-    pub reason: Option<Arc<str>>,
+    pub reason: Option<Reason>,
+}
+
+/// Why an observed value is missing or inexact. It is sent as the text by which releases before 0.5.0 know it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Reason {
+    /// The metric of a script is empty.
+    #[serde(rename = "no samples")]
+    NoSamples,
+    /// A script's program may decide otherwise.
+    #[serde(rename = "within 0.1 % of its limit, which the rounded samples cannot tell apart")]
+    WithinRounding,
+    /// No decision depends on it.
+    #[serde(untagged)]
+    Other(Arc<str>),
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::NoSamples => "no samples",
+            Self::WithinRounding => "within 0.1 % of its limit, which the rounded samples cannot tell apart",
+            Self::Other(text) => text,
+        })
+    }
 }
 
 /// Whether a threshold was kept.

@@ -6,17 +6,11 @@ use akrida_model::stats::run::RunStats;
 use serde::{Deserialize, Serialize};
 
 use super::measure::{Fraction, Observations};
-use super::result::{ThresholdResult, Verdict};
+use super::result::{Reason, ThresholdResult, Verdict};
 use super::{Metric, Operator, Threshold};
 
 /// How often a threshold that aborts is checked.
 pub(super) const ABORT_CHECK_EVERY_S: u64 = 2;
-
-/// The reason in the result of a threshold whose metric is empty.
-pub const NO_SAMPLES: &str = "no samples";
-
-/// The reason in the result of a threshold that the script's program may decide otherwise.
-pub const WITHIN_ROUNDING: &str = "within 0.1 % of its limit, which the rounded samples cannot tell apart";
 
 /// A statistic of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,12 +94,12 @@ pub(super) fn judge(threshold: &Threshold, figures: &Observations<'_>) -> Thresh
     let measured = measure(threshold, figures.stats, figures.until_us);
     let figure = measured.or(Fraction::new(0, 1).filter(|_| threshold.metric != Metric::Script(Aggregate::Share)));
     let is_kept = figure.is_none_or(|figure| figure.keeps(threshold.operator, threshold.limit));
-    let rounding = (is_within_rounding(threshold, figures.stats) == Some(true)).then_some(WITHIN_ROUNDING);
+    let rounding = (is_within_rounding(threshold, figures.stats) == Some(true)).then_some(Reason::WithinRounding);
     ThresholdResult {
         text: threshold.text.clone(),
         verdict: if is_kept { Verdict::Passed } else { Verdict::Failed },
         observed: measured.map(|figure| figure.rounded(threshold.limit)),
         violation: None,
-        reason: measured.map_or(Some(NO_SAMPLES), |_| rounding).map(Into::into),
+        reason: measured.map_or(Some(Reason::NoSamples), |_| rounding),
     }
 }

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use akrida_analysis::comparison::Comparison;
-use akrida_criteria::check_code::Code;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
+use akrida_notice::Code;
 use akrida_results::view::{ArrivalsView, RunView};
 use akrida_text::excerpt::summary;
 use akrida_text::numbers::count_of;
@@ -79,8 +79,8 @@ fn labelled_lines(view: &RunView) -> String {
     text += &line("Verdict", view.verdict.as_str());
     text.extend(view.verdict.reasons.iter().map(|reason| line("", &printable(reason))));
     text.extend(view.verdict.warnings.iter().map(|warning| line("", &format!("Warning: {}", printable(warning)))));
-    for (at, account) in crate::accounts::lines(view).iter().enumerate() {
-        text += &line(if at == 0 { "Accounts" } else { "" }, &printable(account));
+    for (at, evidence) in crate::evidence::lines(view).iter().enumerate() {
+        text += &line(if at == 0 { "Evidence" } else { "" }, &printable(evidence));
     }
     let verdict = view.validity.verdict;
     text += &line("Validity", &format!("{}: {}", verdict.as_str(), validity_text::meaning(verdict)));

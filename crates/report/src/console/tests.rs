@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
-use akrida_criteria::check_code::Code;
 use akrida_model::stats::client_paths::ClientPath;
+use akrida_notice::Code;
 use akrida_results::check::{Evidence, Status};
 use akrida_results::validity::Verdict;
 
@@ -143,7 +143,8 @@ fn a_run_whose_requests_are_mostly_redirected_says_so() {
 fn the_exchanges_of_requests_that_locust_has_not_logged_are_no_redirects() {
     let check =
         serde_json::json!({ "code": Code::RequestsUncounted, "status": Status::Gap, "actual": 8, "message": "" });
-    let evidence = Evidence { checks: vec![serde_json::from_value(check).unwrap()], keeps_accounts: true };
+    let evidence =
+        Evidence { checks: vec![serde_json::from_value(check).unwrap()], is_required: true, rules_version: None };
     let view = RunView { evidence: Some(evidence), ..sample_view::locustfile() };
     let text = |http_exchanges| summary(&RunView { http_exchanges, ..view.clone() }, Layout::Pipe);
     assert!(!text(16).contains("per request;"), "{}", text(16));

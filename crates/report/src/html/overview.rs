@@ -17,7 +17,7 @@ pub(super) struct Overview {
     /// Why the run has failed, or is failing.
     reasons: Vec<String>,
     warnings: Vec<String>,
-    accounts: Vec<String>,
+    evidence: Vec<String>,
     /// The exit code, or why there is none yet.
     ending: String,
     validity: Badge,
@@ -65,7 +65,7 @@ pub(super) fn content(view: &RunView) -> Overview {
         verdict: verdict_badge(view),
         reasons: verdict.reasons.clone(),
         warnings: verdict.warnings.clone(),
-        accounts: crate::accounts::lines(view),
+        evidence: crate::evidence::lines(view),
         ending: verdict.exit_code.map_or_else(|| verdict.message.clone(), |code| format!("exit code {code}")),
         validity: Badge { word: validity.verdict.as_str(), tone },
         validity_meaning: validity_text::meaning(validity.verdict),

@@ -3,7 +3,7 @@
 //! `docs/summary.schema.json` is generated from these types, with their comments as descriptions. A key that earlier
 //! versions did not write is marked `optional`, so that their summaries stay valid.
 
-mod accounts;
+mod checks;
 mod figures;
 mod incidents;
 mod old_side;

@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Number;
 
-use super::accounts::{Account, Check};
+use super::checks::{Check, Evidence};
 use crate::search;
 
 #[derive(Serialize, JsonSchema)]
@@ -27,9 +27,9 @@ pub(super) struct RunVerdict<'v> {
     reasons: Vec<String>,
     /// What would fail it under a stricter gate.
     warnings: Vec<String>,
-    /// The five accounts; none for a run that started before all masters had version 0.4.0.
+    /// The five kinds of evidence; none for a run that started before all masters had version 0.4.0.
     #[schemars(extend("optional" = true))]
-    accounts: Vec<Account>,
+    accounts: Vec<Evidence>,
     /// What was checked: at most 20 of one code and status.
     #[schemars(extend("optional" = true))]
     checks: Vec<Check<'v>>,
@@ -42,7 +42,7 @@ impl<'v> RunVerdict<'v> {
             exit_code,
             reasons: verdict.reasons.clone(),
             warnings: verdict.warnings.clone(),
-            accounts: verdict.accounts.iter().map(Account::new).collect(),
+            accounts: verdict.evidence.iter().map(Evidence::new).collect(),
             checks: verdict.checks.iter().map(Check::new).collect(),
         }
     }
@@ -123,7 +123,7 @@ impl Threshold {
             observed,
             unit,
             violation: result.violation.map(|span| Violation { since_s: span.since_s, failed_at_s: span.failed_at_s }),
-            reason: result.reason.clone(),
+            reason: result.reason.as_ref().map(|reason| reason.to_string().into()),
             limit: parse(&result.text, Options::default()).ok().map(Limit::new),
         }
     }

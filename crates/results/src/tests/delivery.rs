@@ -4,7 +4,6 @@ mod users;
 
 use std::ops::Range;
 
-use akrida_criteria::check_code::Code;
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_model::plan::classes::ClassShare;
 use akrida_model::rows::ranges::RowRange;
@@ -12,6 +11,7 @@ use akrida_model::stats::load_report::{LoadReport, LoadTime};
 use akrida_model::stats::measurements::Arrivals;
 use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Code;
 use akrida_state::command::UniqueFeeder;
 
 use super::*;
@@ -37,7 +37,7 @@ fn running(spec: RunSpec) -> Log {
     Log::running(&["a", "b"], spec)
 }
 
-fn with_accounts(spec: RunSpec) -> Log {
+fn with_evidence(spec: RunSpec) -> Log {
     let mut log = Log::with_workers(&["a", "b"]);
     log.apply(Command::RaiseVersion(cluster_version::RELEASE_0_4)).expect("raises");
     log.start(spec).expect("starts");
@@ -203,7 +203,7 @@ fn an_outage_counts_although_the_workers_never_learned_of_the_reset_before_it() 
 
 #[test]
 fn an_outage_of_hours_counts_from_the_reset_before_it() {
-    let mut log = with_accounts(closed(30_000));
+    let mut log = with_evidence(closed(30_000));
     log.report_both(0..4, &load(10, 0));
     log.apply(Command::ResetStatistics { run: RUN, at_us: 5 * SECOND, keep_series: false }).expect("resets");
     assert_eq!(log.final_gaps(), [(5.0, 30_000.0, 20.0 * 29_995.0)]);
@@ -211,7 +211,7 @@ fn an_outage_of_hours_counts_from_the_reset_before_it() {
 
 #[test]
 fn a_reset_is_never_dated_before_the_one_that_it_follows() {
-    let mut log = with_accounts(closed(30));
+    let mut log = with_evidence(closed(30));
     for at_s in [21, 4] {
         log.apply(Command::ResetStatistics { run: RUN, at_us: at_s * SECOND, keep_series: false }).expect("resets");
     }

@@ -1,7 +1,7 @@
 //! What the comparison with its baseline means for the verdict of a run.
 
 use akrida_analysis::figure_change::Outcome;
-use akrida_criteria::check_code::Code;
+use akrida_notice::Code;
 use akrida_state::baseline_spec::BaselineMode;
 
 use crate::check::{Check, Status};

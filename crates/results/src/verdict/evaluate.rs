@@ -1,9 +1,9 @@
 //! Judges a run by its view and its gate.
 
-use akrida_criteria::check_code::{Account, Code};
+use akrida_notice::{Code, EvidenceKind};
 use akrida_state::gate::{Gate, NOT_JUDGED};
 
-use super::account::{AccountResult, check_evidence};
+use super::evidence::{EvidenceResult, check_missing};
 use super::{INVALID, Verdict, comparison, flaws, gaps, script};
 use crate::check::{Check, Evidence, Status, describe, list};
 use crate::validity;
@@ -26,7 +26,7 @@ impl Evidence {
         });
         let stalls = stalls.into_iter().map(|text| Check::new(Code::Other, Status::Failed, text));
         let gaps = gaps.into_iter().map(|text| Check::new(Code::Other, Status::Gap, text));
-        Self { checks: stalls.chain(gaps).collect(), keeps_accounts: false }
+        Self { checks: stalls.chain(gaps).collect(), ..Self::default() }
     }
 }
 
@@ -53,29 +53,32 @@ impl RunView {
 /// Judges a run that has ended.
 #[must_use]
 pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Verdict {
-    let Evidence { mut checks, keeps_accounts } =
-        view.evidence.clone().unwrap_or_else(|| Evidence::from_older_view(view, gate));
-    if keeps_accounts {
-        checks.extend(check_evidence(&checks));
-    }
-    let verdict = if let Some(message) = flaws::fatal_failure(view) {
-        checks.push(Check::new(Code::RunAborted, Status::Failed, &message));
-        let exit_code = Some(script::find_process_code(view).unwrap_or(1));
-        Verdict { exit_code, reasons: vec![message.clone()], message, ..Verdict::default() }
-    } else {
+    let evidence = view.evidence.clone().unwrap_or_else(|| Evidence::from_older_view(view, gate));
+    let (rules_version, mut checks) = (evidence.rules_version(), evidence.checks);
+    checks.extend(check_missing(&checks));
+    let fatal_failure = flaws::fatal_failure(view);
+    if fatal_failure.is_none() {
         let has_missing_baseline = checks.iter().any(|check| check.code == Code::BaselineMissing);
         checks.extend(comparison::check(view).filter(|_| !has_missing_baseline));
         checks.extend(flaws::at_the_end(view, gate, locustfile_code.is_some()));
         checks.extend(gaps::in_view(view, gate));
+    }
+    checks.retain(|check| check.is_in_rules(rules_version));
+    let verdict = if let Some(message) = fatal_failure {
+        checks.push(Check::new(Code::RunAborted, Status::Failed, &message));
+        let exit_code = Some(script::find_process_code(view).unwrap_or(1));
+        Verdict { exit_code, reasons: vec![message.clone()], message, ..Verdict::default() }
+    } else {
         checks.iter_mut().for_each(|check| check.accept(&gate.accept_gaps));
         checks.sort_by_key(|check| check.code);
         decide(view, gate, locustfile_code, &mut checks)
     };
     checks.sort_by_key(|check| (check.code, check.status as u8));
-    let accounts = Account::ALL.iter().filter(|_| keeps_accounts).map(|account| AccountResult::new(*account, &checks));
+    let kinds = EvidenceKind::ALL.into_iter().filter(|kind| kind.code().row().since <= rules_version);
+    let evidence = kinds.map(|kind| EvidenceResult::new(kind, &checks)).collect();
     let alike = checks.chunk_by(|one, next| (one.code, one.status) == (next.code, next.status));
     let listed = alike.flat_map(|alike| alike.iter().take(CHECKS_PER_CODE_MAX).cloned());
-    Verdict { accounts: accounts.collect(), checks: listed.collect(), ..verdict }
+    Verdict { evidence, checks: listed.collect(), ..verdict }
 }
 
 /// Applies the gate to all checks, and adds that of the locustfile's own exit code.

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use akrida_criteria::check_code::Code;
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_criteria::threshold::result::ThresholdResult;
 use akrida_model::ids::WorkerId;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Code;
 use akrida_state::gate::Gate;
 use akrida_text::excerpt::summary;
 use akrida_text::numbers::grouped;
@@ -51,8 +51,8 @@ pub(crate) fn so_far(view: &RunView) -> Vec<String> {
         return describe(&checks, Status::Failed);
     }
     checks.extend(failures(view).into_iter().chain(exceptions(view)));
-    let of_accounts = view.evidence.iter().flat_map(|evidence| &evidence.checks);
-    let unsent = of_accounts.filter(|check| check.code == Code::RequestsUnsent);
+    let of_evidence = view.evidence.iter().flat_map(|evidence| &evidence.checks);
+    let unsent = of_evidence.filter(|check| check.code == Code::RequestsUnsent);
     describe(checks.iter().chain(unsent), Status::Failed).into_iter().chain(listeners(view)).collect()
 }
 

@@ -1,15 +1,15 @@
 //! The gaps that a run's specification, or its view and its gate, show. Each is a warning, and fails a strict run.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Code;
 use akrida_state::command::RunSpec;
 use akrida_state::gate::Gate;
 use akrida_text::numbers::grouped;
 
 use super::{flaws, script};
-use crate::accounts::criteria::check_too_long;
-use crate::accounts::load::planned;
 use crate::check::{Check, Status, describe};
+use crate::evidence::criteria::check_too_long;
+use crate::evidence::load::planned;
 use crate::view::RunView;
 use crate::view::loads::IterationsView;
 

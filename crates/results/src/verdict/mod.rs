@@ -1,8 +1,8 @@
 //! Whether a run has passed, and why not. Every input is stored with the run, and every output shows `RunView::verdict`.
 
-pub mod account;
 mod comparison;
 mod evaluate;
+pub mod evidence;
 mod flaws;
 pub mod gaps;
 mod script;
@@ -12,8 +12,8 @@ mod tests;
 use akrida_state::gate::Gate;
 use serde::{Deserialize, Serialize};
 
-use self::account::AccountResult;
 pub use self::evaluate::evaluate;
+use self::evidence::EvidenceResult;
 use crate::check::{Check, Evidence, Status, describe};
 
 /// How the traceback of an exception ends that a listener of a locustfile has raised: `listeners.py` has the same.
@@ -54,8 +54,8 @@ pub struct Verdict {
     #[serde(default)]
     pub checks: Vec<Check>,
     /// None for a run from before cluster version 7.
-    #[serde(default)]
-    pub accounts: Vec<AccountResult>,
+    #[serde(default, rename = "accounts")]
+    pub evidence: Vec<EvidenceResult>,
 }
 
 impl Verdict {

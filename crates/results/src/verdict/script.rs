@@ -1,11 +1,12 @@
 //! Where the verdict of a script differs: it has its program's exit codes, and failed requests are no flaw.
 
-use akrida_criteria::check_code::Code;
-use akrida_criteria::threshold::script::{NO_SAMPLES, WITHIN_ROUNDING};
+use akrida_criteria::threshold::result::Reason;
 use akrida_model::limits::{OTHER, SCRIPT_SERIES_MAX};
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::script::{CHECK_PREFIX, SEGMENT_FAILED};
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Code;
+use akrida_state::cluster_version::RELEASE_0_4;
 use akrida_text::numbers::grouped;
 
 use super::flaws;
@@ -52,19 +53,21 @@ pub(crate) fn find_flaws(view: &RunView) -> impl Iterator<Item = Check> {
 /// What passes under the script's own program, although the target may be broken.
 pub(crate) fn find_gaps(view: &RunView) -> Vec<Check> {
     let Some(rules) = view.script_rules() else { return Vec::new() };
-    let keeps_accounts = view.evidence.as_ref().is_some_and(|evidence| evidence.keeps_accounts);
-    // A healthy run has no sample of it.
+    // A healthy run has no sample of it, which was a gap before 0.4.0.
+    let excuses_dropped = view.evidence.as_ref().is_some_and(|evidence| evidence.rules_version() >= RELEASE_0_4);
     let is_of_dropped = |text: &str| text.split([':', '{']).next() == Some(rules.dropped_iterations_metric);
     let unproven = view.thresholds.iter().filter(|result| result.verdict.is_kept()).filter_map(|result| {
-        let (code, after) = match result.reason.as_deref()? {
-            NO_SAMPLES if keeps_accounts && is_of_dropped(&result.text) => return None,
-            NO_SAMPLES => (Code::ThresholdWithoutSamples, " passed without samples"),
-            WITHIN_ROUNDING if keeps_accounts => {
-                (Code::ThresholdUndecided, " passed within 0.1 % of its limit, and may fail on exact samples")
+        let gap =
+            |code, after| Check::listed(code, Status::Gap, &result.text, ["", &format!("`{}`", result.text), after]);
+        match result.reason.as_ref()? {
+            Reason::NoSamples if excuses_dropped && is_of_dropped(&result.text) => None,
+            Reason::NoSamples => Some(gap(Code::ThresholdWithoutSamples, " passed without samples")),
+            Reason::WithinRounding => {
+                let after = " passed within 0.1 % of its limit, and may fail on exact samples";
+                Some(gap(Code::ThresholdUndecided, after).since(RELEASE_0_4))
             }
-            _ => return None,
-        };
-        Some(Check::listed(code, Status::Gap, &result.text, ["", &format!("`{}`", result.text), after]))
+            Reason::Other(_) => None,
+        }
     });
     let exceptions = flaws::exceptions(view).map(|mut check| {
         (check.code, check.status) = (Code::IterationExceptions, Status::Gap);

@@ -16,7 +16,7 @@ use akrida_state::run::Run;
 use serde::{Deserialize, Serialize};
 
 use super::{EndpointView, RunView, Status, old_side};
-use crate::accounts::stalls::count_overdue;
+use crate::evidence::stalls::count_overdue;
 
 /// What is derived from the final statistics of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use akrida_criteria::check_code::Code;
+use akrida_notice::Code;
 use akrida_state::limits;
 use akrida_state::master_side::{Finished, HostFailure, HostId, HostKind, HostLoss, MasterSide};
 use akrida_state::run::Run;

@@ -138,7 +138,7 @@ pub struct RunView {
     /// How it is judged; `None` before cluster version 6.
     #[serde(default)]
     pub gate: Option<Gate>,
-    /// The checks of its accounts; `None` from masters before 0.4.0.
+    /// The checks of its evidence; `None` from masters before 0.4.0.
     #[serde(default)]
     pub evidence: Option<Evidence>,
     /// The same for clients of 0.3.0; `None` from masters before that.

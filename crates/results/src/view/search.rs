@@ -137,8 +137,10 @@ pub fn cause(step: &Step) -> Option<String> {
 fn failed_thresholds(step: &Step) -> String {
     let mut failed = step.thresholds.iter().filter(|result| !result.verdict.is_kept());
     let Some(first) = failed.next() else { return "thresholds failed for a third of the step".to_owned() };
-    let detail =
-        first.format_observed().map(|observed| format!("was {observed}")).or(first.reason.as_deref().map(Into::into));
+    let detail = first
+        .format_observed()
+        .map(|observed| format!("was {observed}"))
+        .or(first.reason.as_ref().map(ToString::to_string));
     let more = match failed.count() {
         0 => String::new(),
         more => format!(" and {more} more"),

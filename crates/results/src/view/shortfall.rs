@@ -1,8 +1,8 @@
 //! The planned load that workers did not deliver, and what that means for the validity of a run.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::plan::Plan;
 use akrida_model::stats::load_report::{UsersOutOfRows, scale};
+use akrida_notice::Code;
 use akrida_state::delivery::{Delivery, Gap};
 use akrida_state::limits;
 use akrida_state::run::Run;

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_criteria::accepted_gap::AcceptedGap;
 use akrida_criteria::threshold::Threshold;
 use akrida_document::node::{Entry, NodeValue};
 use akrida_model::class_change::weight_milli;
 use akrida_model::http::connection::ConnectionRules;
 use akrida_model::limits::{USERS_MAX, WEIGHT_MAX};
 use akrida_model::validity_limits::ValidityLimits;
+use akrida_notice::selector::Selector;
 
 use super::Decoder;
 use super::cursor::{Cursor, Object};
@@ -33,7 +33,7 @@ pub(super) struct Document {
     pub(super) thresholds: Vec<Threshold>,
     pub(super) validity: ValidityLimits,
     pub(super) is_strict: bool,
-    pub(super) accepted_gaps: Vec<AcceptedGap>,
+    pub(super) accepted_gaps: Vec<Selector>,
     pub(super) observe: Observe,
 }
 

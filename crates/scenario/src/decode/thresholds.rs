@@ -1,10 +1,11 @@
 //! `thresholds`: strings, or objects that also specify when to evaluate and whether to stop the run.
 
-use akrida_criteria::accepted_gap::{ACCEPTED_GAPS_MAX, AcceptedGap};
 use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_document::node::NodeValue;
 use akrida_model::limits::THRESHOLD_SPAN_MAX;
+use akrida_notice::limits::SELECTORS_MAX;
+use akrida_notice::selector::Selector;
 
 use super::Decoder;
 use super::cursor::Cursor;
@@ -28,15 +29,15 @@ impl<'n> Decoder<'n> {
     }
 
     /// The value of `accept_gaps`: one text or a list of them.
-    pub(super) fn accepted_gaps(&mut self, cursor: &Cursor<'n>) -> Option<Vec<AcceptedGap>> {
+    pub(super) fn accepted_gaps(&mut self, cursor: &Cursor<'n>) -> Option<Vec<Selector>> {
         let items = cursor.items().unwrap_or_else(|| vec![cursor.clone()]);
-        if items.len() > ACCEPTED_GAPS_MAX {
-            self.problem(cursor, format!("found {} gaps, at most {ACCEPTED_GAPS_MAX} are allowed", items.len()));
+        if items.len() > SELECTORS_MAX {
+            self.problem(cursor, format!("found {} gaps, at most {SELECTORS_MAX} are allowed", items.len()));
             return None;
         }
         self.all(items, |decoder, item| {
             let text = decoder.text(&item, "a text such as `name_never_succeeded=/login`")?;
-            text.parse().map_err(|reason: String| decoder.problem(&item, reason)).ok()
+            Selector::parse_gap(text).map_err(|reason| decoder.problem(&item, reason)).ok()
         })
     }
 

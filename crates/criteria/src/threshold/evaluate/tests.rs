@@ -256,7 +256,7 @@ fn a_reset_of_the_statistics_begins_anew() {
     assert_eq!(scene.result(&thresholds).verdict, Verdict::Failed);
     scene.stats.reset(1, 5_500_000);
     scene.watch = ThresholdWatch::default();
-    assert_eq!(scene.result(&thresholds).reason.as_deref(), Some("no requests"));
+    assert_eq!(scene.result(&thresholds).reason, Some(Reason::Other("no requests".into())));
     scene.second(&thresholds, 5, &[2_000]);
     assert_eq!(scene.result(&thresholds).verdict, Verdict::Passed);
     scene.second(&thresholds, 6, &[2_000]);

@@ -13,12 +13,12 @@ impl Log {
         }
     }
 
-    /// The users in the account of the load.
+    /// The users in the evidence of the load.
     fn final_users(&mut self) -> String {
         self.final_reasons();
         let checks = RunView::from_run(self.run()).evidence.expect("collected").checks;
-        let mut accounts = checks.iter().filter(|check| check.message.contains("% delivered"));
-        accounts.find_map(|check| Some(check.message.split_once(" users")?.0.to_owned())).expect("has an account")
+        let mut evidence = checks.iter().filter(|check| check.message.contains("% delivered"));
+        evidence.find_map(|check| Some(check.message.split_once(" users")?.0.to_owned())).expect("has evidence")
     }
 
     /// The checks of an ended run that have this code.
@@ -31,7 +31,7 @@ impl Log {
 #[test]
 fn users_that_an_edit_has_withdrawn_are_not_expected() {
     let plan = Plan::new(90, SpawnRate::ONE_PER_SECOND, Some(20 * SECOND));
-    let mut log = with_accounts(RunSpec::of_one_class("test", "A", plan));
+    let mut log = with_evidence(RunSpec::of_one_class("test", "A", plan));
     log.edit(3, 20);
     log.report_both(0..20, &load(10, 0));
     assert_eq!(log.final_users(), "20 of 20");
@@ -40,7 +40,7 @@ fn users_that_an_edit_has_withdrawn_are_not_expected() {
 #[test]
 fn planned_users_count_as_started_unless_load_is_missing_at_their_peak() {
     let count = |behind: Range<u64>| {
-        let mut log = with_accounts(closed(20));
+        let mut log = with_evidence(closed(20));
         log.edit(10, 2);
         log.report_both(0..behind.start, &load(10, 0));
         log.report_both(behind.clone(), &load(9, 0));
@@ -54,7 +54,7 @@ fn planned_users_count_as_started_unless_load_is_missing_at_their_peak() {
 #[test]
 fn late_users_are_a_gap_although_too_little_load_is_missing_for_a_shortfall() {
     let judge = |users| {
-        let mut log = with_accounts(closed(4));
+        let mut log = with_evidence(closed(4));
         log.report_users(0..4, users, users);
         assert_eq!(log.final_users(), format!("{} of 20", 2 * users));
         assert_eq!(log.find_checks(Code::LoadShortfall), []);
@@ -67,7 +67,7 @@ fn late_users_are_a_gap_although_too_little_load_is_missing_for_a_shortfall() {
 #[test]
 fn each_peak_must_be_reached() {
     let judge = |users| {
-        let mut log = with_accounts(closed(40));
+        let mut log = with_evidence(closed(40));
         log.report_users(0..30, 10, 10);
         log.edit(30, 2);
         log.report_users(30..34, 1, 1);
@@ -83,9 +83,9 @@ fn each_peak_must_be_reached() {
 }
 
 #[test]
-fn the_users_before_a_reset_are_not_in_the_account() {
+fn the_users_before_a_reset_are_not_in_the_evidence() {
     for keep_series in [false, true] {
-        let mut log = with_accounts(closed(20));
+        let mut log = with_evidence(closed(20));
         log.report_users(0..5, 1, 1);
         log.edit(5, 4);
         log.report_users(5..6, 2, 2);
@@ -99,7 +99,7 @@ fn with_two_loads_in_turn(run_time_s: u64) -> Log {
     let of_class = |class, start| ClassLoad::new(vec![class], closed(10).plan, start, None);
     let plan = Plan::of_loads(vec![of_class(0, Start::At(0)), of_class(1, Start::After(0))], Some(run_time_s * SECOND));
     let shares = vec![ClassShare { fixed_count: 0, weight_milli: 1_000 }; 2];
-    with_accounts(RunSpec { plan, shares, classes: vec!["A".into(), "B".into()], ..closed(20) })
+    with_evidence(RunSpec { plan, shares, classes: vec!["A".into(), "B".into()], ..closed(20) })
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn loads_that_follow_each_other_need_not_have_their_users_at_once() {
 #[test]
 fn users_count_as_ended_only_if_they_were_gone_before_a_ramp_down() {
     let judge = |users_before| {
-        let mut log = with_accounts(closed(14));
+        let mut log = with_evidence(closed(14));
         log.apply(Command::EditRun { run: RUN, at_us: 10 * SECOND, users: 2, rate: SpawnRate::ONE_PER_SECOND })
             .expect("is active");
         log.report_users(0..10, users_before, 10);

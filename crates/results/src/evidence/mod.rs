@@ -1,6 +1,6 @@
-//! The five accounts of a run: load, requests, names, time and criteria.
+//! The five kinds of evidence of a run: load, requests, names, time and criteria.
 //!
-//! Each has checks, and one piece of evidence without which it stays open. So what no worker reports is no pass.
+//! Each has checks, and one that reports what was measured, without which it is missing. So what no worker reports is no pass.
 
 pub(crate) mod criteria;
 pub(crate) mod load;
@@ -22,20 +22,17 @@ enum Scope {
     Search,
     /// Requests may still be answered.
     Active,
-    /// An ended run from before cluster version 7, which keeps the verdict that it had.
-    Released,
-    Accounts,
+    Ended,
 }
 
 impl Evidence {
     /// `view` needs no tables, series, validity or verdict.
     pub(crate) fn collect(run: &Run, view: &RunView) -> Self {
         let is_ended = run.phase() == RunPhase::Ended;
-        let scope = match (run.search().is_some(), is_ended, run.keeps_accounts()) {
-            (true, ..) => Scope::Search,
-            (false, false, _) => Scope::Active,
-            (false, true, false) => Scope::Released,
-            (false, true, true) => Scope::Accounts,
+        let scope = match (run.search().is_some(), is_ended) {
+            (true, _) => Scope::Search,
+            (false, false) => Scope::Active,
+            (false, true) => Scope::Ended,
         };
         let mut checks = [
             load::check(run, view, scope),
@@ -45,7 +42,7 @@ impl Evidence {
             criteria::check(run, view, scope),
         ]
         .concat();
-        if is_ended && run.keeps_accounts() {
+        if is_ended {
             let evidence = [
                 load::summarize(run, view),
                 requests::summarize(run, view),
@@ -55,8 +52,10 @@ impl Evidence {
             ];
             checks.extend(evidence.into_iter().flatten());
         }
-        checks.sort_by_key(|check: &Check| check.code);
-        Self { checks, keeps_accounts: run.keeps_accounts() }
+        let rules_version = run.rules_version();
+        checks.retain(|check: &Check| check.is_in_rules(rules_version));
+        checks.sort_by_key(|check| check.code);
+        Self { checks, is_required: run.keeps_evidence(), rules_version: Some(rules_version) }
     }
 }
 

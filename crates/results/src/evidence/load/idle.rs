@@ -1,9 +1,9 @@
 //! Finds the time in mid-run in which no user ran, though the plan had some, where workers did not report their load:
 //! in runs of release 0.1.0, and before the cluster version has risen.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::plan::Plan;
 use akrida_model::stats::series::Point;
+use akrida_notice::Code;
 use akrida_state::limits;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;

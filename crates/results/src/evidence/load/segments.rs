@@ -1,17 +1,18 @@
 //! The load of a script, which is divided into fixed parts.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::ids::WorkerId;
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::metrics::builtin::SCRIPT_PAUSED_S;
 use akrida_model::stats::script::SEGMENT_FAILED;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Code;
+use akrida_state::cluster_version::RELEASE_0_4;
 use akrida_state::limits::SHORTFALL_INVALID_PPM;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 
-use crate::accounts::{Scope, judge_loss};
 use crate::check::{Check, Status};
+use crate::evidence::{Scope, judge_loss};
 
 /// The workers that the segments were dealt to. A spare reports under the number of the one that it replaces.
 fn first_workers(run: &Run) -> impl Iterator<Item = &WorkerId> {
@@ -37,10 +38,12 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     let mut checks: Vec<_> = lost.chain(failed.map(|reason| incomplete(reason.to_string()))).collect();
     // Any other end has stopped all segments, and fails the run.
     let has_ended_by_itself = matches!(run.stop_reason(), Some(StopReason::Iterations | StopReason::RunTime));
-    if scope == Scope::Accounts && has_ended_by_itself && ended.saturating_add(checks.len() as u64) < all {
-        checks.push(incomplete(format!("only {ended} of {all} segments of the load ran to their end")));
+    if scope == Scope::Ended && has_ended_by_itself && ended.saturating_add(checks.len() as u64) < all {
+        checks.push(
+            incomplete(format!("only {ended} of {all} segments of the load ran to their end")).since(RELEASE_0_4),
+        );
     }
-    checks.extend(check_pauses(run, all).filter(|_| run.keeps_accounts()));
+    checks.extend(check_pauses(run, all).map(|check| check.since(RELEASE_0_4)));
     let [dropped, done] = [rules.dropped_iterations_metric, rules.iterations_metric]
         .map(|name| total.metrics.0.get(name).map_or(0, |values| values.sum().0 / Fixed::SCALE));
     let due = dropped + done;

@@ -1,4 +1,4 @@
-//! What the accounts of a verdict add keeps its bytes, and stays out of the log of an older cluster.
+//! What the evidence of a verdict adds keeps its bytes, and stays out of the log of an older cluster.
 
 use std::sync::Arc;
 
@@ -15,6 +15,7 @@ use akrida_model::stats::observed::Freshness;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::stats::script::ScriptReport;
 use akrida_model::stats::servers::{ServerCounts, Servers};
+use akrida_notice::selector::Selector;
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::earlier_names::{EarlierNames, NameCounts};
@@ -63,7 +64,7 @@ fn merge_parts(measured: Measurements, parts: Vec<DeltaPart>) -> Command {
 }
 
 fn start() -> Command {
-    let accept_gaps = ["no_requests", "name_never_succeeded=/login"].map(|gap| gap.parse().expect("a gap")).into();
+    let accept_gaps = ["no_requests", "name_never_succeeded=/login"].map(|gap| Selector::parse_gap(gap).expect("a gap")).into();
     let spec = RunSpec::of_one_class("a.yml", "A", Plan::new(1, SpawnRate::ONE_PER_SECOND, None));
     Command::StartRun {
         run: RunId(7),
@@ -71,7 +72,7 @@ fn start() -> Command {
     }
 }
 
-/// A run with accounts, to which a worker of 0.3.0 has reported.
+/// A run with evidence, to which a worker of 0.3.0 has reported.
 fn state() -> ClusterState {
     let (worker, incarnation) = (WorkerId("w".into()), Incarnation(1));
     let profile = WorkerProfile { version: "0.3.0".into(), ..WorkerProfile::default() };
@@ -122,7 +123,7 @@ fn they_keep_their_bytes() {
     ];
     let stored = ClusterState::from_bytes(&compare("accounts", &samples)[4].1).unwrap();
     assert_eq!(stored, state());
-    assert!(stored.run().is_some_and(|run| run.keeps_accounts() && run.has_older_worker()));
+    assert!(stored.run().is_some_and(|run| run.keeps_evidence() && run.has_older_worker()));
 }
 
 pub(crate) fn flush() -> ToWorker {

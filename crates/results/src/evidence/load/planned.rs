@@ -2,19 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use akrida_criteria::check_code::Code;
 use akrida_model::plan::arrivals::ArrivalPlan;
 use akrida_model::plan::classes::{self, ClassSequence, ClassShare};
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::{Plan, Stage};
 use akrida_model::settings::REPLAY;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Code;
 use akrida_state::command::RunSpec;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 
-use crate::accounts::{Scope, unless};
 use crate::check::{Check, Status, to_s};
+use crate::evidence::{Scope, unless};
 
 /// A level counts as reached at this share.
 const REACHED_PERCENT: u128 = 90;
@@ -87,13 +87,13 @@ pub(crate) fn predict(spec: &RunSpec, end_us: u64) -> Vec<Check> {
 pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     let (spec, end_us, stop_reason) = (run.spec(), find_end_us(run), run.stop_reason());
     let mut checks = Vec::new();
-    if scope >= Scope::Released && stop_reason == Some(StopReason::RunTime) {
+    if scope == Scope::Ended && stop_reason == Some(StopReason::RunTime) {
         let measured_us = end_us.min(run.stats().until_us);
         let loads =
             spec.plan.loads().iter().filter(|load| load.starts_at_us().is_none_or(|at_us| at_us >= measured_us));
         checks = check_unstarted(spec, loads, ["the run ended before the load of ", " began"]);
     }
-    if scope < Scope::Accounts || spec.is_segmented() || !run.was_launched() {
+    if scope != Scope::Ended || spec.is_segmented() || !run.was_launched() {
         return checks;
     }
     let author = find_author(run);

@@ -1,12 +1,12 @@
-//! The account of the names: none can hide in the aggregate that it never succeeded, or has stopped succeeding.
+//! The evidence of the names: none can hide in the aggregate that it never succeeded, or has stopped succeeding.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use akrida_criteria::check_code::Code;
 use akrida_model::stats::breakdown::Point;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::omissions::Omission;
 use akrida_model::stats::unanswered::RequestState;
+use akrida_notice::Code;
 use akrida_state::run::{Run, RunPhase};
 use akrida_text::numbers::grouped;
 
@@ -54,8 +54,8 @@ fn list_names(run: &Run) -> Vec<Name<'_>> {
 }
 
 pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
-    let mut checks = if scope >= Scope::Released { stalls::check(run) } else { Vec::new() };
-    if run.keeps_accounts() && run.phase() == RunPhase::Ended {
+    let mut checks = if scope == Scope::Ended { stalls::check(run) } else { Vec::new() };
+    if run.phase() == RunPhase::Ended {
         let names = list_names(run);
         checks.extend(check_never_succeeded(run, &names));
         // A search ends with an overloaded target on purpose.

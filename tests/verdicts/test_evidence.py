@@ -1,4 +1,4 @@
-"""Accounts that the generated runs do not reach: tokens, pools, unsent requests, queries and baselines."""
+"""Evidence that the generated runs do not reach: tokens, pools, unsent requests, queries and baselines."""
 
 import contextlib
 import http.server

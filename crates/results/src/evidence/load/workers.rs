@@ -1,15 +1,15 @@
 //! What happened to the processes that generated the load.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::stop_reason::StopReason;
 use akrida_model::validity_limits::Accepted;
+use akrida_notice::Code;
 use akrida_state::run::Run;
 use akrida_state::worker::LossReason;
 use akrida_text::excerpt::summary;
 use akrida_text::numbers::grouped;
 
-use crate::accounts::{Scope, unless};
 use crate::check::{Check, Status, to_s};
+use crate::evidence::{Scope, unless};
 use crate::view::{Incidents, LostWorkerView, RunView, master_side};
 
 pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {

@@ -1,6 +1,5 @@
-//! The account of the requests: each attempt is unsent, succeeded, failed, unanswered or uncounted.
+//! The evidence of the requests: each attempt is unsent, succeeded, failed, unanswered or uncounted.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::bundle::BundleKind;
 use akrida_model::limits::{ENDPOINTS_MAX, OTHER};
 use akrida_model::script_rules::STORED;
@@ -11,6 +10,7 @@ use akrida_model::stats::metrics::builtin::{
 };
 use akrida_model::stats::unanswered::RequestState;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Code;
 use akrida_state::limits::GENERATOR_ERRORS_INVALID_PERMILLE;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
@@ -32,11 +32,9 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     if scope >= Scope::Active {
         checks.extend(check_generator(total).chain(check_detail(total)).chain(check_unsent(run)));
     }
-    if scope >= Scope::Released {
+    if scope == Scope::Ended {
         checks.extend([check_idle(run), check_unmeasured(total), check_unnamed(total)].into_iter().flatten());
         checks.extend(check_cancelled(run));
-    }
-    if scope == Scope::Accounts {
         checks.extend([check_refreshes(total), check_iterations(total), check_versions(run)].into_iter().flatten());
         checks.extend(check_uncounted(total));
     }

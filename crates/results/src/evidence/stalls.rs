@@ -4,10 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use akrida_criteria::check_code::Code;
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::metrics::StreamMetric;
 use akrida_model::stats::unanswered::{RequestState, UnansweredRequests};
+use akrida_notice::Code;
 use akrida_state::limits::{SILENCE_DEGRADED, SILENCE_REQUESTS_MIN};
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;

@@ -1,4 +1,4 @@
-//! The account of the load: what was asked for was planned, and what was planned was delivered.
+//! The evidence of the load: what was asked for was planned, and what was planned was delivered.
 
 mod delivery;
 mod idle;
@@ -7,11 +7,11 @@ mod segments;
 mod users;
 mod workers;
 
-use akrida_criteria::check_code::Code;
 use akrida_criteria::search::step::{Step, StepVerdict};
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::builtin::PROCESS_STALL;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Code;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 

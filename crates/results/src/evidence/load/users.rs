@@ -1,17 +1,17 @@
 //! Compares the users that workers reported with the plan: a peak may be missed although little load is missing.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::plan::classes;
 use akrida_model::plan::loads::ClassLoad;
 use akrida_model::stats::load_report::scale;
 use akrida_model::stats::series::Point;
+use akrida_notice::Code;
 use akrida_state::delivery::Gap;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 
 use super::planned::{Author, Load, find_author, find_end_us, is_cut_off, is_reached, list_loads};
-use crate::accounts::unless;
 use crate::check::{Check, Status, to_s};
+use crate::evidence::unless;
 use crate::view::RunView;
 
 /// Workers may follow the plan so late.

@@ -1,31 +1,32 @@
-//! The accounts and the checks of a verdict in a summary.
+//! The evidence and the checks of a verdict in a summary.
 
 use akrida_results::check::{self, Status};
-use akrida_results::verdict::account::{AccountResult, AccountStatus};
+use akrida_results::verdict::evidence::{EvidenceResult, EvidenceStatus};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::numbers::finite;
 
 #[derive(Serialize, JsonSchema)]
-pub(super) struct Account {
+#[schemars(rename = "Account")]
+pub(super) struct Evidence {
     /// load, requests, names, time or criteria.
     name: String,
-    /// A strict run passes only if all are closed.
+    /// `closed` if it is ok, `open` if it is missing. A strict run passes only if all are ok.
     #[schemars(extend("enum" = ["closed", "open", "failed"]))]
     status: &'static str,
-    /// Its evidence and the codes that keep it open, in one line.
+    /// What was measured, and the codes that keep it from being ok, in one line.
     text: String,
 }
 
-impl Account {
-    pub(super) fn new(result: &AccountResult) -> Self {
+impl Evidence {
+    pub(super) fn new(result: &EvidenceResult) -> Self {
         let status = match result.status {
-            AccountStatus::Closed => "closed",
-            AccountStatus::Open => "open",
-            AccountStatus::Failed => "failed",
+            EvidenceStatus::Ok => "closed",
+            EvidenceStatus::Missing => "open",
+            EvidenceStatus::Failed => "failed",
         };
-        Self { name: result.account.title().to_lowercase(), status, text: result.to_text() }
+        Self { name: result.kind.title().to_lowercase(), status, text: result.to_text() }
     }
 }
 
@@ -33,7 +34,7 @@ impl Account {
 pub(super) struct Check<'v> {
     /// What was checked. Codes never change; later versions add some.
     code: &'static str,
-    /// The account that it belongs to.
+    /// The kind of evidence that it concerns.
     account: String,
     /// `failed` fails any run, and `gap` and `invalid` a strict one.
     #[schemars(extend("enum" = ["passed", "note", "degraded", "invalid", "warning", "accepted", "gap", "failed"]))]
@@ -62,7 +63,7 @@ impl<'v> Check<'v> {
         };
         Self {
             code: check.code.as_str(),
-            account: check.code.account().title().to_lowercase(),
+            account: check.code.row().evidence.title().to_lowercase(),
             status,
             subject: check.subject.as_deref(),
             expected: check.expected.map(finite),

@@ -1,15 +1,16 @@
 //! Compares what workers delivered with the plan: users, arrivals, iterations and rows.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::stats::measurements::NO_MEMORY_FOR_USERS;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Code;
+use akrida_state::cluster_version::RELEASE_0_4;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 
 use super::planned::is_reached;
 use super::users::Users;
-use crate::accounts::{Scope, count_of, judge_loss, unless};
 use crate::check::{Check, Status, to_s};
+use crate::evidence::{Scope, count_of, judge_loss, unless};
 use crate::view::loads::{IterationsView, LoadView};
 use crate::view::shortfall::{Shortfall, excused_arrivals};
 use crate::view::{ArrivalsView, RunView};
@@ -24,7 +25,7 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
         Check::new(Code::UsersWithoutMemory, Status::Degraded, text)
     });
     let shortfall = Shortfall::from_run(run).as_ref().and_then(Shortfall::to_check);
-    let users = (scope == Scope::Accounts && !run.spec().is_segmented()).then(|| Users::from_run(run));
+    let users = (scope == Scope::Ended && !run.spec().is_segmented()).then(|| Users::from_run(run));
     let of_users = users.and_then(|users| match shortfall.as_ref().map(|check| check.status) {
         Some(Status::Invalid) => None,
         Some(_) => users.check_late(),
@@ -53,7 +54,7 @@ fn check_arrivals(arrivals: ArrivalsView, invalid_ppm: u64, excused: u64, had_ro
 
 fn check_load(run: &Run, view: &RunView, load: &LoadView, scope: Scope) -> Vec<Check> {
     let mut checks = Vec::from_iter(load.shortfall.as_ref().and_then(Shortfall::to_check));
-    let is_over = scope >= Scope::Released && run.was_launched();
+    let is_over = scope == Scope::Ended && run.was_launched();
     let end_s = run.plan().ends_at_us().map_or(f64::MAX, to_s);
     if is_over && load.from_s.is_none_or(|from_s| from_s > 0.0 && from_s >= end_s) {
         checks.push(Check::new(Code::LoadNotStarted, Status::Note, "the run ended before this load began"));
@@ -81,15 +82,11 @@ fn check_load(run: &Run, view: &RunView, load: &LoadView, scope: Scope) -> Vec<C
         // Any other end is the test's own choice, or has a check of its own.
         let is_out_of_time =
             run.stop_reason() == Some(StopReason::RunTime) && view.incidents.users_out_of_rows.is_empty();
-        if scope == Scope::Accounts && is_out_of_time && !is_reached(completed.saturating_add(unaccounted), planned) {
-            add(
-                Status::Gap,
-                format!(
-                    "only {} of {} iterations were completed in the run time",
-                    grouped(completed),
-                    grouped(planned)
-                ),
-            );
+        if scope == Scope::Ended && is_out_of_time && !is_reached(completed.saturating_add(unaccounted), planned) {
+            let [done, all] = [completed, planned].map(grouped);
+            let text = format!("only {done} of {all} iterations were completed in the run time");
+            let gap = Check::new(Code::IterationsIncomplete, Status::Gap, text);
+            checks.push(gap.with_counts(planned, completed).since(RELEASE_0_4));
         }
     }
     let classes = load.classes.join(", ");

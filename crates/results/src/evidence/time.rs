@@ -1,6 +1,5 @@
-//! Accounts for time: a latency is the target's, or the report names its source.
+//! The evidence of the time: a latency is the target's, or the report names its source.
 
-use akrida_criteria::check_code::Code;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::measurements::{Measurements, requests_of};
 use akrida_model::stats::metrics::builtin::{
@@ -8,6 +7,7 @@ use akrida_model::stats::metrics::builtin::{
 };
 use akrida_model::stats::run::RunStats;
 use akrida_model::validity_limits::ValidityLimits;
+use akrida_notice::Code;
 use akrida_state::limits;
 use akrida_state::run::Run;
 use akrida_text::numbers::{grouped, ms};
@@ -26,7 +26,7 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
         checks.extend(check_lag(stats, limits).into_iter().chain(check_rounded(&stats.total)));
         checks.extend(check_cpu(stats, limits.accepted.cpu));
     }
-    if scope == Scope::Accounts {
+    if scope == Scope::Ended {
         checks.extend(
             check_pool(&stats.total).into_iter().chain(check_replies(&stats.total)).chain(check_waits(run, view)),
         );

@@ -1,4 +1,4 @@
-//! What a run keeps for the accounts of its verdict.
+//! The rules that count and judge a run, and what it keeps for them.
 
 use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4};
 use crate::earlier_names::EarlierNames;
@@ -11,10 +11,10 @@ impl Run {
         self.extension.rules_version.max(if self.extension.keeps_accounts { RELEASE_0_4 } else { RELEASE_0_3 })
     }
 
-    /// Whether its verdict needs the evidence of all accounts. An earlier run keeps the verdict that it had.
+    /// Whether its verdict needs all five kinds of evidence, for which it records more than an earlier run.
     #[must_use]
-    pub fn keeps_accounts(&self) -> bool {
-        self.extension.keeps_accounts
+    pub fn keeps_evidence(&self) -> bool {
+        self.rules_version() >= RELEASE_0_4
     }
 
     /// Whether a worker took part that cannot give all of that evidence.

@@ -1,6 +1,5 @@
-//! The accounts of a run of 10 s, in which `/` is answered 20 times a second.
+//! The evidence of a run of 10 s, in which `/` is answered 20 times a second.
 
-use akrida_criteria::check_code::{Account, Code};
 use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
 use akrida_model::plan::classes::ClassShare;
@@ -10,13 +9,15 @@ use akrida_model::stats::load_report::{LoadReport, LoadTime};
 use akrida_model::stats::measurements::Arrivals;
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::metrics::builtin::{BUSY_LOOP_PAUSES, ITERATION_STALLS, POOL_WAIT, SCRIPT_PAUSED_S};
+use akrida_notice::selector::Selector;
+use akrida_notice::{Code, EvidenceKind};
 use akrida_state::baseline_spec::{BaselineMode, BaselineSpec};
 use akrida_state::cluster_version::{RELEASE_0_3, RELEASE_0_4};
 use akrida_state::gate::Gate;
 
 use super::*;
 use crate::check::Status;
-use crate::verdict::account::AccountStatus;
+use crate::verdict::evidence::EvidenceStatus;
 use crate::verdict::gaps::Prediction;
 use crate::verdict::{Verdict, evaluate};
 use crate::view::RunView;
@@ -99,7 +100,7 @@ fn a_pass_shows_its_evidence() {
     let verdict = judge(strict(&["p95 < 1s"]), |_, _| {});
     assert!(verdict.has_passed() && verdict.warnings.is_empty(), "{verdict:?}");
     assert_eq!(
-        Vec::from_iter(verdict.accounts.iter().map(|account| account.to_text())),
+        Vec::from_iter(verdict.evidence.iter().map(|result| result.to_text())),
         [
             "Load: 1 of 1 users, 100.0 % delivered",
             "Requests: 200 sent, 0 failed, 0 unanswered",
@@ -111,10 +112,10 @@ fn a_pass_shows_its_evidence() {
 }
 
 #[test]
-fn an_account_without_evidence_stays_open() {
+fn evidence_that_no_worker_reports_is_missing() {
     let verdict = run_in(RELEASE_0_4, "0.4.0", strict(&[]), |_, interval| interval.load = None).verdict;
     assert_eq!(verdict.reasons, ["strict: no worker has reported evidence of: load"]);
-    assert_eq!((verdict.accounts[0].account, verdict.accounts[0].status), (Account::Load, AccountStatus::Open));
+    assert_eq!((verdict.evidence[0].kind, verdict.evidence[0].status), (EvidenceKind::Load, EvidenceStatus::Missing));
 }
 
 #[test]
@@ -216,7 +217,7 @@ fn an_accepted_gap_is_shown_and_fails_nothing() {
         add(&mut interval.measurements, "/pay", 0, (second < 3).into());
     });
     let accept = |gaps: &[&str]| {
-        let accept_gaps = gaps.iter().map(|gap| gap.parse().expect("a gap")).collect();
+        let accept_gaps = gaps.iter().map(|gap| Selector::parse_gap(gap).expect("a gap")).collect();
         evaluate(&view, &Gate { is_strict: true, accept_gaps, ..Gate::default() }, None)
     };
     let one = accept(&["name_never_succeeded=/login"]);
@@ -224,7 +225,7 @@ fn an_accepted_gap_is_shown_and_fails_nothing() {
     assert_eq!(one.warnings, ["accepted: no request succeeded of GET /login (2 failed)"]);
     let all = accept(&["name_never_succeeded"]);
     assert!(all.has_passed());
-    assert_eq!(all.accounts[2].to_text(), "Names: 1 of 3 had successes (accepted: name_never_succeeded)");
+    assert_eq!(all.evidence[2].to_text(), "Names: 1 of 3 had successes (accepted: name_never_succeeded)");
 }
 
 #[test]
@@ -263,7 +264,7 @@ fn requests_that_locust_has_not_counted_are_a_gap_whatever_the_thresholds() {
     let verdict =
         judge(strict(&["fail_ratio < 1%"]), |_, measured| measured.omissions.row_mut(&key("/")).uncounted = 2);
     assert_eq!((verdict.has_passed(), findings(&verdict)), (false, vec![(Code::RequestsUncounted, Status::Gap)]));
-    assert_eq!(verdict.accounts[1].summary, "200 sent, 0 failed, 0 unanswered, 20 more not counted");
+    assert_eq!(verdict.evidence[1].summary, "200 sent, 0 failed, 0 unanswered, 20 more not counted");
 }
 
 #[test]
@@ -274,7 +275,7 @@ fn waits_in_python_are_a_gap_if_a_threshold_would_fail_with_them() {
             (0..2).for_each(|_| row.without_waits.record(1_000));
             (0..2).for_each(|_| row.with_waits.record(SECOND_US));
         });
-        assert!(verdict.accounts[3].summary.ends_with("left out: 20 waits in Python, 20.0 s in all"), "{verdict:?}");
+        assert!(verdict.evidence[3].summary.ends_with("left out: 20 waits in Python, 20.0 s in all"), "{verdict:?}");
         verdict.has_passed()
     };
     assert_eq!(["p50 < 400ms", "p90 < 400ms", "mean < 200ms", "max < 2s"].map(passes), [true; 4]);
@@ -325,7 +326,7 @@ fn a_run_of_an_earlier_cluster_keeps_its_verdict_and_an_earlier_worker_is_a_note
     let spec = RunSpec { plan: Plan::new(100, rate(1.0), Some(END_US)), ..strict(&["fail_ratio < 5%"]) };
     let earlier =
         run_in(RELEASE_0_3, "0.3.0", spec, |second, interval| fail_logins(second, &mut interval.measurements));
-    assert!(earlier.verdict.has_passed() && earlier.verdict.checks.is_empty() && earlier.verdict.accounts.is_empty());
+    assert!(earlier.verdict.has_passed() && earlier.verdict.checks.is_empty() && earlier.verdict.evidence.is_empty());
     let verdict = run_in(RELEASE_0_4, "0.3.0", strict(&[]), |_, _| {}).verdict;
     assert_eq!((verdict.has_passed(), findings(&verdict)), (true, vec![(Code::OlderWorker, Status::Note)]));
 }
@@ -350,6 +351,6 @@ fn the_delivered_share_of_an_open_model_is_at_most_that_of_its_arrivals() {
         interval.measurements = std::mem::take(&mut interval.measurements).with_arrivals(arrivals);
         interval.load.iter_mut().for_each(|load| load.time.delivered_us = 65_536 * SECOND_US);
     });
-    let line = view.verdict.accounts[0].to_text();
+    let line = view.verdict.evidence[0].to_text();
     assert!(line.starts_with("Load: 96 of 100 arrivals, 96.0 % delivered"), "{line}");
 }

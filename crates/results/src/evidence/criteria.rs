@@ -1,11 +1,12 @@
-//! The account of the criteria: every threshold, baseline and observed query was evaluated on complete data of this run.
+//! The evidence of the criteria: every threshold, baseline and observed query was evaluated on complete data of this run.
 
-use akrida_criteria::check_code::Code;
 use akrida_criteria::threshold::coverage::find_uncovered;
 use akrida_criteria::threshold::{Judged, Threshold};
 use akrida_model::limits::METRICS_MAX;
 use akrida_model::stats::observed::Freshness;
+use akrida_notice::Code;
 use akrida_state::baseline_spec::BaselineMode;
+use akrida_state::cluster_version::{RELEASE_0_3, RELEASE_0_4};
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 
@@ -18,10 +19,10 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
     // A failed teardown fails the run, but leaves its measurements as they are.
     let teardown = view.hooks.teardown_failure().map(|text| Check::new(Code::TeardownFailed, Status::Note, text));
     let mut checks = Vec::from_iter(teardown);
-    if scope >= Scope::Released {
+    if scope == Scope::Ended {
         checks.extend(check_coverage(run).into_iter().chain(check_undecided(run)).chain(check_script(run)));
     }
-    if run.keeps_accounts() && run.is_over() {
+    if run.is_over() {
         add_new(&mut checks, check_late(run, view));
         checks.extend(check_baseline(run).into_iter().chain(view.observed.iter().flat_map(check_query)));
     }
@@ -86,11 +87,10 @@ pub(crate) fn check_too_long(thresholds: &[Threshold], since_us: u64, end_us: u6
 fn check_undecided(run: &Run) -> Vec<Check> {
     let end_us = run.plan().ends_at_us().unwrap_or(u64::MAX).min(run.stats().until_us);
     let mut checks = check_too_long(&run.spec().thresholds, run.stats().since_us, end_us);
-    // With accounts, accepting one must not hide another.
-    if checks.is_empty() || run.keeps_accounts() {
-        let after = " was violated over the whole run and at its end, but not yet for as long as its `for`";
-        add_new(&mut checks, run.undecided_thresholds().into_iter().map(|one| undecided(one, after)));
-    }
+    // Before gaps could be accepted, one cause was enough.
+    let since = if checks.is_empty() { RELEASE_0_3 } else { RELEASE_0_4 };
+    let after = " was violated over the whole run and at its end, but not yet for as long as its `for`";
+    add_new(&mut checks, run.undecided_thresholds().into_iter().map(|one| undecided(one, after).since(since)));
     checks
 }
 
@@ -105,8 +105,11 @@ fn add_new(checks: &mut Vec<Check>, found: impl Iterator<Item = Check>) {
 fn check_late<'a>(run: &'a Run, view: &'a RunView) -> impl Iterator<Item = Check> + 'a {
     let has_late_report = run.losses().iter().any(|loss| loss.late.is_some());
     let kept = run.spec().thresholds.iter().zip(&view.thresholds).filter(|(_, result)| result.verdict.is_kept());
-    kept.filter(move |(threshold, _)| has_late_report && matches!(threshold.judged, Judged::Sustained { .. }))
-        .map(|(threshold, _)| undecided(threshold, " was evaluated without what a worker reported after its timeout"))
+    kept.filter(move |(threshold, _)| has_late_report && matches!(threshold.judged, Judged::Sustained { .. })).map(
+        |(threshold, _)| {
+            undecided(threshold, " was evaluated without what a worker reported after its timeout").since(RELEASE_0_4)
+        },
+    )
 }
 
 fn check_script(run: &Run) -> Vec<Check> {
@@ -131,7 +134,7 @@ fn check_baseline(run: &Run) -> Option<Check> {
     let baseline = run.spec().baseline.as_ref().filter(|_| run.spec().against.is_none())?;
     let text = format!("no baseline: none is pinned for {}", run.spec().scenario);
     (baseline.mode == BaselineMode::Required && baseline.estimates.is_none())
-        .then(|| Check::new(Code::BaselineMissing, Status::Gap, text).with_counts(1, 0))
+        .then(|| Check::new(Code::BaselineMissing, Status::Gap, text).with_counts(1, 0).since(RELEASE_0_4))
 }
 
 fn check_query(query: &QueryView) -> impl Iterator<Item = Check> {
@@ -139,6 +142,7 @@ fn check_query(query: &QueryView) -> impl Iterator<Item = Check> {
     // An outage has the same cause.
     let incomplete = results.incomplete.as_ref().filter(|_| query.outage.is_none()).map(|cause| {
         Check::new(Code::QueryIncomplete, query.gap_status(), format!("the query `{name}` lacks values: {cause}"))
+            .since(RELEASE_0_4)
     });
     let stale = (results.freshness == Freshness::Stale).then(|| {
         let text =
