@@ -55,7 +55,8 @@ impl Forming<'_> {
             masters: self.options.masters.clone(),
             cluster: ClusterId(fastrand::u64(1..)),
         });
-        let mut next_step = Instant::now();
+        let began = Instant::now();
+        let mut next_step = began;
         let mut next_word = Instant::now() + limits::FORMATION_STEP * 4;
         loop {
             self.shared.note_turn();
@@ -68,7 +69,12 @@ impl Forming<'_> {
             }
             if now >= next_word {
                 next_word = now + limits::FORMATION_SAYS_EVERY;
-                tracing::warn!("{}", bootstrap.waiting());
+                // Masters start in any order, so the first line is no warning.
+                if now < began + limits::FORMATION_SAYS_EVERY {
+                    tracing::info!("{}", bootstrap.waiting());
+                } else {
+                    tracing::warn!("{}", bootstrap.waiting());
+                }
             }
             if let Some(cluster) = self.execute(due)? {
                 return Ok(Some(cluster));

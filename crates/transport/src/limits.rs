@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+/// How long after its start a process takes a master that it cannot reach for one that is still starting.
+pub const STARTUP_GRACE: Duration = Duration::from_secs(30);
+
 use akrida_cluster::limits::DELTAS_IN_FLIGHT_MAX;
 use akrida_state::limits::FRAME_BYTES_MAX;
 

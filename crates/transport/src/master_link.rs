@@ -4,7 +4,7 @@ use std::future::Future;
 use std::net::SocketAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, Handler, Message, Recipient, WrapFuture};
 use akrida_wire::Leadership;
@@ -103,6 +103,7 @@ impl Keeper {
     async fn keep(mut self) {
         let mut attempt = 0;
         let mut told = None;
+        let mut quiet_until = Some(Instant::now() + limits::STARTUP_GRACE);
         loop {
             let (mut closing, mut others) = (self.closing.clone(), self.group.attempts.ups());
             let connected = tokio::select! {
@@ -112,7 +113,7 @@ impl Keeper {
             let was_up = connected.is_ok();
             let error = match connected {
                 Ok(line) => {
-                    (attempt, told) = (0, None);
+                    (attempt, told, quiet_until) = (0, None, None);
                     match self.carry(line).await {
                         LinkError::Finished | LinkError::ListenerGone => return,
                         LinkError::Founded => continue,
@@ -130,7 +131,12 @@ impl Keeper {
             {
                 return self.give_up(&error).await;
             }
-            self.log_once(&mut told, &error);
+            // Processes of a cluster start in any order.
+            if matches!(error, LinkError::Handshake(_)) || quiet_until.is_none_or(|until| Instant::now() >= until) {
+                self.log_once(&mut told, &error);
+            } else if attempt == 0 {
+                tracing::info!(master = %self.master, %error, "no connection to a master yet");
+            }
             let pause = self.pause(attempt, &error);
             attempt += 1;
             // Where one master can be reached, others can be, too. A link that was up waits in any case: two whose masters

@@ -132,6 +132,8 @@ async fn keep(
     let mut attempt = 0;
     // Report the peer's exit once per established connection: connects may be refused although the peer is alive.
     let mut has_told_end = false;
+    // Masters start in any order.
+    let mut quiet_until = Some(Instant::now() + limits::STARTUP_GRACE);
     let set =
         |now: Option<String>| std::mem::replace(&mut *trouble.lock().unwrap_or_else(PoisonError::into_inner), now);
     loop {
@@ -140,7 +142,7 @@ async fn keep(
                 if told.is_news("connected".to_owned()) {
                     tracing::info!(master = %name, "connected to another master");
                 }
-                (attempt, has_told_end) = (0, false);
+                (attempt, has_told_end, quiet_until) = (0, false, None);
                 set(None);
                 let since = Instant::now();
                 let error = carry(reader, writer, &slot).await;
@@ -162,7 +164,8 @@ async fn keep(
                 let error = error.to_string();
                 // Warn only once about a repeated reason.
                 let is_other = set(Some(error.clone())).as_ref() != Some(&error);
-                if is_other && told.is_news(error.clone()) {
+                let is_starting = nobody_listens && quiet_until.is_some_and(|until| Instant::now() < until);
+                if !is_starting && (quiet_until.take().is_some() || is_other) && told.is_news(error.clone()) {
                     tracing::warn!(master = %name, %error, "cannot connect to another master");
                 } else {
                     tracing::debug!(master = %name, %error, "cannot connect to another master");
