@@ -1,10 +1,12 @@
 //! The beginning and the end of the process.
 
 use std::ffi::OsString;
+use std::fs;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use akrida_kind::options::RunOptions;
 use akrida_kind::runtime::RuntimeError;
 use akrida_kind::{Purpose, Test};
 use akrida_node::master;
@@ -27,8 +29,40 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     }
 }
 
-/// What the arguments ask for. If an option may be Akrida's or the locustfile's, the file is loaded here, and not again.
+/// What the arguments ask for. A command that is newer than a user class of its name yields to that.
 fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Result<(Invocation, Arc<dyn Test>)> {
+    match cli::as_user_class(&arguments) {
+        Some((class, as_run)) => {
+            let command = cli::parse(arguments, environment);
+            // What the command does not take may be the options of a run.
+            let has_options = as_run.iter().any(|word| word != "--" && word.to_string_lossy().starts_with('-'));
+            match command {
+                Err(error) if error.exit() == Exit::Passed => Err(error.into()),
+                Err(_) if has_options => parse_with_test(as_run, environment),
+                command => match find_class(class, as_run, environment) {
+                    Some(run) => Ok(run),
+                    None => Ok((command?, kinds::for_file(Path::new("")).create_test())),
+                },
+            }
+        }
+        None => parse_with_test(arguments, environment),
+    }
+}
+
+/// The run of a user class, if the test that files and variables name has it. A file that cannot have it is not loaded.
+fn find_class(class: &str, as_run: Vec<OsString>, environment: &Environment) -> Option<(Invocation, Arc<dyn Test>)> {
+    let file = cli::parse(as_run.clone(), environment).ok()?.options_mut()?.scenario.clone();
+    let may_have_it = |text: String| text.contains(class) || text.contains("import *") || text.contains("include");
+    fs::read_to_string(&file).map_or(true, may_have_it).then_some(())?;
+    let (mut run, test) = parse_with_test(as_run.clone(), environment).ok()?;
+    let options = RunOptions { user_classes: Vec::new(), ..run.options_mut()?.clone() };
+    let has_it = test.read(&options).ok()?.classes.iter().any(|known| *known.name == *class);
+    // With a new test, which has not been loaded for another purpose.
+    has_it.then(|| parse_with_test(as_run, environment).ok()).flatten()
+}
+
+/// If an option may be Akrida's or the locustfile's, the file is loaded here, and not again.
+fn parse_with_test(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Result<(Invocation, Arc<dyn Test>)> {
     let mut first = cli::parse(arguments.clone(), environment)?;
     let kind = match &mut first {
         Invocation::Worker(role) => kinds::for_worker(&role.options.scenario),

@@ -26,5 +26,5 @@ pub const HOST_MAILBOX: usize = 256;
 /// Segments of a worker that wait for the link to the leader. Further ones are dropped.
 pub const WORKER_SEGMENTS_MAX: usize = 64;
 
-/// How often a worker repeats its warnings to a leader.
-pub const WORKER_WARNINGS_EVERY: Duration = Duration::from_secs(5);
+/// How often a worker repeats its notices to a leader.
+pub const WORKER_NOTICES_EVERY: Duration = Duration::from_secs(5);

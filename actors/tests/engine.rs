@@ -10,7 +10,7 @@ use actix::{Actor, Addr, Context, Handler};
 use akrida_actors::engine::user_pool::UserPool;
 use akrida_actors::engine::{Compile, Engine, EngineOptions, Prepared as Compiled, RowOrigin, RunLinks};
 use akrida_actors::observer::ObserverOptions;
-use akrida_actors::worker::{MasterSideLink, RunWarning};
+use akrida_actors::worker::{MasterSideLink, NoticeSender, RaiseNotice};
 use akrida_http::HttpOptions;
 use akrida_model::assignment::Assignment;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
@@ -92,17 +92,17 @@ fn links(told: &Told) -> RunLinks {
         exhausted: told.clone().recipient(),
         rows: told.clone().recipient(),
         permit: Arc::default(),
-        warnings: told.recipient(),
+        notices: NoticeSender { run: RunId(1), to: told.recipient() },
         master_side: MasterSideLink::open(RunId(1)).0,
         is_hosted: false,
         capture: Arc::default(),
     }
 }
 
-impl Handler<RunWarning> for Told {
+impl Handler<RaiseNotice> for Told {
     type Result = ();
 
-    fn handle(&mut self, _: RunWarning, _: &mut Self::Context) {}
+    fn handle(&mut self, _: RaiseNotice, _: &mut Self::Context) {}
 }
 
 /// Users of a run that has begun, with memory for any number of them or for none.
@@ -386,7 +386,7 @@ fn compiling() -> EngineOptions {
             scenario,
             http: HttpOptions::default(),
             external_runner: None,
-            warnings: Vec::new(),
+            notices: Default::default(),
             old_side: None,
         })
     };

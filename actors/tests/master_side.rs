@@ -5,7 +5,7 @@ use std::sync::Arc;
 use actix::{Actor, Context, Handler};
 use akrida_actors::engine::user_pool::{ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineOptions, EngineServices, RunLinks};
-use akrida_actors::worker::{Connect, MasterSideLink, MasterSideSegment, RunWarning, WorkerActor};
+use akrida_actors::worker::{Connect, MasterSideLink, MasterSideSegment, WorkerActor};
 use akrida_cluster::coordinator::{OperatorCommand, Settings};
 use akrida_coordinator::master_side::{FromHost, HostLink, ToHost};
 use akrida_coordinator::messages::{Propose, Submit};
@@ -14,6 +14,7 @@ use akrida_model::assignment::Assignment;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_notice::{Code, Notice};
 use akrida_scenario::model::Scenario;
 use akrida_state::cluster_version;
 use akrida_state::command::{Command, RunSpec};
@@ -54,7 +55,7 @@ impl ExternalRunner for Preparing {
         _: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         links.master_side.subscribe(Echo(links.master_side.clone()).start().recipient());
-        links.warnings.do_send(RunWarning { run: assignment.run, text: format!("hosted: {}", links.is_hosted) });
+        links.notices.raise(Notice::new(Code::MasterSideMissing, format!("hosted: {}", links.is_hosted)));
         Box::pin(std::future::pending())
     }
 }

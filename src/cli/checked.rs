@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use akrida_api::RunParams;
 use akrida_config::logging::LoggingConfig;
+use akrida_kind::given_options::GivenOptions;
 use akrida_kind::option_problem::Problem;
 use akrida_kind::options::{
     ClientCertificate, Console, ExpectedWorkers, LocustOptions, Log, NetworkOptions, Outputs, ProjectOptions,
@@ -13,26 +14,24 @@ use akrida_kind::options::{
 use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
 use akrida_model::class_change::ClassChange;
 use akrida_model::observe::ServerAccess;
+use akrida_notice::{Code, Notice};
 use akrida_push::otlp::Otlp;
 
 use super::flags::connection::ConnectionFlags;
 use super::flags::logging::LoggingFlags;
 use super::flags::output::OutputFlags;
 use super::layers::Effective;
-use super::roles::{self, Role};
+use super::roles::Role;
 use super::scenario_source::Source;
 use super::values::{self, PROCESSES_MAX, Processes};
-use super::{Environment, Flags, class_changes, opentelemetry, otlp, start_mode};
-
-/// The notice for Locust's `--enable-rebalancing`.
-const ALWAYS_REBALANCED: &str = "--enable-rebalancing is always on: users are rebalanced when workers join or leave";
+use super::{Environment, Flags, class_changes, opentelemetry, option_notices, otlp, start_mode};
 
 /// What does not follow from one option alone.
 struct Decided {
     scenario: PathBuf,
     class_changes: Vec<ClassChange>,
     mode: StartMode,
-    notices: Vec<String>,
+    given: GivenOptions,
     otel: bool,
     otlp: Otlp,
     baseline_estimates: Option<String>,
@@ -66,8 +65,8 @@ pub(super) fn check(
         problems.extend(refused.map(|message| Problem::new(effective.origin("host"), "host", message)));
     }
     let runs_locustfile = is_python || scenario.as_os_str() == SENT_LOCUSTFILE;
-    let (otel, of_otel) = or_noted(opentelemetry::decide(flags, effective, role, runs_locustfile), &mut problems);
-    let (otlp, of_otlp) = or_noted(otlp::decide(flags, environment, role), &mut problems);
+    let otel = or_noted(opentelemetry::decide(flags, effective, role, runs_locustfile), &mut problems);
+    let otlp = or_noted(otlp::decide(flags, environment, role), &mut problems);
     // A worker gets them with the run.
     let of_classes = if role == Role::Worker { &[][..] } else { &flags.scenario.config_users[..] };
     let class_changes = class_changes::read(of_classes, environment)
@@ -88,26 +87,12 @@ pub(super) fn check(
     if !problems.is_empty() {
         return Err(problems);
     }
-    let (mode, notice) =
-        if source.is_for_cluster() { (StartMode::Headless, None) } else { start_mode::decide(&flags.load) };
-    // What starts and how is up to the masters.
-    let notice = notice.filter(|_| role != Role::Worker);
-    let notices = notice
-        .into_iter()
-        .map(str::to_owned)
-        .chain(roles::notices(role, mode, effective, runs_locustfile))
-        .chain(flags.cluster.enable_rebalancing.then(|| ALWAYS_REBALANCED.to_owned()))
-        .chain(of_otel)
-        .chain(of_otlp)
-        .chain(k6_notice(flags, &scenario))
-        .chain(project_notice(flags, source, role, &scenario, is_python))
-        .chain(client_notice(flags, role, runs_locustfile))
-        .chain(idle_cores(flags, environment).filter(|_| runs_locustfile && role != Role::Master))
-        .collect();
+    let mode = if source.is_for_cluster() { StartMode::Headless } else { start_mode::decide(&flags.load) };
+    let given = option_notices::list_given(effective.settings());
     Ok(filled_in(
         flags,
         environment,
-        Decided { scenario, class_changes, mode, notices, otel, otlp, baseline_estimates, observed_server },
+        Decided { scenario, class_changes, mode, given, otel, otlp, baseline_estimates, observed_server },
     ))
 }
 
@@ -133,30 +118,6 @@ fn request_log_conflict(
     let (option, _) = files.iter().find(|(_, file)| file.as_ref().is_some_and(is_log))?;
     let message = format!("{option} names the same file; the request log needs its own");
     Some(Problem::new(effective.origin("request-log"), "request-log", message))
-}
-
-/// Why an option for Python projects has no effect.
-fn project_notice(flags: &Flags, source: &Source, role: Role, scenario: &Path, is_python: bool) -> Option<String> {
-    let why = match role {
-        Role::Worker if flags.cluster.install_requirements && scenario.as_os_str() != SENT_LOCUSTFILE => {
-            return Some("--install-requirements has no effect without -f -".to_owned());
-        }
-        Role::Worker => "on a worker",
-        Role::Alone if !source.is_for_cluster() => "on one machine",
-        Role::Alone | Role::Master if !is_python => "without a locustfile",
-        Role::Alone | Role::Master => return None,
-    };
-    flags.scenario.project.as_ref().map(|_| format!("--project has no effect {why}"))
-}
-
-/// Why `--locust-client` has no effect.
-fn client_notice(flags: &Flags, role: Role, runs_locustfile: bool) -> Option<String> {
-    let why = match role {
-        Role::Worker if flags.cluster.listen.is_some() => "on a bridge: its Locust workers use the stock client",
-        _ if !runs_locustfile => "without a locustfile",
-        _ => return None,
-    };
-    flags.connection.locust_client.map(|_| format!("--locust-client has no effect {why}"))
 }
 
 /// The value, or an empty one in its place once the problem is noted.
@@ -189,8 +150,7 @@ fn unmet_needs(flags: &Flags, effective: &Effective) -> Vec<Problem> {
 
 fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunOptions {
     let Flags { scenario: selection, load, connection, cluster, output, capture, analysis, logging } = flags;
-    let Decided { scenario, class_changes, mode, notices, otel, otlp, baseline_estimates, observed_server } = decided;
-    let load_flags = [("--users", load.users.is_some()), ("--spawn-rate", load.spawn_rate.is_some())];
+    let Decided { scenario, class_changes, mode, given, otel, otlp, baseline_estimates, observed_server } = decided;
     RunOptions {
         scenario,
         scenario_text: None,
@@ -225,9 +185,9 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
             observe_url: observed_server.as_ref().map(ServerAccess::public_url),
             ..analysis.add_to(capture.add_to(load.to_params(output.profile.clone())))
         },
-        load_flags: load_flags.into_iter().filter_map(|(flag, given)| given.then_some(flag)).collect(),
+        given,
         mode,
-        notices,
+        notices: otlp.warnings().into_iter().map(|text| Notice::new(Code::VariableIgnored, text)).collect(),
         outputs: Outputs { otlp, ..outputs(output) },
         console: Console { only_summary: output.only_summary, print_stats: output.print_stats },
         tags: selection.tags.clone(),
@@ -259,13 +219,6 @@ fn processes(asked_for: Processes, environment: &Environment) -> NonZeroUsize {
     }
 }
 
-/// The notice about cores that a single Locust process leaves idle. Processes that connect to a bridge are external.
-fn idle_cores(flags: &Flags, environment: &Environment) -> Option<String> {
-    let is_one_of_ours = flags.load.processes.is_none() && flags.cluster.listen.is_none();
-    let cores = Some(environment.cores.get()).filter(|cores| is_one_of_ours && *cores > 1)?;
-    Some(format!("a locustfile runs in one Locust process, on one of {cores} cores; --processes -1 uses all of them"))
-}
-
 fn outputs(output: &OutputFlags) -> Outputs {
     Outputs {
         csv_prefix: output.csv.clone(),
@@ -293,9 +246,4 @@ fn log(logging: &LoggingFlags) -> Log {
     let (level, format) = (logging.loglevel.unwrap_or_default(), logging.log_format.unwrap_or_default());
     let config = LoggingConfig { level, format, file: logging.logfile.clone(), ..LoggingConfig::default() };
     Log { config, skip: logging.skip_log_setup, is_for_one_machine: false }
-}
-
-fn k6_notice(flags: &Flags, scenario: &Path) -> Option<String> {
-    (!flags.scenario.env.is_empty() && !akrida_run::kinds::is_script(scenario))
-        .then(|| "--env has no effect without a k6 script".to_owned())
 }

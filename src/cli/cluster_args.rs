@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use akrida_api::masters::{Authorization, Trust, parse_list};
 use akrida_api::{MasterUrl, WEB_PORT};
-use akrida_notice::selector::Selector;
 use akrida_state::command::LossPolicy;
 use akrida_text::line_break::without_line_break;
 use akrida_tls::master_client;
 
-use super::{Environment, duration, values};
+use super::{Environment, duration};
 
 /// The variable that names the masters of a cluster.
 pub const MASTERS_VARIABLE: &str = "AKRIDA_MASTERS";
@@ -291,18 +290,8 @@ pub struct FollowArgs {
     /// Print only the summary
     #[arg(long)]
     pub only_summary: bool,
-    /// Exit code of a failed run; with 0, a missed threshold passes too [default: the run's]
-    #[arg(long, value_name = "CODE", value_parser = values::exit_code)]
-    pub exit_code_on_error: Option<u8>,
-    /// Exit with 3 if the measurement is INVALID
-    #[arg(long)]
-    pub fail_on_invalid: bool,
-    /// Fail on a gap or on missing evidence; implies --fail-on-invalid
-    #[arg(long)]
-    pub strict: bool,
-    /// Gap that does not fail a strict run, such as name_never_succeeded=/login; may be repeated
-    #[arg(long, value_name = "CODE[=NAME]", value_parser = Selector::parse_gap)]
-    pub accept_gap: Vec<Selector>,
+    #[command(flatten)]
+    pub gate: super::GateFlags,
 }
 
 /// Which reports to write; at least one.

@@ -84,8 +84,8 @@ pub(super) fn parse(
     }
     match (cluster_run(own.concat(), environment), run) {
         (Ok(cluster), Ok(Invocation::Run(mut options))) => {
-            // They are about the web UI of this process, which has none.
-            options.notices.clear();
+            let names = own.iter().skip(1).map(|words| own_options::name_of_option(&words[0]));
+            names.for_each(|name| options.given.add(name.trim_start_matches('-'), true));
             Ok(Invocation::RunOnCluster { cluster, options })
         }
         (Ok(_), other) => other,

@@ -11,6 +11,7 @@ use std::path::Path;
 
 use akrida_kind::option_problem::Problem;
 use akrida_locustfile::{SENT_LOCUSTFILE, is_locustfile};
+use akrida_notice::{Code, Notice};
 
 use super::layers::{self, IsLeft, Reading, Setting, SettingValue};
 use super::scenario_source::{DEFAULT_LOCUSTFILE, find_default};
@@ -83,18 +84,18 @@ pub(super) fn read(
 impl OfLocustfile {
     /// The notices that a worker prints about these options. Only its Locust processes can reject an option, and with a
     /// mistyped `--master-host` it never starts any.
-    pub(super) fn notices_of_worker(&self, starts_locust: bool) -> impl Iterator<Item = String> {
+    pub(super) fn notices_of_worker(&self, starts_locust: bool) -> impl Iterator<Item = Notice> {
         self.arguments.iter().filter_map(|argument| name_of(argument)).filter_map(move |name| {
             let unknown = name.strip_prefix("--").filter(|_| !option_table::is_known(name));
             let meant = unknown.and_then(|key| layers::most_like(key, TYPO_LIKENESS_MIN));
             let hint = meant.map(|meant| format!("; did you mean --{meant}?"));
             if starts_locust {
-                hint.map(|hint| format!("{name} is passed to the locustfile{hint}"))
+                hint.map(|hint| {
+                    Notice::new(Code::OptionIgnored, format!("{name} is passed to the locustfile{hint}")).about(name)
+                })
             } else {
-                Some(format!(
-                    "{name} has no effect on a worker that starts no Locust process{}",
-                    hint.unwrap_or_default()
-                ))
+                let when = format!("on a worker that starts no Locust process{}", hint.unwrap_or_default());
+                Some(Notice::new(Code::OptionIgnored, format!("{name} has no effect {when}")).about(name))
             }
         })
     }

@@ -22,6 +22,7 @@ mod import_args;
 pub mod layers;
 mod locustfile_options;
 mod opentelemetry;
+mod option_notices;
 pub mod option_table;
 mod otlp;
 mod own_options;
@@ -50,6 +51,7 @@ pub use akrida_kind::option_problem::{Origin, Problem};
 use akrida_kind::options::LocustOptions;
 pub use akrida_kind::options::{self as run_options, ExpectedWorkers, RunOptions, SPAN_MAX, StartMode};
 pub use akrida_node::role::{MasterRole, WorkerRole};
+use akrida_notice::{Code, Notice};
 use clap::FromArgMatches;
 use clap::builder::NonEmptyStringValueParser;
 pub use cluster_args::{ClusterCommand, DoctorArgs, ExportTo, FollowArgs, MASTERS_VARIABLE, RestoreArgs, RunsCommand};
@@ -59,6 +61,7 @@ pub use drill_args::{DrillCommand, DrillSite};
 pub use environment::Environment;
 pub use error::CliError;
 use flags::CommandLine;
+pub use flags::gate::GateFlags;
 pub use flags::{Flags, command};
 pub use import_args::{ImportArgs, ImportFrom};
 use layers::{Effective, Reading};
@@ -67,6 +70,7 @@ use roles::Role;
 pub use scenario_args::{ScenariosCommand, StartChanges, TurnArgs};
 use scenario_source::Source;
 pub use schedule_args::{AddScheduleArgs, SchedulesCommand};
+pub use subcommand::as_user_class;
 pub use target_args::TargetArgs;
 
 /// What the program was asked to do.
@@ -162,6 +166,8 @@ pub enum Invocation {
     },
     /// Read a password and print its hash.
     HashPassword,
+    /// Print what a code means, or list all.
+    Explain(Option<Code>),
     /// Print the JSON Schema of scenario files.
     Schema,
     /// Compare summaries.
@@ -222,6 +228,10 @@ pub fn parse_with_claims(
 }
 
 fn parse_any(arguments: Vec<OsString>, environment: &Environment, claims: Claims) -> Result<Invocation, CliError> {
+    parse_command(arguments, environment, claims).map(|parsed| option_notices::add_ignored(parsed, environment, false))
+}
+
+fn parse_command(arguments: Vec<OsString>, environment: &Environment, claims: Claims) -> Result<Invocation, CliError> {
     if let Some(help) = short_help::asked_for(&arguments, environment.is_named_locust) {
         return Err(CliError::of_answer(help.to_owned()));
     }
@@ -256,6 +266,12 @@ pub fn parse_for_program(
     environment: &Environment,
 ) -> Result<Invocation, CliError> {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
+    let arguments = as_user_class(&arguments).map_or(arguments, |(_, as_run)| as_run);
+    parse_command_of_program(arguments, environment)
+        .map(|parsed| option_notices::add_ignored(parsed, environment, true))
+}
+
+fn parse_command_of_program(arguments: Vec<OsString>, environment: &Environment) -> Result<Invocation, CliError> {
     let name = arguments.first().and_then(|program| Path::new(program).file_stem());
     let name = name.map_or_else(|| PathBuf::from("program"), PathBuf::from);
     if cluster_run::is_named_by(&arguments) {
@@ -292,8 +308,8 @@ fn parse_run(
             Ok(Invocation::Worker(taken))
         }
         Err(error) if starts_locust(&worker.options, worker.listen.as_deref()) => {
-            let notice = format!("{}; unreserved options go only to the locustfile", error.summary());
-            worker.options.notices.push(notice);
+            let text = format!("{}; unreserved options go only to the locustfile", error.summary());
+            worker.options.notices.add(Notice::new(Code::LocustDifference, text));
             Ok(Invocation::Worker(worker))
         }
         other => other,
@@ -312,7 +328,7 @@ fn parse_layers(
     claims: Claims,
 ) -> Result<Invocation, CliError> {
     let (arguments, of_script) = script_options::set_aside(arguments);
-    let (Reading { settings, mut problems, .. }, of_locustfile) = match source {
+    let (Reading { settings, mut problems, repeated, .. }, of_locustfile) = match source {
         Source::File | Source::FileForCluster => locustfile_options::read(arguments, environment, claims)?,
         Source::Program(_) | Source::ProgramForCluster(_) | Source::Log | Source::LogForCluster => {
             (layers::read(arguments, environment, &|_| false)?, None)
@@ -349,6 +365,13 @@ fn parse_layers(
     match checked::check(&flags, &effective, environment, source, role) {
         Ok(mut options) if problems.is_empty() => {
             options.script.arguments = of_script;
+            if of_locustfile.is_some() {
+                options.notices.extend(option_notices::compare_with_locust(
+                    &flags,
+                    &repeated,
+                    environment.is_named_locust,
+                ));
+            }
             let options = with_those_of_locustfile(options, of_locustfile.unwrap_or_default(), role, &flags);
             asked_for(role, file, &flags, options, &effective, environment).map_err(|problem| reject(&[problem]))
         }

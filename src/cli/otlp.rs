@@ -7,20 +7,15 @@ use super::Environment;
 use super::flags::Flags;
 use super::roles::Role;
 
-/// The configuration of the export, and a notice if this process follows no run.
+/// The configuration of the export. A worker follows no run.
 ///
 /// # Errors
 /// If an `OTEL_*` variable prevents the export.
-pub(super) fn decide(flags: &Flags, environment: &Environment, role: Role) -> Result<(Otlp, Option<String>), Problem> {
-    let ignored = |why: &str| Ok((Otlp::Off, Some(format!("--otlp has no effect {why}"))));
-    let lookup = |name: &str| environment.variable(name).map(|value| value.to_string_lossy().into_owned());
-    match role {
-        _ if !flags.output.otlp => Ok((Otlp::Off, None)),
-        Role::Worker => ignored("on a worker"),
-
-        Role::Master | Role::Alone => match Otlp::from_variables(&lookup) {
-            Ok(otlp) => Ok((otlp, None)),
-            Err(InvalidVariable { name, message }) => Err(Problem::new(Origin::Variable(name), "otlp", message)),
-        },
+pub(super) fn decide(flags: &Flags, environment: &Environment, role: Role) -> Result<Otlp, Problem> {
+    if !flags.output.otlp || role == Role::Worker {
+        return Ok(Otlp::Off);
     }
+    let lookup = |name: &str| environment.variable(name).map(|value| value.to_string_lossy().into_owned());
+    let describe = |InvalidVariable { name, message }| Problem::new(Origin::Variable(name), "otlp", message);
+    Otlp::from_variables(&lookup).map_err(describe)
 }

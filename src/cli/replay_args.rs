@@ -61,7 +61,7 @@ impl ReplayArgs {
             "busiest": self.busiest, "methods": self.methods, "names": self.name, "unmasked": self.unmasked,
             "only": group("--only", &self.only, '=')?, "except": group("--except", &self.except, '=')?,
         });
-        let has_users = options.load_flags.extract_if(.., |flag| *flag == "--users").count() > 0;
+        let has_users = options.given.take("users");
         let load = json!({ "replay": without_empty(replay), "max_users": has_users.then_some(options.params.users) });
         let mut headers = group("--header", &self.header, ':')?;
         for value in headers.values_mut().filter_map(Value::as_array_mut).flatten() {

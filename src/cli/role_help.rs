@@ -3,95 +3,25 @@
 
 use std::ffi::OsString;
 
+use akrida_kind::option_scope::{Mode, applies_in};
 use clap::{Arg, Args, Command};
 
 use super::cluster_args::ClusterRunArgs;
 use super::flags::{Flags, command, help_option};
 use super::replay_args::ReplayArgs;
 
-/// What the help of a command has.
+/// What the help of a command has: the options that apply in its mode.
 struct Role {
     name: &'static str,
-    /// Headings with all of their options, except for some.
-    headings: &'static [&'static str],
-    but_for: &'static [&'static str],
-    /// Options under other headings.
-    others: &'static [&'static str],
+    mode: Mode,
 }
 
-const RUN: Role = Role {
-    name: "run",
-    headings: &["Scenario", "Load", "Output", "Samples and traces", "Logging"],
-    but_for: &[
-        "headless",
-        "autostart",
-        "autoquit",
-        "processes",
-        "print_stats",
-        "otel",
-        "request_log",
-        "request_log_lines",
-    ],
-    others: &[
-        "masters",
-        "token",
-        "masters_ca",
-        "select_workers",
-        "on_worker_loss",
-        "workers",
-        "wait_for_turn",
-        "detach",
-        "keep_scenario",
-        "locust_client",
-        "expect_workers",
-        "expect_workers_max_wait",
-    ],
-};
+/// They apply, and say only what the command says itself.
+const IMPLIED: [&str; 2] = ["master", "worker"];
+const IMPLIED_BY_RUN: [&str; 2] = ["headless", "print-stats"];
 
-const MASTER: Role = Role {
-    name: "master",
-    headings: &["Scenario", "Load", "Cluster", "Output", "Samples and traces", "Logging"],
-    but_for: &[
-        "master",
-        "worker",
-        "master_host",
-        "master_port",
-        "node_id",
-        "listen",
-        "worker_tags",
-        "install_requirements",
-        "processes",
-        "request_log",
-        "request_log_lines",
-        "otel",
-    ],
-    others: &["locust_client"],
-};
-
-const WORKER: Role = Role {
-    name: "worker",
-    headings: &["Connection", "Logging"],
-    but_for: &[],
-    others: &[
-        "locustfile",
-        "python",
-        "k6",
-        "config",
-        "processes",
-        "master_host",
-        "master_port",
-        "node_id",
-        "listen",
-        "worker_tags",
-        "install_requirements",
-        "metrics_port",
-        "health_check_port",
-        "no_samples",
-        "request_log",
-        "request_log_lines",
-        "otel",
-    ],
-};
+const RUN: Role = Role { name: "run", mode: Mode::Client };
+const REPLAY: Role = Role { name: "replay", mode: Mode::Headless };
 
 /// The help of options that mean something else to `run`.
 const OF_RUN: [(&str, &str); 3] = [
@@ -107,25 +37,18 @@ const OF_REPLAY: [(&str, &str); 4] = [
     ("masters", "Replay on the cluster of these masters"),
 ];
 
-const REPLAY: Role = Role {
-    name: "replay",
-    headings: &["Replay", "Connection", "Output", "Samples and traces", "Logging"],
-    but_for: &["otel"],
-    others: &[
-        "host",
-        "against",
-        "users",
-        "run_time",
-        "stop_timeout",
-        "processes",
-        "masters",
-        "token",
-        "workers",
-        "detach",
-    ],
-};
+/// A replay has no scenario and no ramp, so its help has only these headings, and these options of other ones.
+const HEADINGS_OF_REPLAY: [&str; 5] = ["Replay", "Connection", "Output", "Samples and traces", "Logging"];
+const OTHERS_OF_REPLAY: [&str; 10] =
+    ["host", "against", "users", "run-time", "stop-timeout", "processes", "masters", "token", "workers", "detach"];
 
-const ROLES: [Role; 5] = [RUN, REPLAY, MASTER, WORKER, Role { name: "bridge", ..WORKER }];
+const ROLES: [Role; 5] = [
+    RUN,
+    REPLAY,
+    Role { name: "master", mode: Mode::Master },
+    Role { name: "worker", mode: Mode::Worker },
+    Role { name: "bridge", mode: Mode::Bridge },
+];
 
 /// The help that is asked for, if it is that of one of these commands: by `akrida run ... --help` or `akrida help run`.
 pub(super) fn asked_for(arguments: &[OsString]) -> Option<String> {
@@ -173,8 +96,12 @@ impl Role {
     }
 
     fn has(&self, option: &Arg) -> bool {
-        let id = option.get_id().as_str();
-        let is_under = |heading: &str| self.headings.contains(&heading) && !self.but_for.contains(&id);
-        option.get_help_heading().is_none_or(is_under) || self.others.contains(&id)
+        let key = option.get_long().map_or_else(|| option.get_id().as_str().replace('_', "-"), str::to_owned);
+        let Some(heading) = option.get_help_heading() else { return true };
+        if self.name == REPLAY.name {
+            return HEADINGS_OF_REPLAY.contains(&heading) && key != "otel" || OTHERS_OF_REPLAY.contains(&&*key);
+        }
+        let is_implied = IMPLIED.contains(&&*key) || self.name == RUN.name && IMPLIED_BY_RUN.contains(&&*key);
+        applies_in(&key, self.mode) && !is_implied
     }
 }

@@ -41,41 +41,6 @@ impl Role {
     pub(super) const UNKNOWN: Self = Self::Master;
 }
 
-/// Options that only a master of a cluster has.
-const OF_MASTERS: [&str; 5] =
-    ["node", "master-bind-host", "master-bind-port", "expect-workers", "expect-workers-max-wait"];
-
-/// Options of the web UI, which masters have and runs on one machine, too.
-const OF_WEB_UI: [&str; 11] = [
-    "web-host",
-    "web-host-display-name",
-    "web-port",
-    "web-base-path",
-    "class-picker",
-    "build-path",
-    "tls-cert",
-    "tls-key",
-    "web-login",
-    "web-auth",
-    "data-dir",
-];
-
-/// Options that only a worker has.
-const OF_WORKERS: [&str; 6] =
-    ["master-host", "master-port", "node-id", "worker-tags", "listen", "install-requirements"];
-
-/// Options of a run that one might expect on the workers, which send the requests.
-const OF_RUNS: [&str; 3] = ["trace-context", "trace-url", "against"];
-
-/// Options of the process that makes the connections.
-const OF_CONNECTIONS: [&str; 7] = ["insecure", "cacert", "client-cert", "allow-host", "dns", "resolve", "unix-socket"];
-
-/// Options that all processes have which serve something.
-const OF_SERVERS: [&str; 2] = ["metrics-port", "health-check-port"];
-
-/// When options of a role have no effect.
-const WITHOUT_ROLE: &str = "without --master or --worker";
-
 /// Where the only master of a run on one machine listens for workers, although none may connect.
 const LOOPBACK: &str = "127.0.0.1";
 
@@ -143,29 +108,6 @@ fn strength(origin: &Origin) -> u8 {
         Origin::Variable(_) => 1,
         Origin::File { .. } | Origin::Document { .. } => 0,
     }
-}
-
-/// The options that were given and mean nothing to this role.
-pub(super) fn notices(role: Role, mode: StartMode, effective: &Effective, runs_locustfile: bool) -> Vec<String> {
-    let of_both = [&OF_MASTERS[..], &OF_WEB_UI[..]].concat();
-    let without_effect: Vec<(Vec<&str>, &str)> = match role {
-        Role::Alone if mode == StartMode::Headless => vec![
-            ([&OF_WEB_UI[..], &OF_SERVERS[..]].concat(), "with --headless"),
-            ([&OF_MASTERS[..], &OF_WORKERS[..]].concat(), WITHOUT_ROLE),
-        ],
-        Role::Alone => vec![([&OF_MASTERS[..], &OF_WORKERS[..]].concat(), WITHOUT_ROLE)],
-        Role::Master => vec![
-            ([&OF_WORKERS[..], &["processes", "request-log"]].concat(), "on a master"),
-            (OF_CONNECTIONS.to_vec(), "on the load of a master: give it to each worker"),
-        ],
-        Role::Worker if runs_locustfile => vec![([&of_both[..], &OF_RUNS[..]].concat(), "on a worker")],
-        Role::Worker => vec![([&of_both[..], &OF_RUNS[..], &["locustfile"]].concat(), "on a worker")],
-    };
-    // Variables of an image or a host are there for whatever runs on it.
-    let is_of_the_host = |key: &str| OF_SERVERS.contains(&key) && matches!(effective.origin(key), Origin::Variable(_));
-    let keys = without_effect.into_iter().flat_map(|(keys, why)| keys.into_iter().map(move |key| (key, why)));
-    let given = keys.filter(|(key, _)| effective.is_set(key) && !is_of_the_host(key));
-    given.map(|(key, why)| format!("--{key} has no effect {why}")).collect()
 }
 
 /// The role with what it runs by.

@@ -91,7 +91,7 @@ pub struct StartChanges {
 }
 
 /// When a stored scenario starts, and whether its run is followed.
-#[derive(clap::Args, Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
 pub struct TurnArgs {
     /// Wait in the queue if the workers are busy, but no longer than this [default: give up at once]
     #[arg(long, value_name = "SPAN", value_parser = duration::parse)]
@@ -102,10 +102,6 @@ pub struct TurnArgs {
     /// Print only the summary
     #[arg(long)]
     pub only_summary: bool,
-    /// Exit with 3 if the measurement is INVALID
-    #[arg(long)]
-    pub fail_on_invalid: bool,
-    /// Fail on a gap or on missing evidence; implies --fail-on-invalid
-    #[arg(long)]
-    pub strict: bool,
+    #[command(flatten)]
+    pub gate: super::GateFlags,
 }

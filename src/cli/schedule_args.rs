@@ -59,10 +59,6 @@ pub struct AddScheduleArgs {
     /// How long an occurrence may wait for workers [default: 1h]
     #[arg(long, value_name = "SPAN", value_parser = duration::parse)]
     pub wait_for_turn: Option<Duration>,
-    /// Fail a run whose measurement is INVALID
-    #[arg(long)]
-    pub fail_on_invalid: bool,
-    /// Fail on a gap or on missing evidence; implies --fail-on-invalid
-    #[arg(long)]
-    pub strict: bool,
+    #[command(flatten)]
+    pub gate: super::GateFlags,
 }

@@ -25,6 +25,26 @@ const NODE_VARIABLE: &str = "AKRIDA_NODE";
 /// Names the directory in which that master has its data directory.
 const DATA_VARIABLE: &str = "AKRIDA_DATA_DIR";
 
+/// Commands that 0.4.0 did not have. A user class of such a name ran then, so it still does.
+const LATER: [&str; 1] = ["explain"];
+
+/// The name of a later command that these arguments begin with, and the arguments that run the class of that name.
+pub fn as_user_class(arguments: &[OsString]) -> Option<(&'static str, Vec<OsString>)> {
+    let name = LATER.into_iter().find(|name| arguments.get(1).is_some_and(|first| first == name))?;
+    let mut arguments = arguments.to_vec();
+    let class = arguments.remove(1);
+    // The classes that come first are classes wherever they stand.
+    let is_class = |word: &OsString| !word.to_string_lossy().starts_with('-');
+    let others =
+        Vec::from_iter(arguments.drain(1..1 + arguments[1..].iter().take_while(|word| is_class(word)).count()));
+    let at = arguments.iter().position(|word| word == "--").unwrap_or_else(|| {
+        arguments.push("--".into());
+        arguments.len() - 1
+    });
+    arguments.splice(at + 1..at + 1, [class].into_iter().chain(others));
+    Some((name, arguments))
+}
+
 /// Whether the first argument after the program's name is that of a subcommand.
 pub(super) fn is_named_by(arguments: &[OsString]) -> bool {
     arguments.get(1).is_some_and(|first| first == "help" || command().find_subcommand(first).is_some())
@@ -126,6 +146,7 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
         Some(Subcommand::CheckConfig { files, node }) => Ok(Invocation::CheckConfig { files, node }),
         Some(Subcommand::HashPassword) => Ok(Invocation::HashPassword),
         Some(Subcommand::Compare { paths, options }) => Ok(Invocation::Compare { paths, options }),
+        Some(Subcommand::Explain { code }) => Ok(Invocation::Explain(code)),
         Some(Subcommand::Schema) => Ok(Invocation::Schema),
         Some(Subcommand::Target(arguments)) => Ok(Invocation::Target(arguments)),
         Some(Subcommand::Completions { shell }) => Ok(Invocation::Completions(shell)),

@@ -11,14 +11,20 @@ use akrida_os::stdio::print_all;
 
 use super::follow::{fail, follow};
 use super::submission::{Interrupt, SubmitError, SubmittedRun, await_start, submit};
-use crate::cli::{FollowArgs, TurnArgs};
+use crate::cli::{FollowArgs, GateFlags, TurnArgs};
+
+/// Refuses flags that the masters would skip in the start of a stored scenario or run.
+pub(super) async fn require_gate(client: &ClusterClient, flags: &GateFlags) -> Result<(), akrida_client::ClientError> {
+    let newer = flags.find_newer();
+    client.require_0_5(newer.is_some(), newer.unwrap_or_default()).await
+}
 
 /// Keeps the run's place in the queue and follows it to its end, unless it is detached. As in `akrida run`, a signal stops
 /// the run, also one that came while it was submitted, and a second one leaves at once.
 pub(super) async fn attend(
     client: &Rc<ClusterClient>,
     start: impl Future<Output = Result<Started, akrida_client::ClientError>>,
-    turn: TurnArgs,
+    turn: &TurnArgs,
 ) -> anyhow::Result<Exit> {
     let mut signals = Signals::listen()?;
     let start_in_turn = async |interrupt: &Interrupt| {
@@ -36,15 +42,7 @@ pub(super) async fn attend(
         return Ok(Exit::Passed);
     }
     tracing::info!(%run, "started on the cluster");
-    let TurnArgs { only_summary, fail_on_invalid, strict, .. } = turn;
-    let arguments = FollowArgs {
-        run: run.to_string(),
-        only_summary,
-        exit_code_on_error: None,
-        fail_on_invalid,
-        strict,
-        accept_gap: Vec::new(),
-    };
+    let arguments = FollowArgs { run: run.to_string(), only_summary: turn.only_summary, gate: turn.gate.clone() };
     let mut following = pin!(follow(client, run, &arguments));
     if !is_unwanted {
         tokio::select! {

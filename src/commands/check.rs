@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use akrida_cluster::exit::Exit;
 use akrida_kind::Checked;
+use akrida_notice::{Code, Notice};
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_run::kinds;
 use akrida_scenario::threshold_names::unknown_names;
@@ -17,12 +18,13 @@ pub(super) fn check(files: &[PathBuf], python: Option<&Path>) -> anyhow::Result<
                 let loaded_by = loaded_by.map(|runtime| format!(", loaded by {runtime}")).unwrap_or_default();
                 let names: Vec<_> = scenario.classes.iter().map(|class| &*class.name).collect();
                 print_all(format!("{}: OK, user classes {}{loaded_by}\n", file.display(), names.join(", ")))?;
-                for remark in &scenario.remarks {
-                    print_to_stderr(&format!("warning: {remark}\n"));
-                }
-                for unknown in unknown_names(&scenario.thresholds, &scenario) {
-                    print_to_stderr(&format!("{}: warning: {unknown}\n", file.display()));
-                }
+                let mut notices = scenario.notices.clone();
+                notices.extend(
+                    unknown_names(&scenario.thresholds, &scenario).into_iter().map(|unknown| {
+                        Notice::new(Code::ThresholdNameUnknown, format!("{}: {unknown}", file.display()))
+                    }),
+                );
+                notices.iter().for_each(|notice| print_to_stderr(&format!("{notice}\n")));
             }
             Err(error) => {
                 print_to_stderr(&format!("{error:#}\n"));

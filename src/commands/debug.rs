@@ -31,15 +31,16 @@ pub(super) fn debug(test: &Arc<dyn Test>, options: &RunOptions, printer: DebugPr
         bail!("--debug-user watches one user: name one user class, not {}", options.user_classes.join(", "));
     }
     if let Loaded { options, process: Some(process) } = test.load(options, Purpose::Debug, &[])? {
+        logging::log_notices(&options.notices);
         return debug_in_process(test, options, process, &printer);
     }
-    let (scenario, natives) = (Arc::new(test.select(options)?.scenario), test.natives());
+    let (scenario, natives) = (Arc::new(test.select(options)?), test.natives());
     logging::start(&options.log, std::io::stderr())?;
-    scenario.remarks.iter().for_each(|remark| tracing::warn!("{remark}"));
+    logging::log_notices(&scenario.notices);
     print_all(format!("user class {}\n", scenario.classes[0].name))?;
     actix_rt::System::new().block_on(async {
         let http = http_setup::http_options(&scenario, &options.network).await?;
-        akrida_kind::unused_pins::warn([&*scenario], true, &options.network.pinned_addresses);
+        logging::log_notices(&akrida_kind::unused_pins::find([&*scenario], true, &options.network.pinned_addresses));
         printer.apply(&scenario.secrets);
         let printer = Rc::new(printer);
         let clock = PlanClock::anchored_at(Instant::now());
@@ -95,9 +96,9 @@ fn debug_in_process(
     process: Box<dyn HostProcess>,
     printer: &DebugPrinter,
 ) -> anyhow::Result<Exit> {
-    let class = Arc::clone(&test.select(&options)?.scenario.classes[0].name);
+    let class = Arc::clone(&test.select(&options)?.classes[0].name);
     options.user_classes = vec![class.to_string()];
-    let run_user = process.debug(&options, test.select(&options)?.scenario.into())?;
+    let run_user = process.debug(&options, test.select(&options)?.into())?;
     print_all(format!("user class {class}\n"))?;
     actix_rt::System::new().block_on(async {
         let mut signals = Signals::listen()?;

@@ -7,7 +7,7 @@ use akrida_report::table::{self, Column};
 use anyhow::Context;
 
 pub(super) fn print(test: &dyn Test, options: &RunOptions) -> anyhow::Result<()> {
-    let scenario = test.select(options)?.scenario;
+    let scenario = test.select(options)?;
     let index = &scenario.find_replay().context("there is no log to replay")?.1.index;
     let rows = index.names.iter().map(|name| {
         let recorded = &name.recorded;
@@ -20,6 +20,6 @@ pub(super) fn print(test: &dyn Test, options: &RunOptions) -> anyhow::Result<()>
     let rows = [["REQUESTS", "NAME", "EXAMPLE"].map(str::to_owned)].into_iter().chain(rows);
     let names = table::render(&[Column::right(0, 2), Column::TEXT, Column::TEXT], rows);
     print_all(format!("{names}\n{}\n", index.summary.join("\n")))?;
-    scenario.remarks.iter().for_each(|remark| print_to_stderr(&format!("warning: {remark}\n")));
+    scenario.notices.iter().for_each(|notice| print_to_stderr(&format!("{notice}\n")));
     Ok(())
 }

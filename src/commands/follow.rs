@@ -6,16 +6,19 @@ use std::sync::Arc;
 use akrida_client::{ClientError, ClusterClient, Detail, limits};
 use akrida_cluster::exit::Exit;
 use akrida_model::ids::RunId;
+use akrida_notice::selector::Selector;
 use akrida_os::stdio::print_to_stderr;
+use akrida_results::check::Evidence;
 use akrida_results::verdict::evaluate;
 use akrida_results::view::RunView;
 use akrida_run::follow::watch;
 use akrida_run::outcome::announce;
 use akrida_run::outputs::print_summary;
 use akrida_state::gate::Gate;
+use anyhow::ensure;
 
 use super::queue::await_turn;
-use crate::cli::FollowArgs;
+use crate::cli::{FollowArgs, GateFlags};
 
 /// Follows a run from the queue to its end. It never changes the run, and does not keep its place in the queue.
 pub(super) async fn follow(client: &Rc<ClusterClient>, run: RunId, arguments: &FollowArgs) -> anyhow::Result<Exit> {
@@ -37,7 +40,9 @@ pub(super) async fn follow(client: &Rc<ClusterClient>, run: RunId, arguments: &F
         tokio::time::sleep(limits::CLIENT_VIEW_EVERY).await;
         view = client.view(run, Detail::Brief).await?;
     }
-    let gate = override_gate(&view, arguments);
+    check_codes(&view, &arguments.gate)?;
+    let gate =
+        arguments.gate.add_to_stored(view.gate.clone().unwrap_or(Gate { may_be_stopped: false, ..Gate::default() }));
     if view.gate.as_ref() != Some(&gate) {
         view.verdict = evaluate(&view, &gate, view.locustfile_code());
     }
@@ -45,16 +50,14 @@ pub(super) async fn follow(client: &Rc<ClusterClient>, run: RunId, arguments: &F
     Ok(announce(&view.verdict))
 }
 
-/// The gate of a run, with what the flags change for this process.
-fn override_gate(view: &RunView, arguments: &FollowArgs) -> Gate {
-    let gate = view.gate.clone().unwrap_or(Gate { may_be_stopped: false, ..Gate::default() });
-    Gate {
-        exit_code_on_error: arguments.exit_code_on_error.unwrap_or(gate.exit_code_on_error),
-        fail_on_invalid: arguments.fail_on_invalid || gate.fail_on_invalid,
-        is_strict: arguments.strict || gate.is_strict,
-        accept_gaps: [&gate.accept_gaps[..], &arguments.accept_gap].concat(),
-        ..gate
+/// A run of an earlier release would pass `--fail-on` with a later code, whatever has happened in it.
+fn check_codes(view: &RunView, flags: &GateFlags) -> anyhow::Result<()> {
+    for code in flags.fail_on.iter().map(Selector::code) {
+        let version = view.evidence.as_ref().map_or(0, Evidence::rules_version);
+        let (run, name) = (view.run.id, code.as_str());
+        ensure!(code.row().since <= version, "--fail-on {name}: run {run} is of a release without that code");
     }
+    Ok(())
 }
 
 pub(super) fn fail(reason: &str) -> Exit {

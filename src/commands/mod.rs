@@ -11,6 +11,7 @@ mod demo;
 mod doctor;
 mod drill;
 mod dry_run;
+mod explain;
 mod follow;
 mod import;
 mod key_rotation;
@@ -58,7 +59,7 @@ pub(crate) fn execute(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::R
         Invocation::List(options) => print_all(listings::list(&*test.read(&options)?))?,
         Invocation::DryRun(options) => dry_run::print(&**test, &options)?,
         Invocation::TaskRatio { json, options } => {
-            print_all(listings::task_ratio(&test.select(&options)?.scenario, options.params.users, json))?;
+            print_all(listings::task_ratio(&test.select(&options)?, options.params.users, json))?;
         }
         Invocation::RunOnCluster { cluster, options } => return run::run(test, &cluster, &options),
         Invocation::Runs { masters, command } => return runs::execute(masters, &command),
@@ -77,6 +78,7 @@ pub(crate) fn execute(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::R
         Invocation::CheckConfig { files, node } => return config::check(&files, node.as_deref()),
         Invocation::HashPassword => password::print_hash()?,
         Invocation::Compare { paths, options } => return compare::compare_files(&paths, &options),
+        Invocation::Explain(code) => print_all(code.map_or_else(explain::list, explain::describe))?,
         Invocation::Schema => print_all(akrida_scenario::schema::SCHEMA)?,
         Invocation::Target(arguments) => target::serve(&arguments)?,
         Invocation::Completions(shell) => print_all(cli::generate::completions(shell))?,

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use akrida_api::RunParams;
 use akrida_api::scenarios::{BASELINE, RepeatRun};
 use akrida_api::{MasterUrl, RunListed, run_id};
 use akrida_client::{ClusterClient, Detail, RetryPolicy};
@@ -16,7 +17,7 @@ use akrida_results::view::{RunView, Status};
 use akrida_run::outputs::write;
 use anyhow::{Context, bail, ensure};
 
-use super::attend::attend;
+use super::attend::{attend, require_gate};
 use super::follow::follow;
 use super::{ask, compare, runs_text, trend_text};
 use crate::cli::{ExportTo, RunsCommand};
@@ -76,15 +77,21 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
         }
         RunsCommand::Again { run, turn } => {
             let wait_for_turn_ms = turn.wait_for_turn.map(|time| time.as_millis() as u64);
+            require_gate(client, &turn.gate).await?;
+            let RunParams { exit_code_on_error, fail_on_invalid, strict, accept_gaps, fail_on, .. } =
+                turn.gate.add_to(RunParams::default());
             let repeat = RepeatRun {
                 wait_for_turn_ms,
                 detach: turn.detach,
                 user: super::local_user(),
-                fail_on_invalid: turn.fail_on_invalid,
-                strict: turn.strict,
+                exit_code_on_error,
+                fail_on_invalid,
+                strict,
+                accept_gaps,
+                fail_on,
                 may_be_stopped: false,
             };
-            return attend(client, client.repeat(named(client, run).await?, &repeat), *turn).await;
+            return attend(client, client.repeat(named(client, run).await?, &repeat), turn).await;
         }
         RunsCommand::Delete { run } => {
             // Not `latest`, which may be another team's by now.

@@ -14,7 +14,7 @@ use akrida_text::one_line::one_line;
 use anyhow::bail;
 use serde_json::{Map, Value, json};
 
-use super::attend::attend;
+use super::attend::{attend, require_gate};
 use super::compare::require_analysis;
 use super::runs_text::utc;
 use super::{ask, local_user};
@@ -39,9 +39,10 @@ async fn send(client: &Rc<ClusterClient>, command: &ScenariosCommand) -> anyhow:
                 require_analysis(client).await?;
             }
             client.require_paired_runs(changes.against.is_some()).await?;
-            let mut keys = Value::from(load_keys(changes, *turn));
+            require_gate(client, &turn.gate).await?;
+            let mut keys = Value::from(load_keys(changes, turn));
             (keys["name"], keys["user"], keys["detach"]) = (json!(name), json!(local_user()), turn.detach.into());
-            return attend(client, client.start_scenario(&keys), *turn).await;
+            return attend(client, client.start_scenario(&keys), turn).await;
         }
         ScenariosCommand::Delete { name } => {
             client.delete_scenario(name).await?;
@@ -52,7 +53,10 @@ async fn send(client: &Rc<ClusterClient>, command: &ScenariosCommand) -> anyhow:
 }
 
 /// The keys of a start by name: only those that were given, since the others are as saved.
-pub(super) fn load_keys(changes: &StartChanges, turn: TurnArgs) -> Map<String, Value> {
+pub(super) fn load_keys(changes: &StartChanges, turn: &TurnArgs) -> Map<String, Value> {
+    let gate = turn.gate.add_to(RunParams::default());
+    let [accept_gaps, fail_on] =
+        [gate.accept_gaps, gate.fail_on].map(|codes| Some(codes).filter(|codes| !codes.is_empty()));
     let keys = json!({
         "users": changes.users,
         "spawn_rate_per_s": changes.spawn_rate,
@@ -65,8 +69,11 @@ pub(super) fn load_keys(changes: &StartChanges, turn: TurnArgs) -> Map<String, V
         "workers": changes.workers,
         "select_tags": changes.select_workers,
         "wait_for_turn_ms": turn.wait_for_turn.map(|time| time.as_millis() as u64),
-        "fail_on_invalid": turn.fail_on_invalid.then_some(true),
-        "strict": turn.strict.then_some(true),
+        "fail_on_invalid": gate.fail_on_invalid.then_some(true),
+        "strict": gate.strict.then_some(true),
+        "exit_code_on_error": gate.exit_code_on_error,
+        "accept_gaps": accept_gaps,
+        "fail_on": fail_on,
     });
     keys.as_object().cloned().into_iter().flatten().filter(|(_, value)| !value.is_null()).collect()
 }

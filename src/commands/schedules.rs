@@ -21,7 +21,10 @@ async fn send(client: &ClusterClient, command: &SchedulesCommand) -> anyhow::Res
     let name = match command {
         SchedulesCommand::List { json: true } => return print_all(format!("{:#}\n", json!(client.schedules().await?))),
         SchedulesCommand::List { json: false } => return print_all(table(&client.schedules().await?)),
-        SchedulesCommand::Add(added) => client.add_schedule(&request(added)).await.map(|()| &added.name),
+        SchedulesCommand::Add(added) => {
+            super::attend::require_gate(client, &added.gate).await?;
+            client.add_schedule(&request(added)).await.map(|()| &added.name)
+        }
         SchedulesCommand::Pause { name } => client.change_schedule(paths::SCHEDULES_PAUSE, name).await.map(|()| name),
         SchedulesCommand::Resume { name } => client.change_schedule(paths::SCHEDULES_RESUME, name).await.map(|()| name),
         SchedulesCommand::Delete { name } => client.change_schedule(paths::SCHEDULES_DELETE, name).await.map(|()| name),
@@ -36,9 +39,8 @@ async fn send(client: &ClusterClient, command: &SchedulesCommand) -> anyhow::Res
 }
 
 fn request(added: &AddScheduleArgs) -> AddSchedule {
-    let AddScheduleArgs { name, scenario, cron, timezone, changes, wait_for_turn, fail_on_invalid, strict } =
-        added.clone();
-    let load = load_keys(&changes, TurnArgs { wait_for_turn, fail_on_invalid, strict, ..TurnArgs::default() });
+    let AddScheduleArgs { name, scenario, cron, timezone, changes, wait_for_turn, gate } = added.clone();
+    let load = load_keys(&changes, &TurnArgs { wait_for_turn, gate, ..TurnArgs::default() });
     AddSchedule { name, scenario, cron, timezone, load, user: local_user() }
 }
 

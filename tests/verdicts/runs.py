@@ -62,7 +62,9 @@ def assert_reports(verdict, directory):
     assert (junit.find(".//testcase").find("failure") is None) == verdict["passed"]
     page = html.unescape((directory / "report.html").read_text().partition("<body")[2])
     assert re.search("Passed|Failed|VALID|DEGRADED", page)[0] == ("Passed" if verdict["passed"] else "Failed")
-    for text in verdict["reasons"] + verdict["warnings"] + [evidence["text"] for evidence in verdict.get("accounts", [])]:
+    for text in (
+        verdict["reasons"] + verdict["warnings"] + [evidence["text"] for evidence in verdict.get("accounts", [])]
+    ):
         assert text in page and text in "".join(junit.getroot().itertext())
 
 

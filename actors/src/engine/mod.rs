@@ -63,7 +63,7 @@ use user_pool::UserPool;
 
 use crate::observer::Observer;
 use crate::observer::pool::ObservedPool;
-use crate::worker::{MasterSideLink, RunWarning};
+use crate::worker::{MasterSideLink, NoticeSender, RaiseNotice};
 
 /// Arbiters that wait for users.
 #[derive(Debug)]
@@ -82,8 +82,7 @@ pub struct RunLinks {
     pub rows: Recipient<AskRows>,
     /// Until when users may send requests.
     pub permit: Arc<SendPermit>,
-    /// Takes warnings for the run's output and report.
-    pub warnings: Recipient<RunWarning>,
+    pub notices: NoticeSender,
     /// Carries segments to and from the host of the run's master-side code.
     pub master_side: MasterSideLink,
     /// Whether the run has such a host, or waits for one.
@@ -139,9 +138,9 @@ impl Engine {
                 None if prepared.scenario.hooks.plan.is_empty() => {}
                 None => return Err("the run has a setup or a teardown, which needs an upgrade of the masters".into()),
             }
-            for text in &prepared.warnings {
+            for notice in prepared.notices.iter().cloned() {
                 // Awaited, so that the leader has it before it learns how the preparation went.
-                let _ = links.warnings.send(RunWarning { run: assignment.run, text: text.clone() }).await;
+                let _ = links.notices.to.send(RaiseNotice { run: assignment.run, notice }).await;
             }
             let feeders = Arc::new(feeders(&prepared, &assignment, options.row_origin, &links));
             let permit = Arc::clone(&links.permit);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use akrida_http::HttpOptions;
 use akrida_model::bundle::Bundle;
+use akrida_notice::Notices;
 use akrida_samples::capture::CaptureOptions;
 use akrida_scenario::model::Scenario;
 use akrida_users::native::registry::NativeUsers;
@@ -46,8 +47,7 @@ pub struct Prepared {
     pub http: HttpOptions,
     /// Runs the users, if the engine does not.
     pub external_runner: Option<Arc<dyn ExternalRunner>>,
-    /// Warnings for the run's output and report.
-    pub warnings: Vec<String>,
+    pub notices: Notices,
     /// In a paired run.
     pub old_side: Option<Box<OldSide>>,
 }
@@ -100,6 +100,6 @@ impl EngineOptions {
         }
         let (http, external_runner) = (self.http.clone(), self.external_runner.clone());
         let scenario = self.scenario.clone().ok_or("the run has no scenario that this worker can run")?;
-        Ok(Prepared { scenario, http, external_runner, warnings: Vec::new(), old_side: self.old_side.clone() })
+        Ok(Prepared { scenario, http, external_runner, notices: Notices::default(), old_side: self.old_side.clone() })
     }
 }

@@ -10,6 +10,7 @@ use akrida_cluster::limits::NOT_NOW_RETRY;
 use akrida_cluster::worker::{HookAction, Input, Output, RunEvent, Sealed, WorkerCore};
 use akrida_model::assignment::Assignment;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_notice::Notices;
 use akrida_os::container::cpu::QuotaMeter;
 use akrida_samples::capture::RunCapture;
 use akrida_state::worker::{WorkerHealth, WorkerProfile};
@@ -22,9 +23,9 @@ use super::log_tail::{LogTail, ReadLog};
 use super::masters::Masters;
 use super::measured::WorkerTotals;
 use super::messages::WorkerEnd;
+use super::notices::{NoticeSender, RaiseNotice, log_notice};
 use super::relay::{self, MasterSideLink, MasterSideSegment};
 use super::snapshot::WorkerSnapshot;
-use super::warnings::{RunWarning, Warnings};
 use crate::engine::{Engine, EngineOptions, RunLinks};
 use crate::limits;
 
@@ -59,7 +60,9 @@ pub struct WorkerActor {
     log: LogTail,
     /// Of the last run that was prepared.
     master_side: Option<MasterSideLink>,
-    warnings: Warnings,
+    notices: Notices,
+    /// Not in a process that also follows the run, which logs them itself.
+    logs_notices: bool,
     timer: Option<SpawnHandle>,
     end: watch::Sender<Option<WorkerEnd>>,
 }
@@ -89,7 +92,8 @@ impl WorkerActor {
             put_off: None,
             log: LogTail::default(),
             master_side: None,
-            warnings: Warnings::default(),
+            notices: Notices::default(),
+            logs_notices: false,
             timer: None,
             end: watch::Sender::new(None),
         }
@@ -114,10 +118,10 @@ impl WorkerActor {
         Self { memory_limit_bytes: bytes, ..self }
     }
 
-    /// Sets the log whose last lines the worker sends to the leader.
+    /// Sets the log whose last lines the worker sends to the leader. It also gets the notices of its runs.
     #[must_use]
     pub fn with_log(self, read: ReadLog) -> Self {
-        Self { log: LogTail::new(read), ..self }
+        Self { log: LogTail::new(read), logs_notices: true, ..self }
     }
 
     pub(super) fn masters(&mut self) -> &mut Masters {
@@ -158,7 +162,7 @@ impl WorkerActor {
         let outputs = self.core.step(input, self.now_us());
         if !was_welcomed {
             // Before the deltas, the last of which may end the run.
-            self.repeat_warnings();
+            self.repeat_notices();
         }
         // Update the permit before users get any command: stopping users may need to send requests.
         self.permit.set_until_us(self.core.may_send_until_us());
@@ -168,17 +172,24 @@ impl WorkerActor {
         self.arm_timer(context);
     }
 
-    pub(super) fn warn(&mut self, warning: RunWarning) {
-        if self.core.run() == Some(warning.run)
-            && let Some(message) = self.warnings.add(warning).filter(|_| self.core.is_welcomed())
-        {
-            self.masters.send(&self.id, self.incarnation, message);
+    pub(super) fn raise(&mut self, RaiseNotice { run, notice }: RaiseNotice) {
+        let Some(capture) = self.capture.as_ref().filter(|_| self.core.run() == Some(run)) else { return };
+        let Some((notice, true)) = self.notices.count(&notice.map_texts(|text| capture.mask_notice(text))) else {
+            return;
+        };
+        if self.logs_notices {
+            log_notice(notice.code(), &notice.text);
+        }
+        if self.core.is_welcomed() {
+            self.masters.send(&self.id, self.incarnation, FromWorker::Notice { run, notice: notice.clone() });
         }
     }
 
-    fn repeat_warnings(&self) {
+    fn repeat_notices(&self) {
         let Some(run) = self.core.run().filter(|_| self.core.is_welcomed()) else { return };
-        self.warnings.all(run).for_each(|message| self.masters.send(&self.id, self.incarnation, message));
+        for notice in self.notices.iter().cloned() {
+            self.masters.send(&self.id, self.incarnation, FromWorker::Notice { run, notice });
+        }
     }
 
     fn open_master_side(&mut self, run: RunId) -> MasterSideLink {
@@ -204,6 +215,11 @@ impl WorkerActor {
 
     fn execute(&mut self, output: Output, context: &mut Context<Self>) {
         match output {
+            Output::Send(FromWorker::Delta(delta)) if delta.last => {
+                // Their final counts, before the run ends.
+                self.repeat_notices();
+                self.masters.send(&self.id, self.incarnation, FromWorker::Delta(delta));
+            }
             Output::Send(message) => self.masters.send(&self.id, self.incarnation, message),
             Output::Heartbeat { sent_us, running } => {
                 let heartbeat = FromWorker::Heartbeat { sent_us, running, vitals: self.vitals() };
@@ -332,7 +348,7 @@ impl WorkerActor {
 
     fn prepare(&mut self, assignment: Assignment, context: &mut Context<Self>) {
         self.put_off = None;
-        self.warnings = Warnings::default();
+        self.notices = Notices::default();
         self.cpu_quota = QuotaMeter::start();
         let vitals = self.vitals();
         if vitals.is_short_of_memory() {
@@ -348,7 +364,7 @@ impl WorkerActor {
             exhausted: context.address().recipient(),
             rows: context.address().recipient(),
             permit: Arc::clone(&self.permit),
-            warnings: context.address().recipient(),
+            notices: NoticeSender { run, to: context.address().recipient() },
             master_side: self.open_master_side(run),
             is_hosted: assignment.is_hosted,
             capture: Arc::clone(&capture),
@@ -446,7 +462,7 @@ impl Actor for WorkerActor {
     fn started(&mut self, context: &mut Self::Context) {
         context.set_mailbox_capacity(limits::WORKER_MAILBOX);
         context.run_interval(limits::WORKER_LOG_EVERY, |actor, _| actor.send_log());
-        context.run_interval(limits::WORKER_WARNINGS_EVERY, |actor, _| actor.repeat_warnings());
+        context.run_interval(limits::WORKER_NOTICES_EVERY, |actor, _| actor.repeat_notices());
         self.watch_vitals(context);
     }
 }

@@ -10,7 +10,7 @@ use akrida_users::shared::row_link::AskRows;
 
 use super::actor::WorkerActor;
 use super::masters::LOCAL;
-use super::warnings::RunWarning;
+use super::notices::RaiseNotice;
 
 /// Connects the worker to a master in the same process, which counts as leader until it reports otherwise. The worker
 /// then sends `Hello`.
@@ -89,11 +89,11 @@ impl Handler<RunExhausted> for WorkerActor {
     }
 }
 
-impl Handler<RunWarning> for WorkerActor {
+impl Handler<RaiseNotice> for WorkerActor {
     type Result = ();
 
-    fn handle(&mut self, warning: RunWarning, _: &mut Context<Self>) {
-        self.warn(warning);
+    fn handle(&mut self, raised: RaiseNotice, _: &mut Context<Self>) {
+        self.raise(raised);
     }
 }
 

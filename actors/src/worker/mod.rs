@@ -6,7 +6,7 @@
 //! - `log_tail`: sends the last lines of its log to the leader
 //! - `masters`: its links, and which master leads
 //! - `measured`: summary statistics since the worker started
-//! - `relay`: segments of the run's master side; `warnings`: warnings for the run's report
+//! - `relay`: segments of the run's master side; `notices`: the run's notices
 //! - `snapshot`: its status, for monitoring
 
 mod actor;
@@ -15,14 +15,14 @@ mod log_tail;
 mod masters;
 mod measured;
 mod messages;
+mod notices;
 mod relay;
 mod snapshot;
-mod warnings;
 
 pub use actor::WorkerActor;
 pub use log_tail::ReadLog;
 pub use measured::WorkerTotals;
 pub use messages::{AwaitEnd, Connect, Drain, GiveUp, Retire, WorkerEnd};
+pub use notices::{NoticeSender, RaiseNotice, log_notice};
 pub use relay::{MasterSideLink, MasterSideSegment};
 pub use snapshot::{Inspect, WorkerSnapshot};
-pub use warnings::RunWarning;

@@ -1,39 +1,42 @@
-//! The warnings of the run that a worker is in. They are repeated, since any message to a leader may be lost.
+//! The notices of the run that a worker is in. They are repeated, since any message to a leader may be lost.
 
-use std::sync::Arc;
-
-use actix::Message;
+use actix::{Message, Recipient};
 use akrida_model::ids::RunId;
-use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
-use akrida_text::one_line::one_line;
-use akrida_wire::FromWorker;
+use akrida_notice::{Code, Level, Notice};
 
-/// A warning for the output and the report of a run. Duplicates, and those past a limit, are dropped.
+/// Counts a notice for a run.
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
-pub struct RunWarning {
+pub struct RaiseNotice {
     pub run: RunId,
-    /// The text, without the worker's name. It is cut to one line.
-    pub text: String,
+    /// Its text is without the worker's name, and not yet masked.
+    pub notice: Notice,
 }
 
-/// The warnings of one run.
-#[derive(Debug, Default)]
-pub(super) struct Warnings(Vec<Arc<str>>);
+/// Where the users of one run raise notices.
+#[derive(Clone, Debug)]
+pub struct NoticeSender {
+    pub run: RunId,
+    pub to: Recipient<RaiseNotice>,
+}
 
-impl Warnings {
-    /// The message for a warning, if that is new and there is room for it.
-    pub(super) fn add(&mut self, RunWarning { run, text }: RunWarning) -> Option<FromWorker> {
-        let text = one_line(&text);
-        if self.0.contains(&text) || self.0.len() >= WARNINGS_PER_SOURCE_MAX {
-            return None;
-        }
-        self.0.push(Arc::clone(&text));
-        Some(FromWorker::Warning { run, text })
+impl NoticeSender {
+    /// For one that is raised a bounded number of times.
+    pub fn raise(&self, notice: Notice) {
+        self.to.do_send(RaiseNotice { run: self.run, notice });
     }
 
-    /// The messages for all of them.
-    pub(super) fn all(&self, run: RunId) -> impl Iterator<Item = FromWorker> {
-        self.0.iter().map(move |text| FromWorker::Warning { run, text: Arc::clone(text) })
+    /// For further occurrences, of which there may be thousands a second. Those that find no room go uncounted.
+    pub fn repeat(&self, notice: Notice) {
+        let _ = self.to.try_send(RaiseNotice { run: self.run, notice });
+    }
+}
+
+/// Writes a notice to the log of this process.
+pub fn log_notice(code: Code, text: &str) {
+    if code.row().level == Level::Note {
+        tracing::info!(code = %code.as_str(), "{text}");
+    } else {
+        tracing::warn!(code = %code.as_str(), "{text}");
     }
 }

@@ -81,6 +81,9 @@ pub struct RunParams {
     /// Gaps that do not fail a strict run, in addition to the scenario's: texts such as `name_never_succeeded=/login`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub accept_gaps: Vec<String>,
+    /// Notices that fail the run, in addition to the scenario's: texts such as `worker_lost` or `option_ignored=--dns`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fail_on: Vec<String>,
     /// Whether anyone may stop the run before its time without failing it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_stopped: bool,
@@ -132,6 +135,7 @@ impl Default for RunParams {
             fail_on_invalid: false,
             strict: false,
             accept_gaps: Vec::new(),
+            fail_on: Vec::new(),
             may_be_stopped: false,
             seed: None,
             baseline: None,
@@ -152,7 +156,7 @@ impl RunParams {
     /// The `baseline` of a run that is not compared.
     pub const NO_BASELINE: &str = "none";
 
-    /// How the run is judged, without what its scenario adds. [`Self::parse_accepted_gaps`] rejects invalid ones.
+    /// How the run is judged, without what its scenario adds. Invalid codes are left out: the `parse_` methods reject them.
     #[must_use]
     pub fn to_gate(&self) -> Gate {
         Gate {
@@ -161,6 +165,7 @@ impl RunParams {
             is_strict: self.strict,
             may_be_stopped: self.may_be_stopped,
             accept_gaps: self.parse_accepted_gaps().unwrap_or_default(),
+            fail_on: self.parse_fail_on().unwrap_or_default(),
             ..Gate::default()
         }
     }
@@ -187,6 +192,7 @@ impl RunParams {
             (&mut self.ignore, &process.ignore),
             (&mut self.observe, &process.observe),
             (&mut self.accept_gaps, &process.accept_gaps),
+            (&mut self.fail_on, &process.fail_on),
         ] {
             if own.is_empty() {
                 own.clone_from(inherited);
@@ -265,13 +271,23 @@ impl RunParams {
     /// # Errors
     /// The first invalid one, with the reason.
     pub fn parse_accepted_gaps(&self) -> Result<Vec<Selector>, String> {
-        if self.accept_gaps.len() > SELECTORS_MAX {
-            return Err(format!("accept_gaps: a run accepts at most {SELECTORS_MAX} gaps"));
+        parse_selectors("accept_gaps", &self.accept_gaps, Selector::parse_gap)
+    }
+
+    /// Adds those of these codes that it lacks.
+    pub fn add_to_gate(&mut self, accept_gaps: &[String], fail_on: &[String]) {
+        for (own, more) in [(&mut self.accept_gaps, accept_gaps), (&mut self.fail_on, fail_on)] {
+            let new = Vec::from_iter(more.iter().take(SELECTORS_MAX + 1).filter(|code| !own.contains(code)).cloned());
+            own.extend(new);
         }
-        self.accept_gaps
-            .iter()
-            .map(|text| Selector::parse_gap(text).map_err(|reason| format!("accept_gaps: {reason}")))
-            .collect()
+    }
+
+    /// Parses `fail_on`.
+    ///
+    /// # Errors
+    /// The first invalid one, with the reason.
+    pub fn parse_fail_on(&self) -> Result<Vec<Selector>, String> {
+        parse_selectors("fail_on", &self.fail_on, Selector::parse)
     }
 
     /// Parses the thresholds.
@@ -321,4 +337,15 @@ mod optional_millis {
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
         Ok(Option::<u64>::deserialize(deserializer)?.map(Duration::from_millis))
     }
+}
+
+fn parse_selectors(
+    key: &str,
+    texts: &[String],
+    parse: fn(&str) -> Result<Selector, String>,
+) -> Result<Vec<Selector>, String> {
+    if texts.len() > SELECTORS_MAX {
+        return Err(format!("{key}: a run takes at most {SELECTORS_MAX} codes"));
+    }
+    texts.iter().map(|text| parse(text).map_err(|reason| format!("{key}: {reason}"))).collect()
 }

@@ -101,6 +101,15 @@ pub struct RepeatRun {
     /// As for a start: whether anyone may stop it early.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_stopped: bool,
+    /// As for a start: the exit code of a failed run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exit_code_on_error: Option<u8>,
+    /// Gaps that it accepts, in addition to those of the run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub accept_gaps: Vec<String>,
+    /// Notices that fail it, in addition to those of the run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fail_on: Vec<String>,
 }
 
 /// What the leader knows of a start whose scenario it has taken from its own state. No client can set it.
@@ -188,8 +197,11 @@ pub struct ScenarioDetails {
 /// What is wrong with the keys.
 pub fn start_of(name: &Arc<str>, saved: SavedScenario, keys: Map<String, Value>) -> Result<StartRun, String> {
     let (mut merged, changed_keys) = (saved_load(&saved), keys.keys().cloned().collect());
+    let saved_fail_on = merged.get("fail_on").cloned().and_then(|codes| serde_json::from_value(codes).ok());
     merged.extend(keys);
-    let start: StartRun = serde_json::from_value(merged.into()).map_err(|error| error.to_string())?;
+    let mut start: StartRun = serde_json::from_value(merged.into()).map_err(|error| error.to_string())?;
+    // One more code must not make the gate weaker.
+    start.params.add_to_gate(&[], &saved_fail_on.unwrap_or_else(Vec::new));
     // Another text is another test, and stays out of the scenario's trend.
     let is_edited = start.text.as_deref().is_some_and(|text| *text != *saved.bundle.text);
     let scenario = if is_edited { format!("{name} (edited)").into() } else { Arc::clone(name) };

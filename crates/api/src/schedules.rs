@@ -14,7 +14,7 @@ use crate::{StartRun, scenarios};
 const DEFAULT_WAIT_MS: u64 = 3_600_000;
 
 /// Any user may read a schedule, so it accepts no key that can hold a secret.
-const LOAD_KEYS: [&str; 13] = [
+const LOAD_KEYS: [&str; 16] = [
     "users",
     "spawn_rate_per_s",
     "run_time_ms",
@@ -26,6 +26,9 @@ const LOAD_KEYS: [&str; 13] = [
     "wait_for_turn_ms",
     "fail_on_invalid",
     "strict",
+    "accept_gaps",
+    "fail_on",
+    "exit_code_on_error",
     "baseline",
     "tolerance",
 ];

@@ -3,7 +3,7 @@
 use akrida_api::limits::{CLUSTER_VERSION_POLL, CLUSTER_VERSION_WAIT};
 use akrida_api::{ApiError, ClusterStatus, QueueEntry, QueueStatus, paths};
 use akrida_model::ids::RunId;
-use akrida_state::cluster_version::{RELEASE_0_2, RELEASE_0_4};
+use akrida_state::cluster_version::{RELEASE_0_2, RELEASE_0_4, RELEASE_0_5};
 use awc::http::Method;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
@@ -26,10 +26,22 @@ impl ClusterClient {
     /// # Errors
     /// Also when no master answers.
     pub async fn require_paired_runs(&self, is_paired: bool) -> Result<(), ClientError> {
-        if !is_paired || self.await_version(RELEASE_0_4).await?.cluster_version >= RELEASE_0_4 {
+        self.require(is_paired, "--against", (RELEASE_0_4, "0.4.0")).await
+    }
+
+    /// Refuses an option of 0.5.0 that `is_given` on earlier masters, which would skip it.
+    ///
+    /// # Errors
+    /// Also when no master answers.
+    pub async fn require_0_5(&self, is_given: bool, option: &str) -> Result<(), ClientError> {
+        self.require(is_given, option, (RELEASE_0_5, "0.5.0")).await
+    }
+
+    async fn require(&self, is_given: bool, option: &str, (version, release): (u32, &str)) -> Result<(), ClientError> {
+        if !is_given || self.await_version(version).await?.cluster_version >= version {
             return Ok(());
         }
-        let error = ApiError::new("bad_request", "--against needs version 0.4.0 or later on all masters");
+        let error = ApiError::new("bad_request", format!("{option} needs version {release} or later on all masters"));
         Err(ClientError::Refused { status: 400, error })
     }
 

@@ -244,8 +244,8 @@ pub const HOST_LINK_CAPACITY: usize = 1_024;
 /// Hosts to which a master remembers the way. The one that was silent for longest is forgotten first.
 pub const HOST_ROUTES_MAX: usize = 64;
 
-/// Warnings of workers that may wait for the log at once. Workers repeat the others.
-pub const WARNINGS_IN_FLIGHT_MAX: usize = 64;
+/// Notices of one worker, and counts of all workers of a run, that are proposed and not yet applied.
+pub const NOTICES_IN_FLIGHT_MAX: usize = 64;
 
 /// How many lines of its log a worker sends to the leader.
 pub const WORKER_LOG_LINES_MAX: usize = 100;

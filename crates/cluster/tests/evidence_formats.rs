@@ -64,7 +64,8 @@ fn merge_parts(measured: Measurements, parts: Vec<DeltaPart>) -> Command {
 }
 
 fn start() -> Command {
-    let accept_gaps = ["no_requests", "name_never_succeeded=/login"].map(|gap| Selector::parse_gap(gap).expect("a gap")).into();
+    let accept_gaps =
+        ["no_requests", "name_never_succeeded=/login"].map(|gap| Selector::parse_gap(gap).expect("a gap")).into();
     let spec = RunSpec::of_one_class("a.yml", "A", Plan::new(1, SpawnRate::ONE_PER_SECOND, None));
     Command::StartRun {
         run: RunId(7),

@@ -69,7 +69,7 @@ fn exchanges_keep_their_bytes() {
 #[test]
 fn exchanges_need_version_6_from_the_start_of_their_run() {
     assert_eq!(command(0).find_unsupported(5), Some("shared rows"));
-    assert!(!from_worker().is_in_protocol(5) && !to_worker().is_in_protocol(5));
+    assert!(from_worker().into_protocol(5).is_none() && !to_worker().is_in_protocol(5));
     let upgraded = state_after([launch(5), vec![Command::RaiseVersion(RELEASE_0_3)]].concat());
     assert!(!upgraded.run().unwrap().shares_rows());
 }

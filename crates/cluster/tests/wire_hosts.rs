@@ -37,6 +37,7 @@ fn messages_of_hosts_keep_their_bytes() {
         owner: Some(host.clone()),
         applied: 3,
         has_begun_setup: true,
+        keeps_notices: false,
         finished: Some(Finished { exit_code: None }),
         phase: RunPhase::Ended,
         plan_us: Some(-1),

@@ -295,6 +295,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | FromWorker::Hook(_)
         | FromWorker::MasterSide { .. }
         | FromWorker::Warning { .. }
+        | FromWorker::Notice { .. }
         | FromWorker::Goodbye => {}
     }
 }
@@ -367,7 +368,11 @@ fn messages_of_an_earlier_build_are_understood() {
         &a_draw().messages_to(),
         &[crate::row_formats::to_worker(), crate::evidence_formats::flush()],
     );
-    understand("from-worker", &a_draw().messages_of(), &[crate::row_formats::from_worker(), FromWorker::NoLeader]);
+    understand(
+        "from-worker",
+        &a_draw().messages_of(),
+        &[crate::row_formats::from_worker(), FromWorker::NoLeader, crate::notice_formats::from_worker()],
+    );
 }
 
 #[test]

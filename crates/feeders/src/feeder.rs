@@ -20,7 +20,7 @@ pub struct RunFeeder {
     pub(crate) stock: Option<SharedStock>,
     rotation: Rotation,
     worker: Option<Arc<dyn WorkerLink>>,
-    has_warned: AtomicBool,
+    has_logged: AtomicBool,
     /// Users that found no row and ended, since that was last reported.
     pub(crate) users_out_of_rows: AtomicU64,
 }
@@ -46,7 +46,7 @@ impl RunFeeder {
             stock: spec.map(|spec| SharedStock::new(spec, plan.repeat_after, worker.clone())),
             rotation: plan.rotation,
             worker,
-            has_warned: AtomicBool::new(false),
+            has_logged: AtomicBool::new(false),
             users_out_of_rows: AtomicU64::new(0),
         }
     }
@@ -67,7 +67,7 @@ impl RunFeeder {
         let stock = self.stock.as_ref()?;
         let mut drawn = stock.wait(|drawn| drawn == Draw::Pending, &is_needed).await?;
         if drawn == Draw::InUse && waits_for_users {
-            self.warn_once("are in use; users wait for one");
+            self.log_once("are in use; users wait for one");
             drawn = stock.wait(|drawn| matches!(drawn, Draw::Pending | Draw::InUse), &is_needed).await?;
         }
         Some(self.resolve(drawn))
@@ -97,7 +97,7 @@ impl RunFeeder {
 
     /// Whether a user has found that no row is left for good.
     pub(crate) fn has_run_out(&self) -> bool {
-        self.feeder.pick != Pick::Unique(OnExhausted::Recycle) && self.has_warned.load(Ordering::Relaxed)
+        self.feeder.pick != Pick::Unique(OnExhausted::Recycle) && self.has_logged.load(Ordering::Relaxed)
     }
 
     /// What a draw from the stock means for the user.
@@ -115,17 +115,17 @@ impl RunFeeder {
 
     fn report_exhaustion(&self) {
         if self.feeder.pick != Pick::Unique(OnExhausted::StopRun) {
-            self.warn_once("were drawn; users that need another row stop");
-        } else if self.warn_once("were drawn; the run ends") {
+            self.log_once("were drawn; users that need another row stop");
+        } else if self.log_once("were drawn; the run ends") {
             self.worker.iter().for_each(|worker| worker.stop_run());
         }
     }
 
-    /// False if it has warned before.
-    fn warn_once(&self, text: &str) -> bool {
-        let is_first = !self.has_warned.swap(true, Ordering::Relaxed);
+    /// False if it has logged before.
+    fn log_once(&self, text: &str) -> bool {
+        let is_first = !self.has_logged.swap(true, Ordering::Relaxed);
         if is_first {
-            tracing::warn!("data feeder {}: all {} rows {text}", self.feeder.name, self.feeder.table.rows());
+            tracing::info!("data feeder {}: all {} rows {text}", self.feeder.name, self.feeder.table.rows());
         }
         is_first
     }

@@ -46,7 +46,7 @@ pub(crate) fn find_of_segments(sources: &[&str], options: &Value) -> Vec<String>
     caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned()).collect()
 }
 
-/// A warning for a script that may read the options by which Akrida controls its processes.
+/// The notice for a script that may read the options by which Akrida controls its processes.
 pub(crate) fn find_of_options(sources: &[&str]) -> Option<String> {
     let names = ["noSetup", "noTeardown", "paused", "executionSegment"];
     let reads_them = |text: &&str| {
@@ -56,7 +56,7 @@ pub(crate) fn find_of_options(sources: &[&str]) -> Option<String> {
     sources.iter().any(reads_them).then(|| format!("in exec.test.options, Akrida sets {}", names.join(", ")))
 }
 
-/// A warning for options that shape the summary which k6 prints.
+/// The notice for options that shape the summary which k6 prints.
 pub(crate) fn find_of_summary(options: &Value) -> Option<String> {
     let has_own_stats = options["summaryTrendStats"].as_array().is_some_and(|stats| *stats != DEFAULT_TREND_STATS);
     (has_own_stats || options["summaryTimeUnit"].is_string()).then(|| {
@@ -65,7 +65,7 @@ pub(crate) fn find_of_summary(options: &Value) -> Option<String> {
     })
 }
 
-/// A warning for outputs, which get the tags that Akrida needs. Unlike `vu`, this one is a column or a label there.
+/// The notice for outputs, which get the tags that Akrida needs. Unlike `vu`, this one is a column or a label there.
 pub(crate) fn find_of_system_tags(options: &Value) -> Option<String> {
     let is_added = options["systemTags"].as_array()?.iter().all(|tag| tag != "expected_response");
     is_added.then(|| "--out also gets the tag expected_response, which Akrida adds to systemTags".to_owned())

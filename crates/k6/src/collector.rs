@@ -11,6 +11,8 @@ use akrida_model::stats::metrics::builtin::SCRIPT_PAUSED_S;
 use akrida_model::stats::metrics::{Fixed, MetricId, MetricKind};
 use akrida_model::stats::recorder::{EndpointId, Phases, Recorder, Sample};
 use akrida_model::stats::script::{CHECK_PREFIX, ScriptReport};
+use akrida_notice::limits::NOTICES_PER_CODE_MAX;
+use akrida_notice::{Code, Notice, Notices};
 use akrida_samples::mask::Masker;
 use akrida_text::one_line::one_line;
 use akrida_users::clock::PlanClock;
@@ -68,7 +70,7 @@ pub(crate) struct Collector {
     request: Option<Request>,
     held: Option<HeldLines>,
     /// The first one with a value that rounding has changed by more than 0.1 %.
-    rounded_metric: Option<String>,
+    rounded_metrics: BTreeSet<String>,
 }
 
 /// One of k6's two pipes.
@@ -208,7 +210,7 @@ impl Collector {
                 tracing::warn!("k6: {text}");
             }
             self.last_error = Some(text);
-        } else if matches!(&*line.level, "warning" | "error") {
+        } else if line.is_warning() {
             tracing::warn!("k6: {text}");
         } else {
             tracing::info!("k6: {text}");
@@ -223,22 +225,25 @@ impl Collector {
         self.report.exits.entry(error.exit_code).or_insert_with(|| one_line(&error.message));
     }
 
-    pub(crate) fn list_warnings(&self) -> Vec<String> {
+    pub(crate) fn list_notices(&self) -> Notices {
         let of_output = self.output_error.iter().map(|error| format!("--out may lack samples: {error}"));
-        let describe = |name| {
+        let of_masking = self.masked_name.iter().map(|name| {
             format!(
                 "names of groups and checks are masked, also for handleSummary, as in {name:?}; those that differ \
                  only in a secret count as one"
             )
-        };
-        let of_rounding = self.rounded_metric.iter().map(|name| {
-            format!("{name} is rounded to six decimals, which changes its figures and may decide its thresholds; use a smaller unit")
         });
-        of_output.chain(self.masked_name.iter().map(describe)).chain(of_rounding).collect()
+        let of_rounding = self.rounded_metrics.iter().map(|name| {
+            let text = format!("{name} is rounded to six decimals, which changes its figures; use a smaller unit");
+            Notice::new(Code::ValuesRounded, text).about(name)
+        });
+        let of_output = of_output.map(|text| Notice::new(Code::OutputIncomplete, text));
+        of_output.chain(of_masking.map(|text| Notice::new(Code::K6Difference, text))).chain(of_rounding).collect()
     }
 
     pub(crate) fn end_load(&mut self, at_us: u64) {
         self.report.load_end_us = Some(at_us);
+        self.report.ended_loads += u32::from(!self.has_load_ended);
         (self.vus, self.has_load_ended) = (0, true);
     }
 
@@ -303,8 +308,11 @@ impl Collector {
         };
         // Larger values cannot lose so much.
         let is_small = metric.kind != MetricKind::Rate && value != 0.0 && value.abs() < 1e-3;
-        if is_small && (number.to_f64() / value - 1.0).abs() > 1e-3 {
-            self.rounded_metric.get_or_insert_with(|| String::from_utf8_lossy(name).into_owned());
+        if is_small
+            && (number.to_f64() / value - 1.0).abs() > 1e-3
+            && self.rounded_metrics.len() <= NOTICES_PER_CODE_MAX
+        {
+            self.rounded_metrics.insert(String::from_utf8_lossy(name).into_owned());
         }
         let at_us = match metric.kind {
             // A teardown has the last values of the run.

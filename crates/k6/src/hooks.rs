@@ -57,7 +57,7 @@ pub(crate) async fn run(runner: Runner, hook: Hook, values: HookValues, mut canc
             HookEnd::Failed(collector.masker.mask_values(&message).into()).into()
         }
     };
-    collector.list_warnings().iter().for_each(|text| tracing::warn!("{text}"));
+    collector.list_notices().into_iter().for_each(|notice| runner.raise_in_hook(hook, notice));
     let mut measurements = collector.drain();
     measurements.script.hooks_us = took_us;
     mask_measurements(&mut measurements, |text| collector.masker.mask_values(text));

@@ -9,6 +9,7 @@ use akrida_kind::bundle_file::{Packed, ReadLarge};
 use akrida_kind::options::{RunOptions, ScriptOptions};
 use akrida_kind::{Checked, Features, FileKind, Loaded, Purpose, Test, TestKind, UserSource, Users, WorkerRun};
 use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_notice::{Code, Notice, Notices};
 use akrida_results::view::RunView;
 use akrida_scenario::model::Scenario;
 use akrida_state::requirements::Support;
@@ -83,7 +84,7 @@ impl FileKind for K6Kind {
             ScriptOptions { program: std::env::var_os("AKRIDA_K6").map(Into::into), ..ScriptOptions::default() };
         let script = Script::from_file(file, &options, None, None)?;
         let mut scenario = script.outline.to_scenario(&file.display().to_string())?;
-        Arc::make_mut(&mut scenario).remarks = script.find_cluster_caveats();
+        Arc::make_mut(&mut scenario).notices = script.find_cluster_caveats();
         Ok(Checked { scenario, loaded_by: Some(format!("k6 {}", script.program.version)) })
     }
 }
@@ -92,8 +93,6 @@ impl FileKind for K6Kind {
 #[derive(Default)]
 struct ScriptFile {
     script: OnceLock<Arc<Script>>,
-    /// Only for a command that prints a summary. There is no log yet when that is known.
-    stream_warning: OnceLock<String>,
 }
 
 impl ScriptFile {
@@ -104,7 +103,7 @@ impl ScriptFile {
         ensure!(options.against.is_none(), NO_PAIRS);
         ensure!(options.host.is_none(), "--host: {NO_HOST}");
         ensure!(options.selection() == Default::default(), "a k6 script has no user classes or task tags to select");
-        ensure!(!options.load_flags.contains(&"--spawn-rate"), NO_SPAWN_RATE);
+        ensure!(!options.given.has("spawn-rate"), NO_SPAWN_RATE);
         let script = Script::from_options(options)?;
         Ok(self.script.get_or_init(|| script.into()))
     }
@@ -118,12 +117,10 @@ impl Test for ScriptFile {
             // A pipeline must not find that of an earlier run.
             std::fs::write(file, "").with_context(|| format!("--summary-export: cannot write {}", file.display()))?;
         }
-        if purpose != Purpose::Inspect
-            && let Some(text) = summary::warn_of_stream(self.open(options)?, options)
-        {
-            self.stream_warning.get_or_init(|| text);
-        }
-        Ok(Loaded { options: options.clone(), process: None })
+        let of_stream = summary::describe_stream(self.open(options)?, options).filter(|_| purpose != Purpose::Inspect);
+        let mut options = options.clone();
+        options.notices.extend(of_stream.map(|text| Notice::new(Code::K6Difference, text)));
+        Ok(Loaded { options, process: None })
     }
 
     fn read(&self, options: &RunOptions) -> anyhow::Result<Arc<Scenario>> {
@@ -134,8 +131,8 @@ impl Test for ScriptFile {
         Ok(features())
     }
 
-    fn advise(&self, options: &RunOptions, _: &Scenario) -> anyhow::Result<Vec<String>> {
-        Ok(self.open(options)?.find_caveats(false).into_iter().chain(self.stream_warning.get().cloned()).collect())
+    fn advise(&self, options: &RunOptions, _: &Scenario) -> anyhow::Result<Notices> {
+        Ok(self.open(options)?.find_caveats(false))
     }
 
     fn create_runner(
@@ -151,12 +148,11 @@ impl Test for ScriptFile {
         let script = self.open(options)?;
         let mut packed = script.pack(&options.scenario.display().to_string())?;
         if options.project.stays_here {
-            packed.notes.warnings = script.find_caveats(false).into_iter().chain(script.warn_of_setup_data()).collect();
+            packed.notices = script.find_caveats(false).into_iter().chain(script.find_setup_data_caveat()).collect();
         } else {
-            packed.notes.warnings = script.find_cluster_caveats();
-            packed.notes.listing.extend(ON_A_CLUSTER.map(str::to_owned));
+            packed.notices = script.find_cluster_caveats();
+            packed.listing.lines.extend(ON_A_CLUSTER.map(str::to_owned));
         }
-        packed.notes.warnings.extend(self.stream_warning.get().cloned());
         Ok(packed)
     }
 

@@ -47,6 +47,11 @@ impl LogLine {
         })
     }
 
+    /// Whether it is a warning or an error.
+    pub(crate) fn is_warning(&self) -> bool {
+        matches!(&*self.level, "warning" | "error")
+    }
+
     /// Whether it can be the reason for k6's exit.
     pub(crate) fn is_own_error(&self) -> bool {
         self.level == "error" && self.source != "console"
@@ -67,7 +72,7 @@ impl LogLine {
 
 /// Each warning or error once, those of k6 before those that the script prints.
 pub(crate) fn list_warnings(log: &[LogLine]) -> Vec<String> {
-    let warnings = log.iter().filter(|line| ["warning", "error"].contains(&line.level.as_str()));
+    let warnings = log.iter().filter(|line| line.is_warning());
     let texts = BTreeSet::from_iter(warnings.map(|line| (line.source == "console", line.to_text())));
     let rest = (texts.len() > WARNINGS_MAX).then(|| format!("and {} more warnings", texts.len() - WARNINGS_MAX));
     texts.into_iter().map(|(_, text)| text).take(WARNINGS_MAX).chain(rest).collect()

@@ -2,15 +2,17 @@
 
 use std::env;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use akrida_actors::engine::user_pool::{Acknowledgement, ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
-use akrida_actors::worker::RunWarning;
+use akrida_actors::worker::{NoticeSender, log_notice};
+use akrida_kind::option_scope::{Kind, find_unsupported, ignore};
 use akrida_kind::options::{NetworkOptions, RunOptions};
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::assignment::{Assignment, ProcessNumbers};
 use akrida_model::hooks::{Hook, HookOutcome, HookValues};
+use akrida_notice::{Notice, Notices};
 use akrida_scenario::model::Scenario;
 use akrida_users::shared::exhausted::ExhaustedNotice;
 use anyhow::ensure;
@@ -27,7 +29,10 @@ use crate::user_outputs::{UserOutputs, WORKER_TAG};
 pub(crate) struct Runner {
     pub(crate) script: Arc<Script>,
     is_insecure: bool,
-    ignored_flags: Vec<&'static str>,
+    /// Of the options of this process.
+    notices: Notices,
+    /// That of its run, once that is prepared.
+    sender: Arc<OnceLock<NoticeSender>>,
 }
 
 /// Refuses the options without which load could reach another server.
@@ -45,19 +50,20 @@ fn is_trusted_by_k6(ca: &Path) -> bool {
 
 impl Runner {
     pub(crate) fn new(script: Arc<Script>, options: &RunOptions) -> anyhow::Result<Self> {
-        let NetworkOptions { tls, dns, .. } = &options.network;
         check_network(&options.network)?;
-        let ignored = [
-            ("--cacert", tls.ca.as_deref().is_some_and(|ca| !is_trusted_by_k6(ca))),
-            ("--client-cert", tls.client.is_some()),
-            ("--dns", dns.is_some()),
-            ("--request-log", options.request_log.is_some()),
-        ];
-        Ok(Self {
-            script,
-            is_insecure: tls.insecure,
-            ignored_flags: ignored.into_iter().filter_map(|(flag, is_given)| is_given.then_some(flag)).collect(),
-        })
+        let tls = &options.network.tls;
+        let mut notices = find_unsupported(&options.given, Kind::K6);
+        let is_ca_ignored = tls.ca.as_deref().is_some_and(|ca| !is_trusted_by_k6(ca));
+        notices.extend(is_ca_ignored.then(|| ignore("cacert", "on a k6 script")));
+        Ok(Self { script, is_insecure: tls.insecure, notices, sender: Arc::default() })
+    }
+
+    /// A teardown comes after the end of its run, which takes no further notices then.
+    pub(crate) fn raise_in_hook(&self, hook: Hook, notice: Notice) {
+        match self.sender.get().filter(|_| hook != Hook::Teardown) {
+            Some(sender) => sender.raise(notice),
+            None => log_notice(notice.code(), &notice.text),
+        }
     }
 
     /// Starts a paused process for one of `total` equal segments.
@@ -118,19 +124,20 @@ impl ExternalRunner for Runner {
         services: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {
         let (runner, &Assignment { run, processes, max_names, .. }) = (self.clone(), assignment);
+        // A request to the masters may have set them.
         let of_run = [
-            (assignment.stop_timeout_ms > 0).then_some("--stop-timeout"),
-            links.capture.trace_sampled_ppm().map(|_| "--trace-context"),
+            (assignment.stop_timeout_ms > 0).then_some("stop-timeout"),
+            links.capture.trace_sampled_ppm().map(|_| "trace-context"),
         ];
-        let warnings = links.warnings.clone();
-        let warn = move |text| warnings.do_send(RunWarning { run, text });
-        for flag in self.ignored_flags.iter().chain(of_run.iter().flatten()) {
-            warn(format!("{flag} has no effect on a k6 script"));
-        }
-        // Warn once, and only if there is a second segment.
+        let mut notices = self.notices.clone();
+        notices.extend(find_unsupported(&of_run.into_iter().flatten().collect(), Kind::K6));
+        // Once, and only if there is a second segment.
         if processes.is_some_and(|numbers| numbers.first == 1) {
-            self.script.find_segment_caveats().into_iter().for_each(&warn);
+            notices.extend(self.script.find_segment_caveats());
         }
+        let sender = links.notices.clone();
+        self.sender.get_or_init(|| sender.clone());
+        notices.into_iter().for_each(|notice| sender.raise(notice));
         let ended = ExhaustedNotice { run, to: links.exhausted.clone() };
         Box::pin(async move {
             let (numbers, outline) = (processes.ok_or("the masters have assigned no segment")?, &runner.script.outline);
@@ -144,7 +151,8 @@ impl ExternalRunner for Runner {
             let (control, collector) = (process.control.clone(), process.collector.clone());
             let outputs = (!outputs.is_empty()).then_some(UserOutputs { control, collector });
             let values = services.setup_values();
-            Ok(Box::new(Segment::new(process, numbers.first, outline.duration_max, values, outputs, warn, ended)) as _)
+            Ok(Box::new(Segment::new(process, numbers.first, outline.duration_max, values, outputs, sender, ended))
+                as _)
         })
     }
 }

@@ -12,6 +12,7 @@ use akrida_kind::options::{RunOptions, ScriptOptions};
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_model::hooks::{HookPlan, HookValues};
+use akrida_notice::{Code, Notice, Notices};
 use akrida_os::file::read_up_to;
 use akrida_samples::mask::Masker;
 use akrida_text::environment::EnvironmentVariable;
@@ -44,12 +45,12 @@ pub(crate) struct Script {
     pub(crate) setup_values: OnceLock<HookValues>,
     variables: BTreeMap<String, String>,
     /// About ignored options, and those of k6 as it packed the script. It repeats few of them for an archive.
-    warnings: Vec<String>,
+    notices: Notices,
 }
 
 impl Script {
     pub(crate) fn from_options(options: &RunOptions) -> anyhow::Result<Self> {
-        let vus = options.load_flags.contains(&"--users").then_some(options.params.users);
+        let vus = options.given.has("users").then_some(options.params.users);
         Self::from_file(&options.scenario, &options.script, vus, options.params.run_time)
     }
 
@@ -85,10 +86,12 @@ impl Script {
             let unjudged =
                 if has_no_thresholds { archive.metadata["options"]["thresholds"].take() } else { Value::Null };
             let of_k6 = list_warnings(&log).into_iter().map(|text| format!("k6: {}", masker.mask_values(&text)));
-            let warnings =
-                ignored.iter().map(|name| format!("{name} has no effect under Akrida")).chain(of_k6).collect();
+            let of_options = ignored
+                .iter()
+                .map(|name| Notice::new(Code::OptionIgnored, format!("{name} has no effect under Akrida")).about(name));
+            let notices = of_options.chain(with_code(Code::ScriptWarning, of_k6)).collect();
             let mut script =
-                Self { program, archive, outline, per_process, summary_export, setup_values, variables, warnings };
+                Self { program, archive, outline, per_process, summary_export, setup_values, variables, notices };
             script.resolve_lone_vus()?;
             script.outline = Outline { flags: (vus.unwrap_or(1), duration), ..script.describe()? };
             script.outline.unjudged.extend(unjudged.as_object().into_iter().flatten().map(|(name, _)| trim_tags(name)));
@@ -104,7 +107,7 @@ impl Script {
         let mut variables = BTreeMap::from_iter(variables);
         let per_process = variables.remove(PROCESS_OPTIONS).map(|text| serde_json::from_str(&text)).transpose()?;
         Ok(Self {
-            warnings: Vec::new(),
+            notices: Notices::default(),
             program: Program::find(run.options.script.program.as_deref())?,
             archive: Archive::read(&file_in(run.bundle, ARCHIVE, run.read_large)?)?,
             outline: Outline::from_bundle(run.bundle)?,
@@ -143,21 +146,24 @@ impl Script {
     }
 
     /// What makes the script behave differently on several workers.
-    pub(crate) fn find_segment_caveats(&self) -> Vec<String> {
-        caveats::find_of_segments(&Vec::from_iter(self.archive.sources()), &self.archive.metadata["options"])
+    pub(crate) fn find_segment_caveats(&self) -> Notices {
+        let (sources, options) = (Vec::from_iter(self.archive.sources()), &self.archive.metadata["options"]);
+        with_code(Code::ScriptDivided, caveats::find_of_segments(&sources, options))
     }
 
     /// What differs from `k6 run` wherever it runs. With `is_divided`, several workers may run it.
-    pub(crate) fn find_caveats(&self, is_divided: bool) -> Vec<String> {
+    pub(crate) fn find_caveats(&self, is_divided: bool) -> Notices {
         let has_hooks = self.outline.hooks != HookPlan::default();
         let sent = self.variables.keys().filter(|name| !self.per_process.is_output_variable(name));
-        let mut found = variables::find_ignored(sent, |name| env::var_os(name).is_some());
+        let mut notices =
+            with_code(Code::VariableIgnored, variables::find_ignored(sent, |name| env::var_os(name).is_some()));
         let (sources, options) = (Vec::from_iter(self.archive.sources()), &self.archive.metadata["options"]);
-        found.extend(variables::find_withheld(&sources, |name| self.is_unsent(name)));
-        found.extend(caveats::find_of_options(&sources));
+        notices
+            .extend(with_code(Code::VariableIgnored, variables::find_withheld(&sources, |name| self.is_unsent(name))));
+        notices.extend(self.notices.clone());
+        let mut found = Vec::from_iter(caveats::find_of_options(&sources));
         found.extend(caveats::find_of_summary(options).filter(|_| !may_export(&self.archive.main, "handleSummary")));
         found.extend(caveats::find_of_system_tags(options).filter(|_| !self.per_process.outputs.is_empty()));
-        found.extend(self.warnings.iter().cloned());
         if let [first, rest @ ..] = self.outline.split_unjudged().1 {
             found.push(format!("there are too many submetrics: the summary lacks {first} and {} more", rest.len()));
         }
@@ -171,7 +177,8 @@ impl Script {
             may_download()
                 .then(|| "the CPU use of a k6 that is downloaded for an extension is not measured".to_owned()),
         );
-        let Some(instrumented) = Declarations::instrument(&self.archive) else { return found };
+        notices.extend(with_code(Code::K6Difference, found));
+        let Some(instrumented) = Declarations::instrument(&self.archive) else { return notices };
         let read = || self.inspect(&instrumented, self.metadata()).map(|(_, log)| Declarations::from_log(&log));
         let of_declarations = read().and_then(|first| {
             let is_built_again = first.has_arrays() && (has_hooks || is_divided);
@@ -182,7 +189,8 @@ impl Script {
             let reason = self.create_masker().mask_values(&error.message);
             vec![format!("the metrics and shared arrays of the script could not be checked: {reason}")]
         };
-        [found, of_declarations.unwrap_or_else(describe)].concat()
+        notices.extend(with_code(Code::ScriptWarning, of_declarations.unwrap_or_else(describe)));
+        notices
     }
 
     fn has_summary(&self) -> bool {
@@ -190,13 +198,13 @@ impl Script {
     }
 
     /// Its setup runs in another process than the one that writes its summary.
-    pub(crate) fn warn_of_setup_data(&self) -> Option<String> {
+    pub(crate) fn find_setup_data_caveat(&self) -> Option<Notice> {
         (self.has_summary() && self.outline.hooks.setup_timeout_ms.is_some())
-            .then(|| "the summary has setup_data only with --headless on one machine".to_owned())
+            .then(|| Notice::new(Code::K6Difference, "the summary has setup_data only with --headless on one machine"))
     }
 
     /// All caveats, and the variables that workers do not get.
-    pub(crate) fn find_cluster_caveats(&self) -> Vec<String> {
+    pub(crate) fn find_cluster_caveats(&self) -> Notices {
         let is_unsent = |name: &str| self.is_unsent(name);
         let mut unsent = variables::find_unsent(&Vec::from_iter(self.archive.sources()), is_unsent);
         let names = env::vars_os().filter_map(|(name, _)| name.into_string().ok());
@@ -212,8 +220,10 @@ impl Script {
             "with several workers, vus and vus_max in the summary are estimates that may lack the last second"
                 .to_owned()
         });
-        let further = [self.warn_of_setup_data(), of_vus, of_outputs, of_process].into_iter().flatten().collect();
-        [self.find_segment_caveats(), self.find_caveats(true), unsent, further].concat()
+        let unsent = with_code(Code::VariableIgnored, unsent.into_iter().chain(of_process));
+        let further = with_code(Code::K6Difference, of_vus.into_iter().chain(of_outputs));
+        let all = [self.find_segment_caveats(), self.find_caveats(true), unsent, further];
+        all.into_iter().flatten().chain(self.find_setup_data_caveat()).collect()
     }
 
     fn is_unsent(&self, name: &str) -> bool {
@@ -316,4 +326,8 @@ fn collect_variables(file: &Path, given: &[String]) -> anyhow::Result<BTreeMap<S
         variables.insert(name.to_owned(), value);
     }
     Ok(variables)
+}
+
+fn with_code(code: Code, texts: impl IntoIterator<Item = String>) -> Notices {
+    texts.into_iter().map(|text| Notice::new(code, text)).collect()
 }

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use akrida_actors::engine::user_pool::{Acknowledgement, UserPool};
+use akrida_actors::worker::NoticeSender;
 use akrida_cluster::worker::Sealed;
 use akrida_kind::runtime::RuntimeError;
 use akrida_model::hooks::HookValues;
@@ -56,7 +57,7 @@ impl Segment {
         duration_max: Duration,
         values: Arc<OnceLock<HookValues>>,
         outputs: Option<UserOutputs>,
-        warn: impl Fn(String) + 'static,
+        notices: NoticeSender,
         ended: ExhaustedNotice,
     ) -> Self {
         let (sender, mut orders) = mpsc::channel(2);
@@ -82,7 +83,7 @@ impl Segment {
                 Some(outputs) => outputs.watch(clock, exit).await,
                 None => exit.await,
             };
-            process.collector.lock().list_warnings().into_iter().for_each(warn);
+            process.collector.lock().list_notices().into_iter().for_each(|notice| notices.raise(notice));
             ended.report(conclude(end, number, &process.collector));
         });
         segment

@@ -43,7 +43,7 @@ pub(crate) fn write(script: &Script, view: &RunView, options: &RunOptions) -> an
 }
 
 /// For a command that collects k6's own summary from the standard output, as with `| tee`.
-pub(crate) fn warn_of_stream(script: &Script, options: &RunOptions) -> Option<String> {
+pub(crate) fn describe_stream(script: &Script, options: &RunOptions) -> Option<String> {
     let [out, error] =
         [fstat(io::stdout()), fstat(io::stderr())].map(|file| file.map(|file| (file.st_dev, file.st_ino)));
     let is_used = options.outputs.json_stdout || may_export(&script.archive.main, "handleSummary");

@@ -13,6 +13,7 @@ use akrida_encryption::{FileKey, decrypt_file, decrypt_part};
 use akrida_model::bundle::{Bundle, FileContent};
 use akrida_model::chunks::{ChunkHash, ChunkedFile};
 use akrida_model::limits;
+use akrida_notice::Notices;
 use akrida_os::file::read_up_to;
 use akrida_scenario::model::Scenario;
 use akrida_text::environment::EnvironmentVariable;
@@ -30,7 +31,8 @@ pub struct Packed {
     /// The data files whose chunks have to be sent before, in the order of [`Bundle::large_files`].
     pub large: Vec<LargeFile>,
     /// What is logged about what is sent.
-    pub notes: Notes,
+    pub listing: Listing,
+    pub notices: Notices,
 }
 
 impl Packed {
@@ -46,7 +48,13 @@ impl Packed {
             chunked.clone_from(&file.chunked);
             large.push(file);
         }
-        Ok(Self { bundle: Arc::new(bundle), scenario: Arc::clone(&self.scenario), large, notes: self.notes.clone() })
+        Ok(Self {
+            bundle: Arc::new(bundle),
+            scenario: Arc::clone(&self.scenario),
+            large,
+            listing: self.listing.clone(),
+            notices: self.notices.clone(),
+        })
     }
 }
 
@@ -156,7 +164,13 @@ impl Files {
         let (files, large) = (self.inline.into_inner(), self.large.into_inner());
         let large_files = large.iter().map(|(name, file)| (Arc::clone(name), file.chunked.clone())).collect();
         let bundle = Arc::new(Bundle { files, large_files, ..bundle });
-        Packed { bundle, scenario, large: large.into_values().collect(), notes: Notes::default() }
+        Packed {
+            bundle,
+            scenario,
+            large: large.into_values().collect(),
+            listing: Listing::default(),
+            notices: Notices::default(),
+        }
     }
 
     pub(crate) fn add_small(&self, name: &str, content: Vec<u8>) {
@@ -251,22 +265,19 @@ pub fn list_small_files(bundle: &Bundle) -> impl Iterator<Item = (&Arc<str>, &Fi
     bundle.files.iter().filter(|(name, _)| !is_key(bundle, name))
 }
 
-/// What is logged about what is sent. Packing comes before the log is set up.
+/// The log lines about what is sent.
 #[derive(Clone, Debug, Default)]
-pub struct Notes {
-    /// Logged as warnings.
-    pub warnings: Vec<String>,
+pub struct Listing {
     /// Logged as information.
-    pub listing: Vec<String>,
+    pub lines: Vec<String>,
     /// Logged for debugging.
     pub details: Vec<String>,
 }
 
-impl Notes {
+impl Listing {
     pub fn log(&self) {
-        self.listing.iter().for_each(|line| tracing::info!("{line}"));
+        self.lines.iter().for_each(|line| tracing::info!("{line}"));
         self.details.iter().for_each(|line| tracing::debug!("{line}"));
-        self.warnings.iter().for_each(|line| tracing::warn!("{line}"));
     }
 }
 

@@ -10,11 +10,13 @@
 
 pub mod bundle_file;
 pub mod debug;
+pub mod given_options;
 pub mod host;
 pub mod http_setup;
 pub mod logging;
 mod old_side;
 pub mod option_problem;
+pub mod option_scope;
 pub mod options;
 pub mod prepared_log;
 pub mod requirements;
@@ -23,5 +25,5 @@ mod test;
 mod test_kind;
 pub mod unused_pins;
 
-pub use self::test::{Checked, FileKind, Loaded, Purpose, Test, UserSource, Users, WorkerRun, describe_idle_class};
+pub use self::test::{Checked, FileKind, Loaded, Purpose, Test, UserSource, Users, WorkerRun};
 pub use self::test_kind::{Features, SecretOptions, TestKind};

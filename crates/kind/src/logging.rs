@@ -3,7 +3,9 @@
 use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use akrida_actors::worker::log_notice;
 use akrida_config::logging::LogLevel;
+use akrida_notice::Notices;
 use akrida_os::transient_error::TransientError;
 use akrida_telemetry::logging::{self, LoggingError};
 
@@ -16,6 +18,11 @@ const OF_ONE_MACHINE: [&str; 4] = [
     "akrida_node::master=warn",
     "akrida_node::master::duties::event_log=info",
 ];
+
+/// Writes notices to the log.
+pub fn log_notices(notices: &Notices) {
+    notices.iter().for_each(|notice| log_notice(notice.code(), &notice.text));
+}
 
 /// Starts logging as configured; `fallback` receives the lines if no file is set. Only the first call has an effect.
 pub fn start(log: &Log, fallback: impl Write + Send + 'static) -> anyhow::Result<()> {

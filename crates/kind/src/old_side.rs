@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use akrida_actors::engine::{OldSide, Prepared};
 use akrida_http::{HttpOptions, pinned_addresses};
+use akrida_notice::Notices;
 use akrida_scenario::model::Scenario;
 use akrida_text::url_credentials::without_login;
 use anyhow::{Context, anyhow, ensure};
@@ -54,7 +55,7 @@ pub(crate) async fn prepare(new: &Prepared, host: &str, options: &NetworkOptions
             scenario: Arc::new(scenario),
             http,
             external_runner,
-            warnings: Vec::new(),
+            notices: Notices::default(),
             old_side: None,
         },
     }))

@@ -13,11 +13,13 @@ use akrida_model::bundle::BundleSelection;
 use akrida_model::class_change::ClassChange;
 use akrida_model::http::dns::DnsPolicy;
 use akrida_model::observe::ServerAccess;
+use akrida_notice::Notices;
 use akrida_push::otlp::Otlp;
 use akrida_samples::capture::CaptureOptions;
 use akrida_samples::request_log::{LogSelection, RequestLog};
 use anyhow::Context as _;
 
+use crate::given_options::GivenOptions;
 use crate::option_problem::Problem;
 
 /// The longest span that is accepted, ten years, so that no sum of instants and spans can overflow.
@@ -44,12 +46,11 @@ pub struct RunOptions {
     pub against: Option<String>,
     /// The load and the other parameters that the HTTP API takes, too.
     pub params: RunParams,
-    /// Which of the options for users and their rate were given.
-    pub load_flags: Vec<&'static str>,
+    pub given: GivenOptions,
     /// What happens around the run.
     pub mode: StartMode,
-    /// Notices to show the user before the run.
-    pub notices: Vec<String>,
+    /// What this process has to say before a run. Parsing, loading and packing add to them.
+    pub notices: Notices,
     /// What is written.
     pub outputs: Outputs,
     /// What is printed while the run lasts.

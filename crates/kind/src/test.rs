@@ -7,9 +7,10 @@ use akrida_actors::engine::Prepared;
 use akrida_actors::engine::user_pool::ExternalRunner;
 use akrida_http::{HttpOptions, KeptMax};
 use akrida_model::bundle::Bundle;
+use akrida_notice::Notices;
 use akrida_results::view::RunView;
 use akrida_scenario::model::Scenario;
-use akrida_scenario::select::{Selected, select};
+use akrida_scenario::select::select;
 use akrida_state::requirements::Support;
 use akrida_users::native::registry::NativeUsers;
 use anyhow::Context;
@@ -54,7 +55,7 @@ pub trait Test: UserSource {
     fn read(&self, options: &RunOptions) -> anyhow::Result<Arc<Scenario>>;
 
     /// Those that the options ask for.
-    fn select(&self, options: &RunOptions) -> anyhow::Result<Selected> {
+    fn select(&self, options: &RunOptions) -> anyhow::Result<Scenario> {
         select(&*self.read(options)?, &options.selection()).with_context(|| options.scenario.display().to_string())
     }
 
@@ -63,9 +64,9 @@ pub trait Test: UserSource {
         Ok(Features::default())
     }
 
-    /// The warnings before a run on this machine, or why it cannot start.
-    fn advise(&self, _: &RunOptions, _: &Scenario) -> anyhow::Result<Vec<String>> {
-        Ok(Vec::new())
+    /// The notices of a run on this machine, or why it cannot start.
+    fn advise(&self, _: &RunOptions, _: &Scenario) -> anyhow::Result<Notices> {
+        Ok(Notices::default())
     }
 
     /// What runs its users in a headless run on this machine, if the engine does not. `hosted` is its host's local runner.
@@ -92,7 +93,7 @@ pub trait Test: UserSource {
 
 /// A test that is ready for its [`Purpose`].
 pub struct Loaded {
-    /// The options, with what its code has changed.
+    /// The options, with what its code has changed, and the notices of loading it.
     pub options: RunOptions,
     /// The process that has loaded it, if runs need that.
     pub process: Option<Box<dyn HostProcess>>,
@@ -159,13 +160,12 @@ pub struct Users {
     pub scenario: Arc<Scenario>,
     /// What runs them, if the engine does not.
     pub external_runner: Option<Arc<dyn ExternalRunner>>,
-    /// For the run's output and report.
-    pub warnings: Vec<String>,
+    pub notices: Notices,
 }
 
 impl From<Arc<Scenario>> for Users {
     fn from(scenario: Arc<Scenario>) -> Self {
-        Self { scenario, external_runner: None, warnings: Vec::new() }
+        Self { scenario, external_runner: None, notices: Notices::default() }
     }
 }
 
@@ -177,21 +177,22 @@ impl Users {
         options: &NetworkOptions,
         kept: KeptMax,
     ) -> anyhow::Result<Prepared> {
-        let Self { scenario, external_runner, warnings } = self;
+        let Self { scenario, external_runner, notices } = self;
         let http = match external_runner {
             Some(_) => HttpOptions::default(),
             None => HttpOptions { kept, ..http_setup::http_options(&scenario, options).await? },
         };
-        let mut prepared = Prepared { scenario, http, external_runner, warnings, old_side: None };
+        let mut prepared = Prepared { scenario, http, external_runner, notices, old_side: None };
         if let Some(host) = against {
             prepared.old_side = Some(old_side::prepare(&prepared, host, options).await?);
         }
         let sides = [&prepared].into_iter().chain(prepared.old_side.iter().map(|old| &old.prepared));
-        unused_pins::warn(
+        let of_pins = unused_pins::find(
             sides.map(|side| &*side.scenario),
             prepared.external_runner.is_none(),
             &options.pinned_addresses,
         );
+        prepared.notices.extend(of_pins);
         Ok(prepared)
     }
 }
@@ -206,10 +207,4 @@ impl WorkerRun<'_> {
         }
         Ok(scenario.into())
     }
-}
-
-/// What becomes of a user class that has no tasks.
-#[must_use]
-pub fn describe_idle_class(class: &str) -> String {
-    format!("the user class {class} has no tasks, or none with these tags: it gets no users")
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use akrida_api::StartRun;
 use akrida_model::bundle::{Bundle, NO_SHAPE};
+use akrida_notice::Notices;
 use akrida_scenario::model::Scenario;
 use anyhow::bail;
 use serde_json::Value;
@@ -62,14 +63,14 @@ pub trait TestKind {
         Features::default()
     }
 
-    /// The warnings before a run, or why it cannot start.
-    fn advise_run(&self, _: &Bundle, _: &Scenario) -> anyhow::Result<Vec<String>> {
-        Ok(Vec::new())
+    /// The notices of a run, or why it cannot start.
+    fn advise_run(&self, _: &Bundle, _: &Scenario) -> anyhow::Result<Notices> {
+        Ok(Notices::default())
     }
 
-    /// The warnings for a form, which may still change the options.
-    fn advise_form(&self, _: &Bundle, _: &Scenario) -> Vec<String> {
-        Vec::new()
+    /// Those for a form, which may still change the options.
+    fn advise_form(&self, _: &Bundle, _: &Scenario) -> Notices {
+        Notices::default()
     }
 
     /// The bundle with the options and the load shape of a request. `is_hosted` if its master-side code will have a host.

@@ -1,6 +1,7 @@
 //! Finds the entries of `--resolve` that would leave the load at a name's real address.
 
 use akrida_http::pinned_addresses::{self, PinnedAddresses};
+use akrida_notice::{Code, Notice, Notices};
 use akrida_scenario::model::Scenario;
 use akrida_users::steps::program::Program;
 
@@ -9,8 +10,12 @@ use crate::http_setup::find_server;
 /// A host and a port.
 type Server = (String, u16);
 
-/// Logs the entries that apply to no server of these scenarios. Only those that are `compiled` have URLs beside their hosts.
-pub fn warn<'s>(scenarios: impl IntoIterator<Item = &'s Scenario>, compiled: bool, entries: &[PinnedAddresses]) {
+/// The entries that apply to no server of these scenarios. Only those that are `compiled` have URLs beside their hosts.
+pub fn find<'s>(
+    scenarios: impl IntoIterator<Item = &'s Scenario>,
+    compiled: bool,
+    entries: &[PinnedAddresses],
+) -> Notices {
     let mut servers = Vec::new();
     for scenario in scenarios.into_iter().filter(|_| !entries.is_empty()).map(Scenario::with_hook_classes) {
         let of_classes = scenario.classes.iter().filter_map(|class| find_server(&scenario, class));
@@ -20,7 +25,7 @@ pub fn warn<'s>(scenarios: impl IntoIterator<Item = &'s Scenario>, compiled: boo
             servers.extend(targets.iter().map(|target| (target.authority().host().to_owned(), target.port())));
         }
     }
-    describe_unused(entries, &servers).for_each(|warning| tracing::warn!("{warning}"));
+    describe_unused(entries, &servers).map(|text| Notice::new(Code::OptionIgnored, text).about("--resolve")).collect()
 }
 
 fn describe_unused(entries: &[PinnedAddresses], servers: &[Server]) -> impl Iterator<Item = String> {

@@ -10,7 +10,6 @@ use actix::dev::ToEnvelope;
 use actix::{Actor, Addr, Handler, MailboxError, Message};
 use akrida_actors::engine::user_pool::{Acknowledgement, ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
-use akrida_actors::worker::RunWarning;
 use akrida_cluster::worker::Sealed;
 use akrida_model::assignment::{Assignment, ProcessNumbers};
 use akrida_model::ids::UserIndex;
@@ -18,6 +17,7 @@ use akrida_model::plan::Plan;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::side::Side;
+use akrida_notice::{Code, Notice};
 use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
 use akrida_users::clock::PlanClock;
@@ -152,16 +152,16 @@ impl ExternalRunner for LocustRunner {
         let users = plan.stages().first().map_or(0, |stage| stage.to_users);
         let spawned = Spawned { at_us: plan.target_reached_us(0), users, is_open: plan.arrivals().is_some() };
         let exhausted = ExhaustedNotice { run: assignment.run, to: links.exhausted.clone() };
-        let (warnings, is_hosted) = (links.warnings.clone(), links.is_hosted);
+        let (notices, is_hosted) = (links.notices.clone(), links.is_hosted);
         let master_side = is_hosted.then(|| links.master_side.clone());
         let is_old_side = matches!(&processes, Processes::Own { launch, .. } if launch.client.side == Some(Side::Old));
         if has_master_side && !is_hosted && position == 0 {
             let text = if is_old_side { OLD_SIDE_UNHOSTED } else { UNHOSTED };
-            warnings.do_send(RunWarning { run: assignment.run, text: text.to_owned() });
+            notices.raise(Notice::new(Code::MasterSideMissing, text));
         }
         let capture = Arc::clone(&links.capture);
         if matches!(processes, Processes::Connected(_)) && capture.trace_sampled_ppm().is_some() {
-            warnings.do_send(RunWarning { run: assignment.run, text: UNTRACED.to_owned() });
+            notices.raise(Notice::new(Code::OptionIgnored, UNTRACED).about("--trace-context"));
         }
         let stop_timeout_s = Duration::from_millis(assignment.stop_timeout_ms).as_secs_f64();
         Box::pin(async move {
@@ -182,7 +182,7 @@ impl ExternalRunner for LocustRunner {
             (users.chosen, users.stop_timeout) = (chosen, stop_timeout);
             users
                 .bridge
-                .send(Begin { run, spawned, processes, exhausted, warnings, master_side })
+                .send(Begin { run, spawned, processes, exhausted, notices, master_side })
                 .await
                 .map_err(gone)??;
             Extensions::extend(extensions, Box::new(users)).await

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use akrida_actors::engine::user_pool::{ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
-use akrida_actors::worker::RunWarning;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_kind::http_setup::host_not_allowed;
 use akrida_kind::options::{LocustClient, RunOptions};
 use akrida_locust::client::ClientOptions;
 use akrida_model::assignment::Assignment;
 use akrida_model::side::Side;
+use akrida_notice::{Code, Notice};
 use akrida_scenario::hosts;
 use akrida_scenario::model::Scenario;
 use anyhow::ensure;
@@ -55,11 +55,10 @@ fn check_hosts(scenario: &Scenario, allowed: &[AllowedHost]) -> anyhow::Result<(
         let authority = &url[url::Position::BeforeHost..url::Position::AfterPort];
         ensure!(allowed.iter().any(|host| host.permits_server(server, port)), host_not_allowed(&authority, allowed));
     }
-    tracing::warn!("{ONLY_CLIENT_IS_COVERED}");
     Ok(())
 }
 
-/// The runner of a run that passes [`check_destinations`]. It adds the warning to the run.
+/// The runner of a run that passes [`check_destinations`]. It adds the notice to the run.
 ///
 /// # Errors
 /// As [`check_destinations`].
@@ -87,7 +86,7 @@ impl ExternalRunner for RestrictedRunner {
         links: &RunLinks,
         services: EngineServices,
     ) -> Pin<Box<dyn Future<Output = Result<Box<dyn UserPool>, Arc<str>>>>> {
-        links.warnings.do_send(RunWarning { run: assignment.run, text: ONLY_CLIENT_IS_COVERED.to_owned() });
+        links.notices.raise(Notice::new(Code::HostsPartlyRestricted, ONLY_CLIENT_IS_COVERED));
         self.0.prepare(scenario, assignment, links, services)
     }
 }
@@ -105,7 +104,7 @@ mod tests {
         let class = Class { name: "A".to_owned(), weight: 1.0, fixed_count: 0, host: None, needs_host: true, tasks };
         let outline = Outline { classes: vec![class], ..Outline::default() };
         let selection = BundleSelection { host: Some(host.to_owned()), ..BundleSelection::default() };
-        let scenario = select_classes(&outline, "l.py", &selection).expect("a scenario").scenario;
+        let scenario = select_classes(&outline, "l.py", &selection).expect("a scenario");
         check_hosts(&scenario, &["a.test:443".parse().expect("a host")]).map_err(|error| error.to_string())
     }
 

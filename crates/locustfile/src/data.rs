@@ -7,6 +7,7 @@ use std::sync::Arc;
 use akrida_kind::bundle_file::{LargeFile, ReadLarge, file_in, read_data};
 use akrida_locust::python::outline::{DataFile, Outline};
 use akrida_model::bundle::Bundle;
+use akrida_notice::{Code, Notice};
 use akrida_scenario::data::Feeder;
 use akrida_scenario::{Format, Problem, Source, native};
 use akrida_users::session::functions;
@@ -61,8 +62,14 @@ fn feeders(files: &[DataFile], read: impl Fn(&DataFile) -> io::Result<Vec<u8>>) 
 }
 
 /// What is remarkable in the files, such as a row of totals.
-pub(super) fn warnings(feeders: &[Feeder]) -> impl Iterator<Item = String> {
-    feeders.iter().flat_map(|feeder| feeder.table.warnings().into_iter().map(|text| format!("{}: {text}", feeder.file)))
+pub(super) fn find_suspect_rows(feeders: &[Feeder]) -> impl Iterator<Item = Notice> {
+    feeders.iter().flat_map(|feeder| {
+        feeder
+            .table
+            .warnings()
+            .into_iter()
+            .map(|text| Notice::new(Code::DataRowSuspect, format!("{}: {text}", feeder.file)))
+    })
 }
 
 #[cfg(test)]

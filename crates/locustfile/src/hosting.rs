@@ -60,7 +60,7 @@ impl HostProcess for LoadedFile {
     }
 
     fn debug(self: Box<Self>, options: &RunOptions, scenario: Arc<Scenario>) -> anyhow::Result<DebugUser> {
-        // Refuses a class without a host. The warnings are about runs, and so is a load shape.
+        // Refuses a class without a host. The notices are about runs, and so is a load shape.
         advice::for_run(&Outline { shapes: Vec::new(), ..self.controller.outline.clone() }, &scenario)?;
         client::check_destinations(&scenario, options)?;
         let (class, run_time) = (options.user_classes.concat(), options.params.run_time);

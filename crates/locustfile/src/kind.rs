@@ -8,8 +8,8 @@ use akrida_kind::bundle_file::ReadLarge;
 use akrida_kind::{Features, SecretOptions, TestKind};
 use akrida_locust::python::outline::Outline;
 use akrida_model::bundle::Bundle;
+use akrida_notice::Notices;
 use akrida_scenario::model::Scenario;
-use akrida_text::secret_names::is_secret_field;
 use akrida_text::url_credentials::without_login;
 use anyhow::bail;
 use serde_json::{Value, json};
@@ -38,11 +38,11 @@ impl TestKind for LocustfileKind {
         find_features(&outline_in(bundle).unwrap_or_default())
     }
 
-    fn advise_run(&self, bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Vec<String>> {
-        advice::for_cluster(bundle, scenario)
+    fn advise_run(&self, bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Notices> {
+        advice::for_run(&outline_in(bundle)?, scenario)
     }
 
-    fn advise_form(&self, bundle: &Bundle, scenario: &Scenario) -> Vec<String> {
+    fn advise_form(&self, bundle: &Bundle, scenario: &Scenario) -> Notices {
         // Users without a host may get one with the run.
         advice::for_form(bundle, scenario).unwrap_or_default()
     }
@@ -59,12 +59,8 @@ impl TestKind for LocustfileKind {
 
     fn take_secrets(&self, bundle: &mut Bundle) -> Option<SecretOptions> {
         let mut outline = outline_in(bundle).ok()?;
-        let declared = &outline.own_options;
-        let is_secret =
-            |name: &str| is_secret_field(name) || declared.iter().any(|option| option.is_secret && option.name == name);
-        let is_given = |value: &Value| !(value.is_null() || value.is_boolean() || value == "");
-        let values: BTreeMap<_, _> =
-            outline.options.extract_if(.., |name, value| is_secret(name) && is_given(value)).collect();
+        let values = outline.find_secret_options();
+        outline.options.retain(|name, _| !values.contains_key(name));
         // A load shape notes the options that it has read. Without them it needs a host in a repeat.
         for shape in &mut outline.shapes {
             for (name, value) in &mut shape.seen {

@@ -32,7 +32,7 @@ use akrida_model::bundle::{Bundle, BundleKind, BundleSelection, FileContent};
 use akrida_scenario::data::Feeder;
 use akrida_scenario::model::{Scenario, TaskOrder, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
-use akrida_scenario::select::{Selected, select};
+use akrida_scenario::select::{describe_idle_class, select};
 use akrida_users::session::functions;
 use anyhow::{Context, anyhow, ensure};
 
@@ -56,7 +56,7 @@ pub fn is_one(file: &Path) -> bool {
 }
 
 fn with_feeders(mut scenario: Scenario, feeders: Vec<Feeder>) -> Scenario {
-    scenario.remarks.extend(data::warnings(&feeders));
+    scenario.notices.extend(data::find_suspect_rows(&feeders));
     Scenario { feeders, ..scenario }
 }
 
@@ -69,7 +69,7 @@ fn selection_of(outline: &Outline, options: &RunOptions) -> BundleSelection {
 
 /// The scenario that a bundle holds, as it was selected, without the rows of its data files.
 fn bundled(bundle: &Bundle) -> anyhow::Result<Arc<Scenario>> {
-    select_classes(&outline_in(bundle)?, &bundle.name, &bundle.selection).map(|selected| Arc::new(selected.scenario))
+    select_classes(&outline_in(bundle)?, &bundle.name, &bundle.selection).map(Arc::new)
 }
 
 /// The locustfile's outline, as stored in a bundle.
@@ -100,7 +100,7 @@ pub fn is_sent(named: &Path) -> bool {
     named.as_os_str() == SENT_LOCUSTFILE
 }
 
-fn select_classes(outline: &Outline, name: &str, selection: &BundleSelection) -> anyhow::Result<Selected> {
+fn select_classes(outline: &Outline, name: &str, selection: &BundleSelection) -> anyhow::Result<Scenario> {
     let (with_tasks, without): (Vec<_>, Vec<_>) = outline.classes.iter().partition(|class| !class.tasks.is_empty());
     let classes: Vec<_> = with_tasks.iter().copied().map(native_class).collect();
     ensure!(!classes.is_empty(), "{name}: no task is left to run");
@@ -122,7 +122,8 @@ fn select_classes(outline: &Outline, name: &str, selection: &BundleSelection) ->
         change.attributes.clear();
     }
     let mut selected = select(&all, &rest).with_context(|| name.to_owned())?;
-    selected.without_tasks = without.iter().map(|class| class.name.as_str().into()).collect();
+    let is_chosen = |class: &&&Class| selection.classes.is_empty() || selection.classes.contains(&class.name);
+    selected.notices.extend(without.iter().filter(is_chosen).map(|class| describe_idle_class(&class.name)));
     Ok(selected)
 }
 

@@ -5,67 +5,47 @@ use std::time::Duration;
 use akrida_kind::options::{RunOptions, SPAN_MAX};
 use akrida_locust::python::outline::{OptionChanges, Outline};
 use akrida_model::limits::USERS_MAX;
+use akrida_notice::{Code, Notice};
 
 /// Locust's names of the options that the user has set, of those that have an effect as defaults.
 pub(super) fn list_given(options: &RunOptions) -> Vec<&'static str> {
-    let RunOptions { params, outputs, load_flags, .. } = options;
-    let given = [
-        ("num_users", load_flags.contains(&"--users")),
-        ("spawn_rate", load_flags.contains(&"--spawn-rate")),
-        ("run_time", params.run_time.is_some()),
-        ("stop_timeout", !params.stop_timeout.is_zero()),
-        ("host", options.host.is_some()),
-        ("user_classes", !options.user_classes.is_empty()),
-        ("tags", !options.tags.is_empty()),
-        ("exclude_tags", !options.exclude_tags.is_empty()),
-        ("html_file", outputs.html.is_some()),
-        ("json_file", outputs.json_file.is_some()),
-        ("csv_prefix", outputs.csv_prefix.is_some()),
+    let names = [
+        ("num_users", "users"),
+        ("spawn_rate", "spawn-rate"),
+        ("run_time", "run-time"),
+        ("stop_timeout", "stop-timeout"),
+        ("host", "host"),
+        ("user_classes", "user-classes"),
+        ("tags", "tags"),
+        ("exclude_tags", "exclude-tags"),
+        ("html_file", "html"),
+        ("json_file", "json-file"),
+        ("csv_prefix", "csv"),
     ];
-    given.into_iter().filter_map(|(name, is_given)| is_given.then_some(name)).collect()
+    names.into_iter().filter_map(|(name, key)| options.given.has(key).then_some(name)).collect()
 }
 
 /// A default counts as given: `init` sees it, as in Locust.
 pub(super) fn apply_defaults(Outline { defaults, ignored_defaults, .. }: &Outline, options: &mut RunOptions) {
     apply(defaults, options);
-    options.load_flags.extend(defaults.users.map(|_| "--users"));
-    options.load_flags.extend(defaults.spawn_rate_per_s.map(|_| "--spawn-rate"));
-    for option in ignored_defaults {
-        tracing::warn!("the default that the locustfile gives {option} has no effect: give the option instead");
-    }
-}
-
-/// The options for tags that these words repeat. Here they add up, and Locust takes the last.
-fn find_repeated_tags(words: &[String]) -> Vec<&'static str> {
-    let is_repeated = |[long, short]: &[&str; 2]| {
-        words.iter().filter(|word| word.split('=').next() == Some(long) || word.starts_with(short)).count() > 1
-    };
-    [["--tags", "-T"], ["--exclude-tags", "-E"]].into_iter().filter(is_repeated).map(|[long, _]| long).collect()
-}
-
-/// The value of `--json-file` in these words, if Locust would add a second `.json` to it.
-fn find_json_name(words: &[String]) -> Option<&str> {
-    let mut parts = words.iter().flat_map(|word| word.splitn(2, '='));
-    parts.find(|part| *part == "--json-file")?;
-    parts.next().filter(|name| name.ends_with(".json"))
-}
-
-/// Warns of what Locust would read otherwise in the command line.
-pub(super) fn warn_of_arguments(options: &RunOptions) {
-    let typed = Vec::from_iter(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
-    for option in find_repeated_tags(&typed) {
-        tracing::warn!("{option} is repeated, and all its tags apply; Locust takes only the last");
-    }
-    if let Some(name) = find_json_name(&typed).filter(|_| options.locust.is_drop_in) {
-        tracing::warn!("--json-file writes {name}; Locust would write {name}.json");
-    }
+    let keys = [
+        defaults.users.map(|_| "users"),
+        defaults.spawn_rate_per_s.map(|_| "spawn-rate"),
+        defaults.stop_timeout_s.map(|_| "stop-timeout"),
+    ];
+    keys.into_iter().flatten().for_each(|key| options.given.add(key, false));
+    options.notices.extend(ignored_defaults.iter().map(|option| {
+        let text = format!("the default that the locustfile gives {option} has no effect: give the option instead");
+        Notice::new(Code::SettingIgnored, text)
+    }));
 }
 
 pub(super) fn apply_stats_settings(outline: &Outline, options: &mut RunOptions) {
     options.locust.stats_settings = outline.stats_settings.clone();
-    for name in &outline.ignored_settings {
-        tracing::warn!("the value that the locustfile gives locust.stats.{name} changes no report here");
-    }
+    options.notices.extend(outline.ignored_settings.iter().map(|name| {
+        let text = format!("the value that the locustfile gives locust.stats.{name} changes no report here");
+        Notice::new(Code::SettingIgnored, text)
+    }));
 }
 
 pub(super) fn apply(changes: &OptionChanges, options: &mut RunOptions) {
@@ -93,17 +73,5 @@ pub(super) fn apply(changes: &OptionChanges, options: &mut RunOptions) {
         (changes.exclude_tags, &mut options.exclude_tags),
     ] {
         *names = changed.unwrap_or(std::mem::take(names));
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn tags_are_repeated_in_any_spelling() {
-        let find = |line: &str| find_repeated_tags(&Vec::from_iter(line.split(' ').map(str::to_owned)));
-        assert_eq!(find("-Ta --tags=b -E c"), ["--tags"]);
-        assert!(find("-T a b --tags-file c -E d").is_empty());
     }
 }

@@ -24,8 +24,8 @@ pub(super) fn of_options(outline: &Outline, options: &RunOptions) -> anyhow::Res
 fn of_command(options: &RunOptions) -> BTreeMap<String, Value> {
     let mut values = of_params(&options.params);
     // As in Locust, they are `None` in `init` unless they are given.
-    for (flag, name) in [("--users", "num_users"), ("--spawn-rate", "spawn_rate")] {
-        if !options.load_flags.contains(&flag) {
+    for (key, name) in [("users", "num_users"), ("spawn-rate", "spawn_rate")] {
+        if !options.given.has(key) {
             values.insert(name.to_owned(), Value::Null);
         }
     }
@@ -66,14 +66,15 @@ pub(super) fn of_worker(options: &RunOptions, host: Option<&str>) -> BTreeMap<St
         "print_stats",
     ];
     // What is not given keeps the default of Locust, or of the file.
-    let is_unset =
-        |name: &str, value: &Value| value.is_null() || *value == false || (name == "stop_timeout" && *value == 0);
+    let is_unset = |name: &str, value: &Value| {
+        value.is_null() || *value == false || (name == "stop_timeout" && !options.given.has("stop-timeout"))
+    };
     values.retain(|name, value| !of_master.contains(&name.as_str()) && !is_unset(name, value));
     values
 }
 
 fn of_selection(outline: &Outline, name: &str, selection: &BundleSelection) -> anyhow::Result<Settings> {
-    let scenario = select_classes(outline, name, selection)?.scenario;
+    let scenario = select_classes(outline, name, selection)?;
     let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
     let mut of_classes = classes::settings(outline, selection);
     of_classes.retain(|settings| classes.iter().any(|class| **class == *settings.class));

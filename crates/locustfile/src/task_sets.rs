@@ -51,7 +51,7 @@ mod tests {
         let classes =
             json!([{"name": "A", "weight": 1, "tasks": tasks}, {"name": "B", "weight": 1, "tasks": [set("C")]}]);
         let outline: Outline = serde_json::from_value(json!({"version": "2.47.0", "classes": classes})).expect("one");
-        let scenario = select_classes(&outline, "l.py", &BundleSelection::default()).expect("a scenario").scenario;
+        let scenario = select_classes(&outline, "l.py", &BundleSelection::default()).expect("a scenario");
         assert!(scenario.classes.iter().all(UserClass::is_native));
         let ratios = Ratios::compute(&scenario, &shares_by_weight(&scenario)).to_json();
         let within = |look: f64, buy: f64| json!({"look": {"ratio": look}, "buy": {"ratio": buy}});

@@ -8,13 +8,13 @@ use akrida_api::RunParams;
 use akrida_kind::bundle_file::{Files, Packed};
 use akrida_kind::options::RunOptions;
 use akrida_kind::{Checked, Features, FileKind, Loaded, Purpose, Test, logging};
+use akrida_notice::Notices;
 
 use akrida_locust::python::controller::{Controller, Role};
 use akrida_locust::python::outline::Outline;
 use akrida_model::bundle::BundleSelection;
 use akrida_report::live::LogLines;
 use akrida_scenario::model::Scenario;
-use akrida_scenario::select::Selected;
 use anyhow::bail;
 use serde_json::Value;
 
@@ -45,7 +45,7 @@ impl FileKind for LocustfileKind {
         if let Some(problem) = outline.broken_shape() {
             bail!("{}: {problem}", file.display());
         }
-        let scenario = select_classes(&outline, &file.display().to_string(), &all)?.scenario.into();
+        let scenario = select_classes(&outline, &file.display().to_string(), &all)?.into();
         data::read(&outline)?;
         Ok(Checked { scenario, loaded_by: Some(format!("Locust {}", outline.version)) })
     }
@@ -97,7 +97,6 @@ impl Test for Locustfile {
             }
         }
         option_changes::apply_stats_settings(&controller.outline, &mut options);
-        option_changes::warn_of_arguments(&options);
         // Locust's master logs the progress that scripts watch.
         controller.outline.has_master_side |= options.locust.is_drop_in && loading::inits_at_once(purpose);
         let outline = self.outline.get_or_init(|| controller.outline.clone());
@@ -105,10 +104,10 @@ impl Test for Locustfile {
             // Locust follows a shape to its end. The file still sees the option.
             options.params.run_time = None;
         }
-        advice::warn_of_run_time(outline, &options);
+        options.notices.extend(advice::check_run_time(outline, &options));
         let is_local = loading::role(&options, purpose) == Role::Local;
         if !is_local {
-            advice::warn_of_workers(outline, &options);
+            options.notices.extend(advice::compare_workers(outline, &options));
         }
         let is_needed = purpose != Purpose::Inspect && (is_local || outline.has_master_side);
         Ok(Loaded { options, process: is_needed.then(|| Box::new(LoadedFile { controller, settings, is_local }) as _) })
@@ -116,21 +115,21 @@ impl Test for Locustfile {
 
     fn read(&self, options: &RunOptions) -> anyhow::Result<Arc<Scenario>> {
         let name = options.scenario.display().to_string();
-        Ok(select_classes(self.outline(options)?, &name, &BundleSelection::default())?.scenario.into())
+        Ok(select_classes(self.outline(options)?, &name, &BundleSelection::default())?.into())
     }
 
-    fn select(&self, options: &RunOptions) -> anyhow::Result<Selected> {
+    fn select(&self, options: &RunOptions) -> anyhow::Result<Scenario> {
         let outline = self.outline(options)?;
         let selected =
             select_classes(outline, &options.scenario.display().to_string(), &selection_of(outline, options))?;
-        Ok(Selected { scenario: with_feeders(selected.scenario, data::read(outline)?), ..selected })
+        Ok(with_feeders(selected, data::read(outline)?))
     }
 
     fn features(&self, options: &RunOptions) -> anyhow::Result<Features> {
         self.outline(options).map(find_features)
     }
 
-    fn advise(&self, options: &RunOptions, scenario: &Scenario) -> anyhow::Result<Vec<String>> {
+    fn advise(&self, options: &RunOptions, scenario: &Scenario) -> anyhow::Result<Notices> {
         advice::for_run(self.outline(options)?, scenario)
     }
 
@@ -147,9 +146,9 @@ impl Test for Locustfile {
 
     fn pack(&self, options: &RunOptions) -> anyhow::Result<Packed> {
         let outline = self.outline(options)?;
-        let (bundle, scenario) = (bundle(outline, options)?, self.select(options)?.scenario.into());
-        let (mut large, notes) = project::pack(options, &outline.local_modules, &bundle)?;
+        let (bundle, scenario) = (bundle(outline, options)?, self.select(options)?.into());
+        let (mut large, listing, notices) = project::pack(options, &outline.local_modules, &bundle)?;
         large.extend(data::pack(outline)?);
-        Ok(Packed { notes, ..Files::new(bundle.files.clone(), large).packed_with(bundle, scenario) })
+        Ok(Packed { listing, notices, ..Files::new(bundle.files.clone(), large).packed_with(bundle, scenario) })
     }
 }

@@ -15,6 +15,7 @@ use akrida_locust::python::interpreter::SearchPaths;
 use akrida_locust::python::outline::Outline;
 use akrida_locust::python::worker::Launch;
 use akrida_model::bundle::{BundleKind, BundleSelection};
+use akrida_notice::{Code, Notice};
 use akrida_os::transient_error::TransientError;
 use akrida_state::requirements::Support;
 use anyhow::{Context, bail, ensure};
@@ -117,14 +118,6 @@ pub async fn open_bridge(address: &str, options: &RunOptions) -> anyhow::Result<
     );
     let bridge = external_runner::listen(address, files).await;
     let bridge = bridge.with_context(|| TransientError::new(format!("{address} cannot be bound")))?;
-    let ignored = [
-        ("--allow-host", !options.network.allowed_hosts.is_empty(), "make their own connections"),
-        ("--resolve", !options.network.pinned_addresses.is_empty(), "make their own connections"),
-        ("--request-log", options.request_log.is_some(), "report no single requests"),
-    ];
-    for (flag, _, reason) in ignored.iter().filter(|(_, is_given, _)| *is_given) {
-        tracing::warn!("{flag} has no effect on a bridge: its Locust workers {reason}");
-    }
     Ok(Arc::new(BridgeWorker { bridge, served: is_one(named).then(|| OwnCopy::read(named)) }))
 }
 
@@ -167,6 +160,7 @@ fn prepare_users(
 ) -> anyhow::Result<Users> {
     let scenario = run.kind.unpack(run.bundle, run.read_large)?;
     let external_runner = Some(client::restrict(runner, &scenario, options)?);
-    let warnings = own_copy.and_then(|own| own.differences(run.bundle, run.read_large)).into_iter().collect();
-    Ok(Users { scenario, external_runner, warnings })
+    let differences = own_copy.and_then(|own| own.differences(run.bundle, run.read_large));
+    let notices = differences.map(|text| Notice::new(Code::FileDiffers, text)).into_iter().collect();
+    Ok(Users { scenario, external_runner, notices })
 }

@@ -32,12 +32,23 @@ pub const PAIRED: Setting<bool> = Setting::new("paired runs");
 /// The arrivals of one class are the requests of an access log.
 pub const REPLAY: Setting<Replay> = Setting::new("replays");
 
+/// The verdict depends on the codes of notices. Earlier workers send only texts.
+pub const NOTICE_CODES: Setting<bool> = Setting::new("codes of notices");
+
 /// The capability of sending a run's remaining deltas after a timeout. It has no setting.
 const LATE_DELTAS: &str = "late deltas";
 
 /// What workers of this build can do.
-const SUPPORTED: &[&str] =
-    &[SEED.name, OBSERVE.name, SEGMENTED.name, ENCRYPTED_FILES.name, PAIRED.name, REPLAY.name, LATE_DELTAS];
+const SUPPORTED: &[&str] = &[
+    SEED.name,
+    OBSERVE.name,
+    SEGMENTED.name,
+    ENCRYPTED_FILES.name,
+    PAIRED.name,
+    REPLAY.name,
+    LATE_DELTAS,
+    NOTICE_CODES.name,
+];
 
 /// The name and the type of a setting. Neither changes once it is released.
 #[derive(Debug)]

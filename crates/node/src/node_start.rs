@@ -6,7 +6,7 @@ use akrida_kind::logging;
 use akrida_kind::options::RunOptions;
 use akrida_os::preflight;
 
-/// Starts logging, logs the warnings of the configuration, and raises the limit of open files. `name` is that of the node;
+/// Starts logging, logs the warnings of the configuration and the notices, and raises the limit of open files. `name` is that of the node;
 /// `fallback` takes the lines when no log file is named.
 pub(crate) fn begin(
     name: &str,
@@ -17,7 +17,7 @@ pub(crate) fn begin(
     logging::start(&options.log, fallback)?;
     akrida_telemetry::logging::change_context(|context| context.node = Some(name.to_owned()));
     warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
-    options.notices.iter().for_each(|notice| tracing::info!("{notice}"));
+    logging::log_notices(&options.notices);
     preflight::allow_many_descriptors();
     Ok(())
 }

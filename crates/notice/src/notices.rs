@@ -17,7 +17,7 @@ pub const LATE_RESET: &str = "the locustfile's reset of the statistics took effe
 pub const OVERFLOW_SUBJECT: &str = "(other)";
 
 /// Something that a process says about a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Notice {
     /// A text, so that a master keeps a code that it does not know.
     code: Arc<str>,
@@ -32,18 +32,30 @@ pub struct Notice {
 impl Notice {
     #[must_use]
     pub fn new(code: Code, text: impl AsRef<str>) -> Self {
-        Self { code: code.as_str().into(), subject: None, text: one_line(text.as_ref()), count: 1 }
+        Self::verbatim(code, &one_line(text.as_ref()))
+    }
+
+    /// One whose text is not cut, because an old log must yield the state that it did.
+    #[must_use]
+    pub fn verbatim(code: Code, text: &str) -> Self {
+        Self { code: code.as_str().into(), subject: None, text: text.into(), count: 1 }
     }
 
     /// The notice for a warning of a release before 0.5.0, which has only a text.
     #[must_use]
     pub fn from_released_text(text: &str, is_of_worker: bool) -> Self {
-        Self::new(if !is_of_worker && text.starts_with(LATE_RESET) { Code::ResetLate } else { Code::RunWarning }, text)
+        let code = if !is_of_worker && text.starts_with(LATE_RESET) { Code::ResetLate } else { Code::RunWarning };
+        Self::verbatim(code, text)
     }
 
     #[must_use]
     pub fn about(self, subject: impl AsRef<str>) -> Self {
         Self { subject: Some(one_line(subject.as_ref())), ..self }
+    }
+
+    #[must_use]
+    pub fn with_count(self, count: u64) -> Self {
+        Self { count, ..self }
     }
 
     #[must_use]

@@ -243,6 +243,9 @@ codes! {
     RequestLogIncomplete "request_log_incomplete" Requests Warning 6:
         "Lines of the request log were dropped, because the file could not keep up."
         "Use a faster disk, or `--request-log-lines`.",
+    AddressFailed "address_failed" Load Warning 6 address:
+        "Connections to one of several addresses of a host failed, and its share of the load went to the others."
+        "Repair that server, or remove its address.",
     ExtraExchanges "extra_exchanges" Requests Note 6:
         "Half of the requests or more took several HTTP exchanges."
         "Unless you expect redirects or retries, check that the login works.",

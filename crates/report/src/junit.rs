@@ -10,7 +10,7 @@ use crate::{compare, utc};
 /// The test case that passes if the run does.
 const WHOLE_RUN: &str = "the run passes";
 
-/// A test case with the verdict of the run, and one for each threshold. Warnings and the validity are the suite's output.
+/// A test case with the verdict of the run, and one for each threshold. Notices and the validity are the suite's output.
 #[must_use]
 pub fn to_text(view: &RunView) -> String {
     let reason = Some(&*view.verdict.message).filter(|_| !view.verdict.has_passed());
@@ -24,7 +24,7 @@ pub fn to_text(view: &RunView) -> String {
     let mut cases = case(&class, WHOLE_RUN, seconds, reason);
     cases.extend(names.zip(&missed).map(|(name, missed)| case(&class, name, 0.0, missed.as_deref())));
     let mut output = vec![view.verdict.as_str().to_owned()];
-    output.extend(view.verdict.warnings.iter().map(|warning| format!("Warning: {}", escaped(warning))));
+    output.extend(view.notices().iter().map(|notice| escaped(&notice.to_string())));
     output.extend(crate::evidence::lines(view).iter().map(|line| escaped(line)));
     output.extend(view.findings().iter().map(|finding| format!("Finding: {}", escaped(&finding.text))));
     output.push(format!("Validity: {}", view.validity.verdict.as_str()));

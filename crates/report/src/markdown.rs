@@ -32,13 +32,9 @@ pub fn of_run(view: &RunView) -> String {
         view.elapsed_s,
         validity.verdict.as_str()
     );
-    let warnings = verdict.warnings.iter().map(|warning| format!("Warning: {warning}"));
-    let doubts =
-        validity.reasons.iter().map(|(weight, reason)| format!("{}: {reason}", crate::validity_text::label(*weight)));
     let capacity = view.search.iter().map(|search| format!("Capacity: {}", search.conclusion()));
     let written = Vec::from_iter(view.thresholds.iter().map(|result| &*result.text));
-    text +=
-        &list_with_code("", verdict.reasons.iter().cloned().chain(capacity).chain(warnings).chain(doubts), &written);
+    text += &list_with_code("", capacity.chain(view.notices().iter().map(ToString::to_string)), &written);
     let steps = view.search.iter().flat_map(|search| search.steps.iter().enumerate().map(crate::search::describe));
     text += &list_with_code("### Steps\n\n", steps, &written);
     text += &list("### Evidence\n\n", crate::evidence::lines(view));

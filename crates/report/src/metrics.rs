@@ -128,7 +128,7 @@ mod tests {
         let printed = console::summary(&view(), Layout::Pipe);
         assert!(printed.lines().any(|line| line.split_whitespace().eq(["revenue", "counter", "2", "20"])), "{printed}");
         let narrow = Layout::Terminal { columns: 60 };
-        assert!(narrow.fits(&console::periodic(&view(), narrow)));
+        assert!(narrow.fits(&console::periodic(&view(), &Default::default(), narrow)));
         let page = html::report(&view(), None, html::Theme::default()).expect("renders");
         assert!(page.contains("<h2>Metrics</h2>") && page.contains("first_event &lt;b&gt;,x"), "{page}");
         assert!([">375 ms<", ">75.0 %<", ">-0.25<"].iter().all(|cell| page.contains(cell)), "{page}");

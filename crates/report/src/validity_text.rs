@@ -11,9 +11,3 @@ pub fn meaning(verdict: Verdict) -> &'static str {
         Verdict::Invalid => "the results do not describe the target",
     }
 }
-
-/// The label of a reason. One that does not lower the validity is a note.
-#[must_use]
-pub fn label(verdict: Verdict) -> &'static str {
-    if verdict == Verdict::Valid { "Note" } else { verdict.as_str() }
-}

@@ -5,6 +5,7 @@ use std::ops::Range;
 use akrida_notice::Code;
 use akrida_notice::selector::Selector;
 use akrida_state::cluster_version::{RELEASE_0_3, RELEASE_0_4};
+use akrida_state::gate::Gate;
 use serde::{Deserialize, Serialize};
 
 /// Names that one reason lists.
@@ -111,9 +112,22 @@ impl Check {
         self.with_values(expected as f64, actual as f64)
     }
 
-    pub(crate) fn accept(&mut self, accepted: &[Selector]) {
-        if self.status == Status::Gap && accepted.iter().any(|gap| gap.covers(self.code, self.subject.as_deref())) {
+    pub(crate) fn with_subject(self, subject: Option<String>) -> Self {
+        Self { subject, ..self }
+    }
+
+    /// Applies `--fail-on` and `--accept-gap`. Where both cover it, `--fail-on` wins unless only the other names its subject.
+    pub(crate) fn apply_gate(&mut self, gate: &Gate) {
+        let (code, subject) = (self.code, self.subject.as_deref());
+        let failing = gate.fail_on.iter().filter(|one| one.may_cover(code, subject)).map(Selector::has_name).max();
+        let accepting = gate.accept_gaps.iter().filter(|one| one.covers(code, subject)).map(Selector::has_name).max();
+        let accepting = accepting.filter(|_| self.status == Status::Gap);
+        if accepting > failing {
             self.status = Status::Accepted;
+        } else if failing.is_some() && !matches!(self.status, Status::Passed | Status::Failed) {
+            let reason = format!("--fail-on {}: ", code.as_str());
+            self.item = self.item.take().map(|item| item.start + reason.len()..item.end + reason.len());
+            (self.status, self.message) = (Status::Failed, reason + &self.message);
         }
     }
 
@@ -123,14 +137,14 @@ impl Check {
     }
 }
 
-/// The messages of some checks. Neighbours that differ only in their subject share one, which has the status of the first.
-pub(crate) fn join<'c>(checks: impl IntoIterator<Item = &'c Check>) -> Vec<(Status, String)> {
+/// The messages of some checks. Neighbours that differ only in their subject share one.
+pub(crate) fn join<'c>(checks: impl IntoIterator<Item = &'c Check>) -> Vec<(Vec<&'c Check>, String)> {
     let checks: Vec<_> = checks.into_iter().collect();
     let frame = |check: &'c Check| check.split().map(|(before, _, after)| (check.status, before, after));
     let join_alike = |alike: &[&'c Check]| {
         let items = list(alike.iter().filter_map(|check| Some(check.split()?.1.to_owned())));
         let joined = frame(alike[0]).zip(items).map(|((_, before, after), items)| format!("{before}{items}{after}"));
-        (alike[0].status, joined.unwrap_or_else(|| alike[0].message.clone()))
+        (alike.to_vec(), joined.unwrap_or_else(|| alike[0].message.clone()))
     };
     checks.chunk_by(|one, next| frame(one).is_some() && frame(one) == frame(next)).map(join_alike).collect()
 }

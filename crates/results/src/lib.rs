@@ -1,13 +1,15 @@
 //! Internal to Akrida: its interface may change in any release.
 //!
 //! The results of a run, derived from the replicated state: the [`view`] that tables, files and pages show, and the
-//! [checks](check) of its evidence. Its [`validity`] and its [`verdict`] are readings of those.
+//! [checks](check) of its evidence. Its [`validity`] and its [`verdict`] are readings of those, and so
+//! is the list of its [`notices`].
 //!
 //! Nothing here is stored, and nothing here changes the state.
 
 pub mod baseline;
 pub mod check;
 mod evidence;
+pub mod notices;
 mod pair_caveats;
 mod pair_responses;
 #[cfg(test)]

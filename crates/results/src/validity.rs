@@ -52,7 +52,7 @@ impl Validity {
             Status::Passed | Status::Warning | Status::Accepted | Status::Gap | Status::Failed => None,
         };
         let reasons: Vec<_> =
-            join(checks).into_iter().filter_map(|(status, text)| Some((weigh(status)?, text))).collect();
+            join(checks).into_iter().filter_map(|(alike, text)| Some((weigh(alike[0].status)?, text))).collect();
         Self { verdict: reasons.iter().map(|(weight, _)| *weight).max().unwrap_or(Verdict::Valid), reasons }
     }
 }

@@ -2,12 +2,16 @@
 
 use akrida_cluster::exit::Exit;
 use akrida_kind::host::Host;
+use akrida_kind::option_scope::ignore;
 use akrida_kind::options::{RunOptions, StartMode};
+use akrida_notice::Notice;
+use akrida_results::notices::ListedNotice;
 use akrida_results::view::RunView;
 use akrida_scenario::model::Scenario;
+use akrida_state::cluster_version::RELEASE_0_5;
 
 use crate::outputs::{self, Outputs};
-use crate::{changed_entries, locust_log, outcome, run_spec};
+use crate::{changed_entries, locust_log, outcome, run_spec, start_notices};
 
 /// A run that has ended.
 pub struct Conclusion<'a> {
@@ -40,9 +44,6 @@ impl Conclusion<'_> {
     /// Prints, writes and evaluates the result, given the exit code that a locustfile has chosen.
     pub fn report(self, chosen_code: Option<u8>) -> anyhow::Result<Exit> {
         let view = self.add_verdict(chosen_code);
-        if self.options.params.seed.is_some() && view.seed.is_none() {
-            tracing::warn!("--seed had no effect: it needs masters of version 0.3.0 or later");
-        }
         // With `--autostart` the process outlasts the run.
         if !matches!(self.options.mode, StartMode::Autostart { .. }) {
             locust_log::log_shutdown(self.options.locust.is_drop_in, view.verdict.exit_code.unwrap_or(1).into());
@@ -58,6 +59,19 @@ impl Conclusion<'_> {
     fn add_verdict(&self, chosen_code: Option<u8>) -> RunView {
         let mut gate = run_spec::gate(self.scenario, &self.options.params);
         gate.may_be_stopped |= self.is_stopped_from_here;
-        RunView { verdict: outcome::complete_verdict(self.view, &gate, chosen_code), ..self.view.clone() }
+        gate.scenario_gaps.extend(start_notices::find_unchecked(self.scenario).map(|notice| notice.text));
+        let mut view = self.view.clone();
+        if view.evidence.as_ref().is_none_or(|evidence| evidence.rules_version() < RELEASE_0_5) {
+            view.raised_notices.extend(self.list_unstored().map(|notice| ListedNotice::from(&notice)));
+            view.verdict.notices = None;
+        }
+        RunView { verdict: outcome::complete_verdict(&view, &gate, chosen_code), ..view }
+    }
+
+    /// The notices of this process, for a cluster that is too old to store them.
+    fn list_unstored(&self) -> impl Iterator<Item = Notice> {
+        let is_seed_lost = self.options.params.seed.is_some() && self.view.seed.is_none();
+        let of_seed = is_seed_lost.then(|| ignore("seed", "on masters before 0.3.0"));
+        self.options.notices.iter().chain(self.scenario.notices.iter()).cloned().chain(of_seed)
     }
 }

@@ -4,14 +4,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_actors::worker::log_notice;
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::ViewReceiver;
-use akrida_model::ids::WorkerId;
 use akrida_model::plan::rate::SpawnRate;
+use akrida_notice::Code;
 use akrida_os::shutdown::{Signals, note_first_request};
 use akrida_report::live::{KeyAction, LiveView, edit_of};
+use akrida_report::percentiles::Columns;
+use akrida_results::notices::ListedNotice;
 use akrida_results::view::{RunView, Status};
-use akrida_text::excerpt::summary;
 use anyhow::Context;
 use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior, interval};
@@ -20,7 +22,7 @@ use crate::outputs::{Outputs, TABLE_EVERY};
 use crate::progress::Progress;
 use crate::run_group::RunGroup;
 
-/// How often a run is exported, and checked for what to warn of.
+/// How often a run is exported, and checked for new notices.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 
 /// How a run is shown while it lasts.
@@ -56,17 +58,15 @@ pub async fn follow(
 ) -> anyhow::Result<Option<Arc<RunView>>> {
     let mut views = group.views();
     let [mut table, mut files, mut checks] = [outputs.table_every, outputs.csv_every, CHECK_EVERY].map(create_ticker);
-    let (mut progress, mut stopping) = (Progress::default(), false);
-    let mut excluded = BTreeSet::new();
-    let mut failed_refreshes = 0;
+    let (mut progress, mut stopping) = (Progress::new(outputs.columns.clone()), false);
+    let mut logged = BTreeSet::new();
     let ended = loop {
         tokio::select! {
             view = ended(&mut views) => break Some(view?),
             _ = files.tick() => latest(&views).iter().for_each(|view| outputs.update(view)),
             _ = checks.tick() => if let Some(view) = latest(&views) {
                 outputs.export(&view, group);
-                warn_of_excluded(&view, &mut excluded);
-                warn_of_failed_refresh(&view, &mut failed_refreshes);
+                log_new_notices(&view, &mut logged);
             },
             _ = table.tick(), if matches!(display, Display::Tables) => {
                 latest(&views).into_iter().for_each(|view| progress.print(view));
@@ -96,7 +96,7 @@ pub async fn follow(
 
 /// Prints the tables of a run until it has ended, and gives no orders: a signal ends this process, and not the run.
 pub async fn watch(mut views: ViewReceiver, prints_tables: bool) -> anyhow::Result<Arc<RunView>> {
-    let (mut table, mut progress) = (create_ticker(TABLE_EVERY), Progress::default());
+    let (mut table, mut progress) = (create_ticker(TABLE_EVERY), Progress::new(Columns::default()));
     let view = loop {
         tokio::select! {
             view = ended(&mut views) => break view?,
@@ -113,19 +113,13 @@ fn create_ticker(period: Duration) -> Interval {
     ticker
 }
 
-/// A run that lasts hours must not keep it to its end that it lacks a worker.
-fn warn_of_excluded(view: &RunView, known: &mut BTreeSet<WorkerId>) {
-    for (worker, reason) in view.incidents.excluded_workers.iter().filter(|_| view.status != Status::Stopped) {
-        if known.insert(worker.clone()) {
-            tracing::warn!("worker {worker} is excluded from the run: {}", summary(reason));
+/// A run that lasts hours must not keep to its end what happens on its workers. Other notices are logged where they arise.
+fn log_new_notices(view: &RunView, known: &mut BTreeSet<(Code, Option<String>)>) {
+    let is_remote = |notice: &&ListedNotice| !notice.workers.is_empty() || notice.code == Code::RefreshFailed;
+    for notice in view.raised_notices.iter().filter(is_remote).filter(|_| view.status != Status::Stopped) {
+        if known.insert((notice.code, notice.subject.clone())) {
+            log_notice(notice.code, &notice.message);
         }
-    }
-}
-
-fn warn_of_failed_refresh(view: &RunView, known: &mut u64) {
-    let failed = view.hooks.refreshes.map_or(0, |refreshes| refreshes.failed);
-    if std::mem::replace(known, failed) < failed {
-        tracing::warn!(failed, "a refresh of the setup's values failed; users keep the previous ones");
     }
 }
 

@@ -3,7 +3,7 @@
 //! A run from its options to its exit code, the same on one machine and on a cluster.
 //!
 //! - [`kinds`]: the kinds of test
-//! - [`run_spec`]: the run that is made of a test and its options
+//! - [`run_spec`]: the run that is made of a test and its options; [`start_notices`]: what is said before it
 //! - [`hosting`], [`own_file`]: who runs its master-side code
 //! - [`local_run`]: a headless run on this machine
 //! - [`follow`], [`outputs`], [`conclusion`]: show a run of a [`run_group`], write its files, and evaluate it
@@ -29,3 +29,4 @@ pub mod run_group;
 pub mod run_spec;
 pub mod secret_parts;
 mod standalone;
+pub mod start_notices;

@@ -11,15 +11,15 @@ use akrida_coordinator::ViewReceiver;
 use akrida_http::KeptMax;
 use akrida_kind::host::Host;
 use akrida_kind::options::RunOptions;
-use akrida_kind::{Loaded, Purpose, Test, Users, describe_idle_class, logging};
+use akrida_kind::{Loaded, Purpose, Test, Users, logging};
 use akrida_model::ids::RunId;
 use akrida_model::settings::OBSERVE;
+use akrida_notice::{Code, Notice, Notices};
 use akrida_os::preflight;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
 use akrida_report::live::{LiveView, LogLines};
 use akrida_scenario::model::Scenario;
-use akrida_scenario::select::Selected;
 use akrida_state::master_side::HostKind;
 use anyhow::{bail, ensure};
 use tokio::sync::mpsc;
@@ -28,22 +28,22 @@ use crate::conclusion::Conclusion;
 use crate::follow::{Display, follow};
 use crate::outputs::Outputs;
 use crate::standalone::Standalone;
-use crate::{hangup, hosting, pairing, run_spec};
+use crate::{hangup, hosting, pairing, run_spec, start_notices};
 
 /// Keys that wait to be acted on.
 const KEYS_WAITING_MAX: usize = 64;
 
 /// Runs what the options ask for.
 pub fn run(test: &Arc<dyn Test>, options: &RunOptions) -> anyhow::Result<Exit> {
-    let Loaded { options, process } = test.load(options, Purpose::RunHere, &[])?;
-    let Selected { scenario, without_tasks } = test.select(&options)?;
-    let advice = test.advise(&options, &scenario)?;
+    let Loaded { mut options, process } = test.load(options, Purpose::RunHere, &[])?;
+    let scenario = test.select(&options)?;
+    let (features, advice) = (test.features(&options)?, test.advise(&options, &scenario)?);
+    start_notices::add_of_process(&mut options, &scenario, &features, advice);
     logging::start(&options.log, LogLines)?;
-    options.notices.iter().for_each(|notice| tracing::info!("{notice}"));
     let of_log = scenario.find_replay().into_iter().flat_map(|(_, prepared)| &prepared.index.summary);
     of_log.for_each(|line| tracing::info!("{line}"));
-    advice.iter().for_each(|warning| tracing::warn!("{warning}"));
-    without_tasks.iter().for_each(|class| tracing::warn!("{}", describe_idle_class(class)));
+    logging::log_notices(&options.notices);
+    start_notices::log_of_test(&scenario, &features, &options.params);
     actix_rt::System::new().block_on(async {
         let host = process.map(|process| process.start(&options, (HostKind::Client, "this machine"), None));
         let exit = run_scenario(test, &scenario.into(), host.as_deref(), &options).await?;
@@ -79,8 +79,9 @@ async fn run_scenario(
     // A local runner knows better than the plan when its users have started.
     spec.reset_when_spawned &= local.is_none();
     let external_runner = test.create_runner(options, scenario, local)?;
-    run_spec::warnings(scenario, options, &features).iter().for_each(|warning| tracing::warn!("{warning}"));
-    warn_of_limits(spec.plan.users_max() * if spec.against.is_some() { 2 } else { 1 }, scenario);
+    let of_limits = check_limits(spec.plan.users_max() * if spec.against.is_some() { 2 } else { 1 }, scenario);
+    logging::log_notices(&of_limits);
+    spec.notices.extend(options.notices.clone().into_iter().chain(of_limits));
     let users = Users { external_runner, ..Arc::clone(scenario).into() };
     let prepared = users.prepare(options.against.as_deref(), &options.network, KeptMax::default()).await?;
     if let Some(error) = prepared.old_side.as_ref().and_then(|old| old.unreachable.as_ref()) {
@@ -129,13 +130,12 @@ pub fn has_live_view(options: &RunOptions) -> bool {
     !options.console.only_summary && LiveView::is_possible() && !options.outputs.json_stdout
 }
 
-fn warn_of_limits(users: u64, scenario: &Scenario) {
+fn check_limits(users: u64, scenario: &Scenario) -> Notices {
     let sources = scenario.classes.iter().map(|class| class.connection.sources.len().max(1)).min().unwrap_or(1);
     let ports = preflight::local_ports().map(|ports| ports * sources as u64);
-    match preflight::raise_descriptor_limit() {
-        Ok(descriptors) => {
-            preflight::warnings(users, descriptors, ports).iter().for_each(|warning| tracing::warn!("{warning}"))
-        }
-        Err(error) => tracing::warn!(%error, "cannot read the limit of open files"),
-    }
+    let texts = match preflight::raise_descriptor_limit() {
+        Ok(descriptors) => preflight::warnings(users, descriptors, ports),
+        Err(error) => vec![format!("cannot read the limit of open files: {error}")],
+    };
+    texts.into_iter().map(|text| Notice::new(Code::HostLimitLow, text)).collect()
 }

@@ -6,6 +6,7 @@ use akrida_api::RunParams;
 use akrida_kind::Features;
 use akrida_model::limits::{ARRIVAL_RATE_MAX_PER_S, USERS_MAX};
 use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LatePolicy, RateStage};
+use akrida_notice::{Code, Notice, Notices};
 use akrida_scenario::data::{Feeder, Per};
 use akrida_scenario::limits::ARRIVAL_USERS_MAX_DEFAULT;
 use akrida_scenario::model::{Load, LoadModel, Scenario, UserClass};
@@ -44,7 +45,7 @@ pub(crate) fn load(own: &Load, params: &RunParams) -> anyhow::Result<Load> {
 }
 
 /// An open model starts no more users than it needs, so most rows of a feeder for each user may stay unused.
-pub(crate) fn warn_of_feeders(scenario: &Scenario, params: &RunParams) -> Vec<String> {
+pub(crate) fn find_underused_rows(scenario: &Scenario, params: &RunParams) -> Notices {
     let is_open = |class: &&UserClass| match &class.load {
         Some(own) => matches!(own.model, LoadModel::Arrivals(_)),
         None => params.arrival_rate_per_s.is_some() || matches!(scenario.load.model, LoadModel::Arrivals(_)),
@@ -52,15 +53,16 @@ pub(crate) fn warn_of_feeders(scenario: &Scenario, params: &RunParams) -> Vec<St
     let used = BTreeSet::from_iter(scenario.classes.iter().filter(is_open).flat_map(|class| &class.feeders));
     let per_user =
         used.into_iter().map(|at| &scenario.feeders[*at]).filter(|one| one.per == Per::User && one.table.rows() > 1);
-    let warn = |feeder: &Feeder| {
-        format!(
+    let describe = |feeder: &Feeder| {
+        let text = format!(
             "data {}: arrivals reuse idle users, so `per: user` may use only a few of its {} rows; \
              `per: iteration` draws one for each arrival",
             feeder.name,
             feeder.table.rows()
-        )
+        );
+        Notice::new(Code::RowsUnderused, text).about(&feeder.name)
     };
-    per_user.map(warn).collect()
+    per_user.map(describe).collect()
 }
 
 /// Rejects an arrival rate for a test that decides by itself when tasks run.

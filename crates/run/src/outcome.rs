@@ -10,8 +10,10 @@ use akrida_state::gate::Gate;
 /// after the last view, or the gate, which clusters before version 6 do not store.
 #[must_use]
 pub fn complete_verdict(view: &RunView, own_gate: &Gate, locustfile_code: Option<u8>) -> Verdict {
+    // With the checks of a master of 0.4.0, its notices can be listed here.
+    let is_complete = view.verdict.exit_code.is_some() && (view.verdict.notices.is_some() || view.evidence.is_none());
     match &view.gate {
-        Some(_) if view.verdict.exit_code.is_some() && locustfile_code.is_none() => view.verdict.clone(),
+        Some(_) if is_complete && locustfile_code.is_none() => view.verdict.clone(),
         stored => evaluate(view, stored.as_ref().unwrap_or(own_gate), locustfile_code),
     }
 }

@@ -31,8 +31,6 @@ pub struct Outputs {
     csv: Option<CsvWriter>,
     /// Dropping it waits for the final export.
     otlp: Option<Exporter>,
-    /// Logged with the first view: a master opens its outputs before its log.
-    otlp_warnings: Vec<String>,
     pub(crate) columns: Columns,
     pub(crate) table_every: Duration,
     pub(crate) csv_every: Duration,
@@ -63,7 +61,6 @@ impl Outputs {
             test: Arc::clone(test),
             csv,
             otlp,
-            otlp_warnings: wanted.otlp.warnings(),
             columns,
             table_every: settings.console_interval_s.map_or(TABLE_EVERY, to_interval),
             csv_every: settings.csv_interval_s.map_or(CSV_EVERY, to_interval),
@@ -78,7 +75,6 @@ impl Outputs {
 
     /// Hands a view to the OTLP exporter, without waiting for it.
     pub fn export(&mut self, view: &Arc<RunView>, group: &impl RunGroup) {
-        self.otlp_warnings.drain(..).for_each(|warning| tracing::warn!("{warning}"));
         if let Some(exporter) = self.otlp.as_ref().filter(|_| group.is_exporter()) {
             exporter.submit(view);
         }
@@ -185,8 +181,8 @@ pub fn ratios(view: &RunView, scenario: &Scenario) -> Option<Ratios> {
 }
 
 /// The table that is printed while a run lasts.
-pub(crate) fn print_progress(view: &RunView) {
-    print_to_stderr(&console::periodic(view, Layout::of_stderr()));
+pub(crate) fn print_progress(view: &RunView, columns: &Columns) {
+    print_to_stderr(&console::periodic(view, columns, Layout::of_stderr()));
 }
 
 /// The tables that are printed at the end.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use akrida_api::StartRun;
 use akrida_kind::bundle_file::list_small_files;
 use akrida_model::bundle::Bundle;
+use akrida_notice::Notices;
 use akrida_state::master_side::HostKind;
 
 use crate::kinds;
@@ -15,13 +16,15 @@ pub struct OwnFile {
     bundle: Option<Arc<Bundle>>,
     /// Whether its process has all users, so that it controls every run of its kind here.
     is_local: bool,
+    /// What this master has to say about its options and its test, which it adds to runs of the masters' scenario.
+    pub notices: Notices,
 }
 
 impl OwnFile {
     /// The file in this bundle, which a process here has loaded.
     #[must_use]
     pub fn new(bundle: Arc<Bundle>, is_local: bool) -> Self {
-        Self { bundle: Some(bundle), is_local }
+        Self { bundle: Some(bundle), is_local, notices: Notices::default() }
     }
 
     /// Whether this master can host a run of a bundle. A client cannot make a master run any code but the master's own.

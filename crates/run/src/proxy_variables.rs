@@ -1,11 +1,11 @@
-//! Warns of the environment's proxy, which curl uses and scenarios do not.
+//! Finds the environment's proxy, which curl uses and scenarios do not.
 
 use akrida_scenario::hosts::base_url;
 use akrida_scenario::model::Scenario;
 use url::Url;
 
-/// The warning for the first class that reaches its host directly, although the variables name a proxy for it.
-pub(crate) fn warn(scenario: &Scenario, read: impl Fn(&str) -> Option<String>) -> Option<String> {
+/// The notice for the first class that reaches its host directly, although the variables name a proxy for it.
+pub(crate) fn describe(scenario: &Scenario, read: impl Fn(&str) -> Option<String>) -> Option<String> {
     let direct = scenario.classes.iter().filter(|class| class.connection.proxy.is_none());
     let hosts = direct.filter_map(|class| base_url(scenario, class));
     let name = hosts.filter_map(|host| Url::parse(host).ok()).find_map(|url| find_variable(&url, &read))?;

@@ -9,28 +9,30 @@ use akrida_criteria::search::spec::SearchSpec;
 use akrida_criteria::threshold::{Metric, Threshold};
 use akrida_kind::Features;
 use akrida_kind::bundle_file::{ReadLarge, has_encrypted_files};
-use akrida_kind::options::{RunOptions, SPAN_MAX};
+use akrida_kind::options::SPAN_MAX;
 use akrida_kind::requirements::describe_test;
 use akrida_model::bundle::Bundle;
 use akrida_model::limits;
 use akrida_model::observe::ObserveSpec;
-use akrida_model::plan::classes::{self, ClassShare};
+use akrida_model::plan::classes::ClassShare;
 use akrida_model::plan::rate::SpawnRate;
-use akrida_model::settings::{ENCRYPTED_FILES, OBSERVE, REPLAY, SEGMENTED};
+use akrida_model::settings::{ENCRYPTED_FILES, NOTICE_CODES, OBSERVE, REPLAY, SEGMENTED};
 use akrida_model::stats::metrics::{MetricKind, MetricKinds, is_metric_name};
+use akrida_notice::{Code, Notice, Notices};
 use akrida_results::verdict::gaps::Prediction;
 use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick};
 use akrida_scenario::limits::THRESHOLDS_MAX;
 use akrida_scenario::model::Scenario;
-use akrida_scenario::threshold_names::unknown_names;
+use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::command::{RunSpec, UniqueFeeder, WorkerPolicy};
 use akrida_state::gate::Gate;
 use akrida_state::master_side::HostKind;
+use akrida_state::provenance::Source;
 use akrida_text::url_credentials::without_login;
 use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::own_file::OwnFile;
-use crate::{kinds, open_model, pairing, recipe};
+use crate::{kinds, open_model, pairing, recipe, start_notices};
 
 /// A log may end with a slow request, which must not count as unanswered.
 const REPLAY_STOP_TIMEOUT: Duration = Duration::from_secs(30);
@@ -39,16 +41,10 @@ const REPLAY_STOP_TIMEOUT: Duration = Duration::from_secs(30);
 /// for.
 pub fn create(scenario: &Scenario, features: &Features, params: &RunParams) -> anyhow::Result<RunSpec> {
     open_model::check_features(scenario, features, params)?;
-    params.parse_accepted_gaps().map_err(anyhow::Error::msg)?;
+    params.parse_accepted_gaps().and(params.parse_fail_on()).map_err(anyhow::Error::msg)?;
     let mut spec = build(scenario, params)?;
-    if let Some((gate, shape)) = spec.gate.as_mut().zip(features.shape.as_ref()) {
-        gate.has_shape = true;
-        let gap = format!(
-            "{}: --run-time ends the run before its load shape {shape} is over; Locust would follow it to its end",
-            scenario.name
-        );
-        gate.scenario_gaps.extend(features.is_shape_cut_off.then(|| gap.into()));
-    }
+    spec.gate.iter_mut().for_each(|gate| gate.has_shape = features.shape.is_some());
+    spec.notices = start_notices::of_test(scenario, features, params);
     reject_certain_gaps(spec)
 }
 
@@ -63,14 +59,8 @@ fn reject_certain_gaps(spec: RunSpec) -> anyhow::Result<RunSpec> {
 /// How a run is judged.
 #[must_use]
 pub fn gate(scenario: &Scenario, params: &RunParams) -> Gate {
-    let unseen = scenario.hooks.first_record.iter().map(|path| {
-        format!("{}: {path}: no threshold sees what a setup or teardown records; use a `check`", scenario.name).into()
-    });
-    let excused = scenario.find_replay().filter(|(_, prepared)| prepared.index.proves_nothing).map(|_| {
-        "every request of the replay was an error or a redirect in the log, so a broken target can pass".into()
-    });
-    let scenario_gaps = unseen.chain(excused).collect();
-    let mut gate = Gate { is_strict: params.strict || scenario.is_strict, scenario_gaps, ..params.to_gate() };
+    let mut gate = Gate { is_strict: params.strict || scenario.is_strict, ..params.to_gate() };
+    gate.fail_on.extend(scenario.fail_on.iter().cloned());
     gate.accept_gaps.extend(scenario.accepted_gaps.iter().cloned());
     gate
 }
@@ -102,6 +92,7 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         if replay.is_some() && params.stop_timeout.is_zero() { REPLAY_STOP_TIMEOUT } else { params.stop_timeout };
     let has_arrivals = plan.distribution().is_some();
     let gate = gate(scenario, params);
+    let needs_codes = gate.fail_on.iter().any(|one| one.code().row().since >= RELEASE_0_5);
     Ok(RunSpec {
         run_time_ms: plan.ends_at_us().map(|end_us| end_us / 1_000),
         plan,
@@ -128,12 +119,14 @@ fn build(scenario: &Scenario, params: &RunParams) -> anyhow::Result<RunSpec> {
         provenance: None,
         storage_warning: None,
         against: None,
+        notices: Notices::default(),
         gate: Some(gate),
         settings: params
             .to_settings()
             .with(OBSERVE, observe)
             .with(SEGMENTED, load.script.map(|_| true))
-            .with(REPLAY, replay),
+            .with(REPLAY, replay)
+            .with(NOTICE_CODES, needs_codes.then_some(true)),
         baseline: params.parse_baseline().map_err(anyhow::Error::msg)?,
     })
 }
@@ -184,57 +177,14 @@ pub fn for_cluster(
 ) -> anyhow::Result<RunSpec> {
     let features = kinds::features(&bundle);
     let spec = create(scenario, &features, params)?;
-    let spec = pairing::add_old_side(spec, scenario, &features, bundle.selection.against.as_deref())?;
+    let mut spec = pairing::add_old_side(spec, scenario, &features, bundle.selection.against.as_deref())?;
     let distribution = WorkerPolicy { unique_rows: spec.distribution.unique_rows, ..policy };
     let provenance = Some(Box::new(recipe::record(&bundle, params, distribution.master_side.is_some())));
-    let storage_warning = crate::secret_parts::find_unprotected(&bundle, scenario).map(Arc::from);
+    spec.notices.extend(crate::secret_parts::find_unprotected(&bundle, scenario));
+    // What it would refuse is for a worker to report, or was refused by the client.
+    spec.notices.extend(kinds::for_bundle(&bundle).advise_run(&bundle, scenario).unwrap_or_default());
     let settings = spec.settings.with(ENCRYPTED_FILES, has_encrypted_files(&bundle).then_some(true));
-    Ok(RunSpec { bundle: Some(bundle), storage_warning, settings, distribution, provenance, ..spec })
-}
-
-/// What of the options has no effect on a run of this scenario, or not the one that may be expected.
-pub fn warnings(scenario: &Scenario, options: &RunOptions, features: &Features) -> Vec<String> {
-    let params = &options.params;
-    let mut warnings = scenario.remarks.clone();
-    let most = classes::users_max(&scenario.shared_shares());
-    if let Some(most) = most.filter(|most| *most < params.users && scenario.has_shared_load()) {
-        warnings.push(format!("fixed counts allow {most} users, fewer than the {} that were requested", params.users));
-    }
-    let fixed = scenario.shared_shares().iter().map(|class| class.fixed_count).fold(0, u64::saturating_add);
-    if fixed > params.users && scenario.takes_users() && params.arrival_rate_per_s.is_none() {
-        warnings
-            .push(format!("fixed counts ask for {fixed} users, more than the {} that were requested", params.users));
-    }
-    if params.arrival_rate_per_s.is_some() {
-        let has_spawn_rate = options.load_flags.contains(&"--spawn-rate");
-        warnings.extend(has_spawn_rate.then(|| "--spawn-rate has no effect: arrivals start the users".to_owned()));
-    } else if !scenario.takes_users() && !features.heeds_load && !options.load_flags.is_empty() {
-        let flags = options.load_flags.join(" and ");
-        warnings.push(format!("{flags} ignored: the scenario defines its own load"));
-    }
-    warnings.extend(create(scenario, features, params).iter().flat_map(|spec| Prediction::new(spec).to_warnings()));
-    warnings.extend(open_model::warn_of_feeders(scenario, params));
-    if features.runtime.is_none() {
-        warnings.extend(crate::proxy_variables::warn(scenario, |name| std::env::var(name).ok()));
-    }
-    if let Some(runtime) = params.seed.and(features.runtime) {
-        warnings.push(format!("--seed does not seed {runtime}'s random numbers"));
-    }
-    // The flag has rejected invalid ones.
-    let mut thresholds = [scenario.thresholds.clone(), params.parse_thresholds().unwrap_or_default()].concat();
-    let queries = params.parse_observe(scenario.observe.spec.clone()).ok().flatten().unwrap_or_default().queries;
-    thresholds.retain(|threshold| threshold.target.as_ref().is_none_or(|name| !queries.contains_key(name)));
-    if params.observe_url.is_some() && params.observe.is_empty() && scenario.observe.spec.queries.is_empty() {
-        warnings.push("--observe-url has no effect without a query".to_owned());
-    }
-    warnings.extend(unknown_names(&thresholds, scenario).iter().map(ToString::to_string));
-    warnings
-}
-
-/// The same for a test that is sent to others, with the advice of its kind, which may refuse the run.
-pub fn warnings_for_cluster(bundle: &Bundle, scenario: &Scenario, options: &RunOptions) -> anyhow::Result<Vec<String>> {
-    let kind = kinds::for_bundle(bundle);
-    Ok([kind.advise_run(bundle, scenario)?, warnings(scenario, options, &kind.features(bundle))].concat())
+    Ok(RunSpec { bundle: Some(bundle), settings, distribution, provenance, ..spec })
 }
 
 /// The run that a client asks for, with its scenario read from the bundle; `defaults` is how the masters are configured
@@ -286,10 +236,14 @@ pub fn from_request(
 
     let is_unhosted = master_side.is_none() && kind.features(&bundle).has_master_side;
     let mut spec = for_cluster(&scenario, params, bundle, distribution)?;
-    if let Some(gate) = spec.gate.as_mut().filter(|_| is_unhosted) {
+    spec.notices.extend(start.notices.iter().map(Notice::to_bounded));
+    if start.basis.source == Source::Masters {
+        spec.notices.extend(own_file.notices.clone());
+    }
+    if is_unhosted {
         let gap = "no process runs the file's master-side code, so it cannot fail the run; use 'akrida run', or start the \
                    masters with the file";
-        gate.scenario_gaps.push(gap.into());
+        spec.notices.add(Notice::new(Code::PartUnchecked, gap));
     }
     recipe::record_basis(&mut spec, start);
     reject_certain_gaps(spec)

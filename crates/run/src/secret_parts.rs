@@ -2,6 +2,7 @@
 
 use akrida_kind::bundle_file::{ReadLarge, has_encrypted_files, is_key};
 use akrida_model::bundle::{Bundle, BundleKind, BundlePart};
+use akrida_notice::{Code, Notice};
 use akrida_scenario::model::Scenario;
 use akrida_text::environment::EnvironmentVariable;
 use akrida_text::url_credentials::without_login;
@@ -40,16 +41,17 @@ pub fn find(bundle: &Bundle, read_large: &ReadLarge) -> Vec<BundlePart> {
     bundle.parts().filter(is_secret).map(|(part, _)| part).collect()
 }
 
-/// The warning about a data file with secrets that travels in plain chunks. Its sender then encrypts all large files if
+/// The notice of a data file with secrets that travels in plain chunks. Its sender then encrypts all large files if
 /// the cluster can read them, because the project of a locustfile may hold a copy.
 #[must_use]
-pub fn find_unprotected(bundle: &Bundle, scenario: &Scenario) -> Option<String> {
+pub fn find_unprotected(bundle: &Bundle, scenario: &Scenario) -> Option<Notice> {
     let is_chunked = |file: &&str| bundle.kind.has_outline() || bundle.large_files.contains_key(*file);
     let file = list_secret_files(scenario).find(is_chunked).filter(|_| !has_encrypted_files(bundle))?;
-    Some(format!(
+    let text = format!(
         "{file} has a secret column, and masters store it in plain text: send it again, with masters, workers and client \
          of version 0.3.0 or later"
-    ))
+    );
+    Some(Notice::new(Code::SecretsInPlainText, text))
 }
 
 fn list_secret_files(scenario: &Scenario) -> impl Iterator<Item = &str> {
@@ -99,8 +101,11 @@ mod tests {
             run_spec::for_cluster(&one.scenario, &RunParams::default(), one.bundle, WorkerPolicy::default()).unwrap()
         });
         let earlier = Capabilities::default();
-        assert!(plain.storage_warning.is_some() && plain.settings.find_unsupported(&earlier).is_empty());
-        assert!(encrypted.storage_warning.is_none());
+        assert!(
+            plain.notices.to_codes() == [Code::SecretsInPlainText]
+                && plain.settings.find_unsupported(&earlier).is_empty()
+        );
+        assert!(encrypted.notices.is_empty());
         assert_eq!(encrypted.settings.find_unsupported(&earlier), ["encrypted data files"]);
         assert!(encrypted.settings.find_unsupported(&Capabilities::own()).is_empty());
     }

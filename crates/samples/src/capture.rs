@@ -174,6 +174,12 @@ impl RunCapture {
         self.run.masker().mask_values(text)
     }
 
+    /// Masks the text of a notice.
+    #[must_use]
+    pub fn mask_notice(&self, text: &str) -> String {
+        self.run.masker().mask_notice(text)
+    }
+
     /// The statistics are reset after the next delta. Call it before the samplers are drained for that.
     pub fn announce_reset(&self) {
         self.resets.fetch_add(1, Ordering::Relaxed);

@@ -8,6 +8,7 @@ use akrida_text::secret_names::{is_secret_header, is_secret_name};
 use akrida_text::secrets::Secrets;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use std::path::PathBuf;
 use url::form_urlencoded;
 
 use crate::exchange::{BodyStart, cut, received_response};
@@ -68,6 +69,20 @@ impl Masker {
         self.mask_values(&mask_fields(text, &mut Vec::new()))
     }
 
+    /// Masks a notice, which may quote a URL or a path, and shortens the working and the home directory of this process.
+    #[must_use]
+    pub fn mask_notice(&self, text: &str) -> String {
+        let shorten = |text: String, (directory, short): (Option<PathBuf>, &str)| match directory
+            .filter(|directory| directory.parent().is_some())
+        {
+            Some(directory) => shorten_directory(&text, &format!("{}/", directory.display()), short),
+            None => text,
+        };
+        [(std::env::current_dir().ok(), ""), (std::env::home_dir(), "~/")]
+            .into_iter()
+            .fold(self.mask_text(text), shorten)
+    }
+
     /// Masks a sample, and cuts its texts to their limits. What one part holds as a credential is masked in all others,
     /// since servers quote what they reject. The text of the failure stays as in the statistics.
     #[must_use]
@@ -104,6 +119,15 @@ fn mask_named(sample: &mut RequestSample) -> Vec<String> {
 /// The values in a sample that have the name of a credential.
 pub(crate) fn find_credentials(sample: &RequestSample) -> Vec<String> {
     mask_named(&mut sample.clone())
+}
+
+/// Only where a path begins: in a container, `/app/` is the working directory and may be part of a URL.
+fn shorten_directory(text: &str, directory: &str, short: &str) -> String {
+    let shorten = |word: &str| match word.strip_prefix(directory) {
+        Some(rest) if rest.contains('.') => format!("{short}{rest}"),
+        _ => word.to_owned(),
+    };
+    text.split_inclusive([' ', '"', '\'', '(']).map(shorten).collect()
 }
 
 /// The values in headers and a body that have the name of a credential.

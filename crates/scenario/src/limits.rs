@@ -31,9 +31,6 @@ pub const CONCURRENCY_DEFAULT: usize = 6;
 /// Largest `concurrency` of a `parallel` step.
 pub const CONCURRENCY_MAX: usize = 100;
 
-/// Warnings about one scenario.
-pub const WARNINGS_MAX: usize = 20;
-
 /// Largest rate of a `throughput` or `poisson` wait time of one user.
 pub const USER_RATE_MAX_PER_S: f64 = 1_000_000.0;
 

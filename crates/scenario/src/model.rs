@@ -15,6 +15,7 @@ use akrida_model::plan::loads::IterationCount;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::validity_limits::ValidityLimits;
+use akrida_notice::Notices;
 use akrida_notice::selector::Selector;
 use akrida_template::{Condition, Template, Templates};
 use serde::{Deserialize, Serialize};
@@ -54,14 +55,16 @@ pub struct Scenario {
     pub is_strict: bool,
     /// The gaps that do not fail it then.
     pub accepted_gaps: Vec<Selector>,
+    /// The notices that fail its runs.
+    pub fail_on: Vec<Selector>,
     /// The queries that observe its target.
     pub observe: Observe,
     /// Its setup, refresh and teardown.
     pub hooks: Hooks,
     /// Which values are secret.
     pub secrets: SecretRules,
-    /// Warnings about its file, and about how a part of it was selected.
-    pub remarks: Vec<String>,
+    /// About its file, and about how a part of it was selected.
+    pub notices: Notices,
     /// The compiled templates that the steps refer to.
     pub templates: Arc<Templates>,
 }

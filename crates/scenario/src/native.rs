@@ -11,6 +11,7 @@ use akrida_model::http::connection::ConnectionRules;
 use akrida_model::limits::{TAGS_MAX, USERS_MAX, WAIT_MAX, WEIGHT_MAX};
 use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::validity_limits::ValidityLimits;
+use akrida_notice::Notices;
 use akrida_notice::selector::Selector;
 use akrida_template::{RegisterFunctions, Templates};
 use serde::{Deserialize, Serialize};
@@ -50,6 +51,7 @@ pub struct Settings {
     pub is_strict: bool,
     /// The gaps that do not fail it then.
     pub accepted_gaps: Vec<Selector>,
+    pub fail_on: Vec<Selector>,
     /// The queries that observe its target.
     pub observe: Observe,
     /// Which data columns are secret.
@@ -151,10 +153,11 @@ pub fn scenario(
         validity: settings.validity,
         is_strict: settings.is_strict,
         accepted_gaps: settings.accepted_gaps,
+        fail_on: settings.fail_on,
         observe: settings.observe.clone(),
         hooks: Hooks::default(),
         secrets: settings.secrets,
-        remarks: Vec::new(),
+        notices: Notices::default(),
         templates: Arc::new(Templates::new(register)),
     })
 }

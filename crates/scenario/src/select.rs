@@ -4,20 +4,12 @@ use std::sync::Arc;
 
 use akrida_model::bundle::BundleSelection;
 use akrida_model::class_change::ClassChange;
+use akrida_notice::{Code, Notice, Notices};
 use akrida_text::likeness::closest;
 use akrida_text::url_credentials::is_shown_as;
 
 use crate::decode::scalars::{check_address, check_host};
 use crate::model::{Scenario, Task, TaskBody, TaskSet, UserClass};
-
-/// A scenario after a selection.
-#[derive(Clone, Debug)]
-pub struct Selected {
-    /// The scenario to run.
-    pub scenario: Scenario,
-    /// Classes that were left out because the tags left them no task.
-    pub without_tasks: Vec<Arc<str>>,
-}
 
 /// Why nothing can be run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -65,11 +57,12 @@ fn tag_list(known: &[String]) -> String {
 ///
 /// # Errors
 /// When a name is unknown, the host is no URL or nothing is left to run.
-pub fn select(scenario: &Scenario, selection: &BundleSelection) -> Result<Selected, SelectError> {
+pub fn select(scenario: &Scenario, selection: &BundleSelection) -> Result<Scenario, SelectError> {
     let mut chosen = scenario.clone();
     choose_classes(&mut chosen, &selection.classes)?;
     let without_tasks = choose_tags(&mut chosen, &selection.tags, &selection.exclude_tags)?;
-    chosen.remarks.extend(unknown_tags(scenario, selection));
+    chosen.notices.extend(unknown_tags(scenario, selection));
+    chosen.notices.extend(without_tasks.iter().map(|class| describe_idle_class(class)));
     if selection.equal_weights {
         equalise(&mut chosen);
     }
@@ -88,7 +81,7 @@ pub fn select(scenario: &Scenario, selection: &BundleSelection) -> Result<Select
     if chosen.classes.iter().all(|class| class.weight_milli == 0 && class.fixed_count == 0) {
         return Err(SelectError::NoUsers);
     }
-    Ok(Selected { scenario: chosen, without_tasks })
+    Ok(chosen)
 }
 
 fn choose_classes(scenario: &mut Scenario, names: &[String]) -> Result<(), SelectError> {
@@ -142,12 +135,20 @@ fn choose_tags(scenario: &mut Scenario, tags: &[String], exclude: &[String]) -> 
 }
 
 /// The tags that were asked for and that no task has. With a misspelt one, what was to be left out would run in silence.
-fn unknown_tags(scenario: &Scenario, selection: &BundleSelection) -> Vec<String> {
+/// What becomes of a user class that has no tasks.
+#[must_use]
+pub fn describe_idle_class(class: &str) -> Notice {
+    let text = format!("the user class {class} has no tasks, or none with these tags: it gets no users");
+    Notice::new(Code::ClassWithoutTasks, text).about(class)
+}
+
+fn unknown_tags(scenario: &Scenario, selection: &BundleSelection) -> Notices {
     let known = tags_of(scenario);
     let unknown = selection.tags.iter().chain(&selection.exclude_tags).filter(|tag| !known.contains(tag));
     let remark = |tag: &String| {
         let meant = did_you_mean(closest(tag, known.iter().map(String::as_str)));
-        format!("no task has the tag {tag:?}{meant} (the scenario has {})", tag_list(&known))
+        let text = format!("no task has the tag {tag:?}{meant} (the scenario has {})", tag_list(&known));
+        Notice::new(Code::TagUnknown, text).about(tag)
     };
     unknown.map(remark).collect()
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use akrida_criteria::threshold::Threshold;
 use akrida_model::stats::metrics::StreamMetric;
+use akrida_notice::{Code, Notice};
 use akrida_template::Template;
 use akrida_text::likeness::closest;
 
@@ -20,6 +21,12 @@ pub struct UnknownName {
     pub target: Arc<str>,
     /// The known name most like it.
     pub meant: Option<String>,
+}
+
+impl From<UnknownName> for Notice {
+    fn from(unknown: UnknownName) -> Self {
+        Self::new(Code::ThresholdNameUnknown, unknown.to_string()).about(unknown.threshold)
+    }
 }
 
 /// The names in thresholds that the scenario does not know. Names with templates in them match whatever these may give,

@@ -262,14 +262,18 @@ fn an_ambiguous_file_is_refused_with_the_key_that_makes_it_load() {
 fn an_escaped_bracket_in_a_pattern_gets_a_warning() {
     let text =
         |pattern| format!("users: {{ A: {{ tasks: {{ t: [ {{ get: /, check: {{ regex: '{pattern}' }} }} ] }} }} }}");
-    let counts = [r"\<b", r"b\>", r"\\<b>"].map(|pattern| scenario(&text(pattern)).remarks.len());
+    let counts = [r"\<b", r"b\>", r"\\<b>"].map(|pattern| scenario(&text(pattern)).notices.to_texts().len());
     assert_eq!(counts, [1, 1, 0]);
 }
 
 #[test]
 fn rows_of_units_and_totals_get_a_warning() {
-    let warnings =
-        |file| scenario(&format!("data: {{ a: {file} }}\nusers: {{ A: {{ tasks: {{ t: / }} }} }}")).remarks.join("\n");
+    let warnings = |file| {
+        scenario(&format!("data: {{ a: {file} }}\nusers: {{ A: {{ tasks: {{ t: / }} }} }}"))
+            .notices
+            .to_texts()
+            .join("\n")
+    };
     let found = warnings("sheet.csv");
     assert!(
         found.contains("sheet.csv: the row below the header") && found.contains("sheet.csv: the last row"),

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use akrida_model::bundle::BundleSelection;
 use akrida_model::class_change::ClassChange;
+use akrida_notice::Code;
 use akrida_scenario::hosts::base_urls;
 use akrida_scenario::model::{Scenario, TaskBody, TaskOrder, TaskSet, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
@@ -54,10 +55,11 @@ fn left(tags: &[&str], exclude: &[&str]) -> (Vec<String>, Vec<String>) {
     let selection = BundleSelection { tags: words(tags), exclude_tags: words(exclude), ..BundleSelection::default() };
     let selected = select(&scenario(), &selection).unwrap();
     let mut names = Vec::new();
-    for class in &selected.scenario.classes {
+    for class in &selected.classes {
         collect(&class.tasks, &class.name, &mut names);
     }
-    (names, selected.without_tasks.iter().map(ToString::to_string).collect())
+    let idle = selected.notices.find(Code::ClassWithoutTasks).filter_map(|notice| notice.subject.as_deref());
+    (names, idle.map(str::to_owned).collect())
 }
 
 fn collect(set: &TaskSet, path: &str, names: &mut Vec<String>) {
@@ -99,7 +101,8 @@ fn a_tag_that_no_task_has_is_told() {
     let remarks = |tags: &[&str], exclude: &[&str]| {
         let (tags, exclude_tags) = (words(tags), words(exclude));
         let selection = BundleSelection { tags, exclude_tags, ..of_classes(&["Reader"]) };
-        select(&scenario(), &selection).unwrap().scenario.remarks
+        let notices = select(&scenario(), &selection).unwrap().notices;
+        Vec::from_iter(notices.find(Code::TagUnknown).map(|notice| notice.text.to_string()))
     };
     let told = remarks(&["fast"], &["slow", "write"]);
     let expected = "no task has the tag \"write\", did you mean \"writes\"? (the scenario has the tags fast, ";
@@ -109,7 +112,7 @@ fn a_tag_that_no_task_has_is_told() {
 
 #[test]
 fn classes_are_chosen_by_name() {
-    let chosen = select(&scenario(), &of_classes(&["Writer", "Reader"])).unwrap().scenario;
+    let chosen = select(&scenario(), &of_classes(&["Writer", "Reader"])).unwrap();
     assert_eq!(chosen.classes.iter().map(|class| &*class.name).collect::<Vec<_>>(), ["Reader", "Writer"]);
     let error = select(&scenario(), &of_classes(&["Reder"])).unwrap_err();
     let message = "no user class \"Reder\" in the scenario, did you mean \"Reader\"? (there are Reader, Writer, Fixed)";
@@ -119,7 +122,7 @@ fn classes_are_chosen_by_name() {
 #[test]
 fn equal_weights_reach_nested_sets() {
     let selection = BundleSelection { equal_weights: true, ..BundleSelection::default() };
-    let chosen = select(&scenario(), &selection).unwrap().scenario;
+    let chosen = select(&scenario(), &selection).unwrap();
     assert!(chosen.classes.iter().all(|class| class.weight_milli == 1_000));
     fn all_one(set: &TaskSet) -> bool {
         set.tasks.iter().all(|task| task.weight == 1 && !matches!(&task.body, TaskBody::Set(set) if !all_one(set)))
@@ -134,7 +137,7 @@ fn classes_are_changed_at_the_start_of_a_run() {
     let of = |class: &str| ClassChange { class: class.to_owned(), ..ClassChange::default() };
     selection.change(ClassChange { weight_milli: Some(2_500), host: Some("http://own/".to_owned()), ..of("Reader") });
     selection.change(ClassChange { fixed_count: Some(3), tasks: Some(words(&["home"])), ..of("Reader") });
-    let chosen = select(&scenario(), &selection).unwrap().scenario;
+    let chosen = select(&scenario(), &selection).unwrap();
     let reader = &chosen.classes[0];
     assert_eq!((reader.weight_milli, reader.fixed_count, reader.host.as_deref()), (2_500, 3, Some("http://own")));
     assert_eq!(reader.tasks.tasks.len(), 1);
@@ -156,7 +159,7 @@ fn classes_are_changed_at_the_start_of_a_run() {
 fn a_host_overrides_that_of_the_scenario_and_of_its_classes() {
     let selection =
         BundleSelection { host: Some("https://example.org/base/".to_owned()), ..BundleSelection::default() };
-    let chosen = select(&scenario(), &selection).unwrap().scenario;
+    let chosen = select(&scenario(), &selection).unwrap();
     assert_eq!(chosen.host.as_deref(), Some("https://example.org/base"));
     assert!(chosen.classes.iter().all(|class| class.host.is_none()));
     let selection = BundleSelection { host: Some("example.org".to_owned()), ..BundleSelection::default() };
@@ -176,17 +179,16 @@ fn a_host_that_was_shown_without_its_login_keeps_it() {
         BundleSelection { host: Some(shown.clone()), host_was_shown: true, ..BundleSelection::default() },
         BundleSelection { changes: vec![of_writer(true)], ..BundleSelection::default() },
     ] {
-        let chosen = select(&scenario, &selection).unwrap().scenario;
+        let chosen = select(&scenario, &selection).unwrap();
         let hosts: Vec<_> = base_urls(&chosen).collect();
         assert_eq!(hosts[1..], ["http://ann:pw@127.0.0.1:8000"; 2], "{hosts:?}");
     }
-    let chosen = select(&scenario, &BundleSelection { host: Some(shown.clone()), ..BundleSelection::default() })
-        .unwrap()
-        .scenario;
+    let chosen =
+        select(&scenario, &BundleSelection { host: Some(shown.clone()), ..BundleSelection::default() }).unwrap();
     assert!(base_urls(&chosen).all(|host| host == shown), "who names a host without a login wants none");
     let mut asked = BundleSelection { changes: vec![of_writer(false)], ..BundleSelection::default() };
     for _ in 0..2 {
-        let chosen = select(&scenario, &asked).unwrap().scenario;
+        let chosen = select(&scenario, &asked).unwrap();
         assert_eq!(base_urls(&chosen).nth(1), Some(&*shown), "not for one class either");
         // A page sends it back as it was shown, with a change of something else.
         asked.change(of_writer(true));
@@ -208,8 +210,7 @@ fn a_class_of_code_can_be_given_an_address_of_any_protocol() {
     let scenario = native::scenario("program", Settings::default(), &[class], |_| ()).unwrap();
     let host = Some("tcp://x:1".to_owned());
     let change = ClassChange { class: "Caller".to_owned(), host, ..ClassChange::default() };
-    let chosen =
-        select(&scenario, &BundleSelection { changes: vec![change], ..BundleSelection::default() }).unwrap().scenario;
+    let chosen = select(&scenario, &BundleSelection { changes: vec![change], ..BundleSelection::default() }).unwrap();
     assert_eq!(chosen.classes[0].host.as_deref(), Some("tcp://x:1"));
 }
 
@@ -251,7 +252,7 @@ fn ratios_are_trees_as_in_locust() {
 #[test]
 fn shares_without_a_number_of_users_are_the_weights() {
     assert_eq!(shares_by_weight(&scenario()), [3_000.0, 1_000.0, 0.0]);
-    let fixed = select(&scenario(), &of_classes(&["Fixed"])).unwrap().scenario;
+    let fixed = select(&scenario(), &of_classes(&["Fixed"])).unwrap();
     assert_eq!(shares_by_weight(&fixed), [2.0]);
 }
 

@@ -127,7 +127,7 @@ fn int_says_that_text_is_not_a_number() {
 #[test]
 fn a_number_that_looks_like_an_identifier_gets_a_warning() {
     assert_eq!(
-        load_request("pin: 0042, price: 0.50, text: '007'", "json: { color: 0x1F }").remarks,
+        load_request("pin: 0042, price: 0.50, text: '007'", "json: { color: 0x1F }").notices.to_texts(),
         [
             "f:1:19: variables.pin: 0042 is the number 42: put it in quotes if it is text, or write 42",
             "f:2:55: users.A.tasks.t[0].json.color: 0x1F is the number 31: put it in quotes if it is text, or write 31",

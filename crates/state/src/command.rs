@@ -8,6 +8,7 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::rows::exchange::RowExchange;
 use akrida_model::rows::ranges::RowRange;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Notice;
 use serde::{Deserialize, Serialize};
 
 use crate::access::AccessChange;
@@ -250,7 +251,7 @@ pub enum Command {
         /// The epoch that must still be the last one.
         epoch: u64,
     },
-    /// Adds a worker's warning to a run.
+    /// [`Self::RecordNotice`] before cluster version 8.
     NoteWarning {
         run: RunId,
         worker: WorkerId,
@@ -279,6 +280,12 @@ pub enum Command {
     Schedule {
         name: Arc<str>,
         change: ScheduleChange,
+    },
+    /// Adds a worker's notice to a run, or raises its count.
+    RecordNotice {
+        run: RunId,
+        worker: WorkerId,
+        notice: Notice,
     },
 }
 

@@ -20,13 +20,16 @@ pub struct Gate {
     pub is_strict: bool,
     /// Whether a stop before its time is a gap instead of a failure. Set, too, when its own client stops it.
     pub may_be_stopped: bool,
-    /// The gaps that its scenario shows.
+    /// Before cluster version 8: the texts of its notices `part_unchecked`.
     pub scenario_gaps: Vec<Arc<str>>,
     /// Whether a load shape ends it, so that any stop is before its time.
     #[serde(default)]
     pub has_shape: bool,
     #[serde(default)]
     pub accept_gaps: Vec<Selector>,
+    /// The notices that fail it, whatever their level.
+    #[serde(default)]
+    pub fail_on: Vec<Selector>,
 }
 
 layout!(Gate {
@@ -35,6 +38,8 @@ layout!(Gate {
     has_shape
 } since 7 {
     accept_gaps
+} since 8 {
+    fail_on
 });
 
 /// That of a run which has stored none.
@@ -48,6 +53,7 @@ impl Default for Gate {
             scenario_gaps: Vec::new(),
             has_shape: false,
             accept_gaps: Vec::new(),
+            fail_on: Vec::new(),
         }
     }
 }

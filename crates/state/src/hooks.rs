@@ -5,6 +5,7 @@
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome, HookValues};
 use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::{Code, Notice};
 use serde::{Deserialize, Serialize};
 
 use crate::run::{Run, RunPhase};
@@ -117,9 +118,11 @@ impl Run {
             self.stats.total.merge(&measured);
         }
         // The steps of a scenario file were found before the run; code in Rust shows only now.
-        if let Some(gate) = self.spec.gate.as_mut().filter(|gate| has_recorded && gate.scenario_gaps.is_empty()) {
-            gate.scenario_gaps.push(format!("no threshold sees what the {} has recorded", hook.as_str()).into());
+        if has_recorded && !self.has_unchecked_part() {
+            let text = format!("no threshold sees what the {} has recorded", hook.as_str());
+            self.raise(None, Notice::new(Code::PartUnchecked, text));
         }
+        let Some(hooks) = &mut self.extension.hooks else { return };
         let every_us = self.spec.hooks.refresh_every_ms.unwrap_or(0).saturating_mul(1_000);
         if hook == Hook::Setup || (hook == Hook::Refresh && end == HookEnd::Succeeded) {
             (hooks.values, hooks.version, hooks.refresh_due_us) = (values, seq, at_us.saturating_add(every_us));
@@ -133,7 +136,10 @@ impl Run {
                 hooks.failed_refreshes += 1;
                 hooks.refresh_due_us = at_us.saturating_add(every_us.min(limits::REFRESH_RETRY.as_micros() as u64));
                 let failure = HookRecord { worker: Some(worker), end }.failure(hook).unwrap_or_default();
-                self.warn(None, &format!("{failure}; users keep the previous values").into());
+                let text = format!("{failure}; users keep the previous values");
+                let known = self.list_notices().find(|known| *known.notice.text == *text);
+                let notice = Notice::verbatim(Code::RefreshFailed, &text);
+                self.raise(None, notice.with_count(known.map_or(0, |known| known.count()) + 1));
             }
         }
     }

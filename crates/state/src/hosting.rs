@@ -5,6 +5,7 @@ use akrida_model::limits::USERS_MAX;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::plan::{Plan, classes};
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Notice;
 
 use crate::command::Refusal;
 use crate::gate::NOT_JUDGED;
@@ -116,7 +117,11 @@ impl MasterSide {
                 if is_running { run.stop(at_us, StopReason::Quit, time_ms) } else { Vec::new() }
             }
             HostAction::Warn(ref text) => {
-                run.warn(None, text);
+                run.raise(None, Notice::from_released_text(text, false));
+                Vec::new()
+            }
+            HostAction::Notice(ref notice) => {
+                run.raise(None, notice.clone());
                 Vec::new()
             }
             HostAction::Launch { .. } | HostAction::Edit { .. } | HostAction::Reset | HostAction::Stop(_) => Vec::new(),

@@ -40,6 +40,7 @@ pub mod log_for_tests;
 pub mod master_side;
 mod measured_span;
 pub mod member;
+pub mod notices;
 pub mod occupancy;
 mod old_side;
 pub mod owner;
@@ -53,6 +54,7 @@ pub mod queue;
 pub mod record;
 mod refusal;
 mod registry;
+pub mod released_warnings;
 pub mod request;
 pub mod requirements;
 mod restore;
@@ -72,7 +74,6 @@ mod spares;
 pub mod trends;
 pub mod unstarted;
 mod unsupported;
-pub mod warning;
 pub mod webhooks;
 pub mod worker;
 pub mod worker_view;
@@ -85,6 +86,7 @@ use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{LogIndex, WorkerId};
 use akrida_model::layout;
+use akrida_notice::Notice;
 use audit::Audit;
 use command::{Command, Refusal};
 use elections::Election;
@@ -336,7 +338,11 @@ impl ClusterState {
             }
             Command::BeginLoad { run, load, at_us } => Ok(self.active_run(*run)?.begin_load(*load, *at_us)),
             Command::NoteWarning { run, worker, text } => {
-                self.active_run(*run)?.warn(Some(worker), text);
+                self.active_run(*run)?.raise(Some(worker), Notice::from_released_text(text, true));
+                Ok(Vec::new())
+            }
+            Command::RecordNotice { run, worker, notice } => {
+                self.active_run(*run)?.raise(Some(worker), notice.clone());
                 Ok(Vec::new())
             }
         }

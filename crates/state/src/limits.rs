@@ -162,10 +162,13 @@ pub const GENERATOR_ERRORS_INVALID_PERMILLE: u64 = 10;
 /// How soon a failed refresh is retried, unless its interval is shorter.
 pub const REFRESH_RETRY: Duration = Duration::from_secs(10);
 
-/// Warnings that a run keeps of one worker, or of its master side.
+/// Pairs of a notice and a worker from which a run counts no further worker for a notice that it has.
+pub const NOTICE_SOURCES_MAX: usize = 2_000;
+
+/// Warnings that a run before cluster version 8 keeps of one worker, or of its master side.
 pub const WARNINGS_PER_SOURCE_MAX: usize = 16;
 
-/// Warnings of a run from which it keeps no further ones of workers.
+/// Warnings of such a run from which it keeps no further ones of workers.
 pub const WARNINGS_MAX: usize = 200;
 
 /// How long a hosted run waits for a host before its launch.

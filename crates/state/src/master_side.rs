@@ -8,6 +8,7 @@ use akrida_model::ids::Incarnation;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Notice;
 use serde::{Deserialize, Serialize};
 
 /// The kind of process that hosts master-side code.
@@ -61,8 +62,10 @@ pub enum HostAction {
         /// The exit code that it chose, if any.
         exit_code: Option<u8>,
     },
-    /// Adds a warning to the run. It does not change the verdict.
+    /// [`Self::Notice`] before cluster version 8.
     Warn(Arc<str>),
+    /// Adds a notice to the run, or raises its count.
+    Notice(Notice),
 }
 
 /// How the master side ended.

@@ -1,14 +1,16 @@
-//! The warnings of a run: what its workers and its master side want its reader to know.
+//! Notices as cluster versions before 8 store them: texts without a code, in three places.
 
 use std::sync::Arc;
 
 use akrida_model::ids::WorkerId;
+use akrida_notice::{Code, Notice};
 use serde::{Deserialize, Serialize};
 
+use crate::command::RunSpec;
 use crate::limits;
 use crate::run::Run;
 
-/// A warning. Only that of a late reset changes the verdict.
+/// The text of a notice that was raised during a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Warning {
     /// The worker that it comes from; `None` for the master side.
@@ -17,13 +19,22 @@ pub struct Warning {
     pub text: Arc<str>,
 }
 
-/// How the warning of a late reset begins. Stored runs have it, and their verdicts depend on it.
-pub const LATE_RESET: &str = "the locustfile's reset of the statistics took effect";
-
 impl Warning {
-    #[must_use]
-    pub fn is_of_late_reset(&self) -> bool {
-        self.worker.is_none() && self.text.starts_with(LATE_RESET)
+    pub(crate) fn to_notice(&self) -> Notice {
+        Notice::from_released_text(&self.text, self.worker.is_some())
+    }
+}
+
+impl RunSpec {
+    /// Moves its notices to the fields that earlier masters know. Those without such a field are dropped.
+    pub fn downgrade_notices(&mut self) {
+        for notice in std::mem::take(&mut self.notices) {
+            match (notice.code(), &mut self.gate) {
+                (Code::PartUnchecked, Some(gate)) => gate.scenario_gaps.push(notice.text),
+                (Code::SecretsInPlainText, _) => self.storage_warning = Some(notice.text),
+                _ => {}
+            }
+        }
     }
 }
 
@@ -35,22 +46,22 @@ impl Run {
     }
 
     /// Whether a warning is new and within the limits. Workers cannot use up the room of the master side.
-    #[must_use]
-    pub fn accepts_warning(&self, worker: Option<&WorkerId>, text: &str) -> bool {
+    pub(crate) fn accepts_warning(&self, worker: Option<&WorkerId>, text: &str) -> bool {
         let of_source = || self.warnings().iter().filter(|warning| warning.worker.as_ref() == worker);
         let has_room = of_source().count() < limits::WARNINGS_PER_SOURCE_MAX
             && (worker.is_none() || self.warnings().len() < limits::WARNINGS_MAX);
         // The verdict depends on that of a late reset.
         let is_needed = self.keeps_evidence()
-            && worker.is_none()
-            && text.starts_with(LATE_RESET)
-            && !self.warnings().iter().any(Warning::is_of_late_reset);
+            && Notice::from_released_text(text, worker.is_some()).code() == Code::ResetLate
+            && self.warnings().iter().all(|warning| warning.to_notice().code() != Code::ResetLate);
         (has_room || is_needed) && of_source().all(|warning| *warning.text != *text)
     }
 
-    pub(super) fn warn(&mut self, worker: Option<&WorkerId>, text: &Arc<str>) {
-        if self.accepts_warning(worker, text) {
-            self.extension.warnings.push(Warning { worker: worker.cloned(), text: Arc::clone(text) });
+    pub(crate) fn add_warning(&mut self, worker: Option<&WorkerId>, notice: Notice) {
+        if notice.code() == Code::PartUnchecked {
+            self.spec.gate.iter_mut().for_each(|gate| gate.scenario_gaps.push(Arc::clone(&notice.text)));
+        } else if self.accepts_warning(worker, &notice.text) {
+            self.extension.warnings.push(Warning { worker: worker.cloned(), text: notice.text });
         }
     }
 }

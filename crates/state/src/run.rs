@@ -26,13 +26,14 @@ use crate::hooks::HookState;
 use crate::limits;
 use crate::loads::LoadState;
 use crate::master_side::MasterSide;
+use crate::notices::RaisedNotice;
 use crate::old_side::OldSide;
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
 use crate::participants::Participants;
+use crate::released_warnings::Warning;
 use crate::rows::FeederRows;
 use crate::rows::sharing::RowSharing;
 use crate::slots::Slots;
-use crate::warning::Warning;
 
 /// A run: its plan, its workers, its statistics and where it stands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -131,6 +132,9 @@ pub(super) struct Extension {
     /// The cluster version at its start, from version 8 on.
     #[serde(default)]
     pub(super) rules_version: u32,
+    /// From version 8 on, in place of `warnings`.
+    #[serde(default)]
+    pub(super) notices: Vec<RaisedNotice>,
 }
 
 layout!(Extension {
@@ -142,7 +146,7 @@ layout!(Extension {
 } since 7 {
     keeps_accounts, has_older_worker, earlier_names, has_trend_record, old_side
 } since 8 {
-    rules_version
+    rules_version, notices
 });
 
 impl Extension {

@@ -13,6 +13,7 @@ use akrida_model::samples::CaptureSettings;
 use akrida_model::settings::RunSettings;
 use akrida_model::stats::metrics::MetricKinds;
 use akrida_model::validity_limits::ValidityLimits;
+use akrida_notice::Notices;
 use serde::{Deserialize, Serialize};
 
 use crate::baseline_spec::BaselineSpec;
@@ -80,12 +81,15 @@ pub struct RunSpec {
     /// Its comparison with a baseline. From version 6 on.
     #[serde(default)]
     pub baseline: Option<BaselineSpec>,
-    /// Lists the secrets of the run that are stored in plain text.
+    /// Before version 8: the text of its notice `secrets_in_plain_text`.
     #[serde(default)]
     pub storage_warning: Option<Arc<str>>,
     /// The host of the old side, without its login, if it is a paired run. `baseline` then has the rules.
     #[serde(default)]
     pub against: Option<Arc<str>>,
+    /// Those that were raised before it started. From version 8 on.
+    #[serde(default)]
+    pub notices: Notices,
 }
 
 layout!(RunSpec {
@@ -97,6 +101,8 @@ layout!(RunSpec {
     gate, settings, baseline, storage_warning
 } since 7 {
     against
+} since 8 {
+    notices
 });
 
 impl RunSpec {
@@ -129,6 +135,7 @@ impl RunSpec {
             baseline: None,
             storage_warning: None,
             against: None,
+            notices: Notices::default(),
         }
     }
 }

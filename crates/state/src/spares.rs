@@ -1,8 +1,7 @@
 //! Adds free workers to a run that has started: those that connect later, and spares for those that leave it.
 
-use std::sync::Arc;
-
 use akrida_model::ids::{RunId, Seq, WorkerId};
+use akrida_notice::{Code, Notice};
 
 use crate::command::LossPolicy;
 use crate::participant::{Participant, ParticipantState};
@@ -94,7 +93,8 @@ impl ClusterState {
         if let Some(spare) =
             joined.iter().find(|one| one.replaces.is_some() && !one.is_live() && run.master_side().is_some())
         {
-            run.warn(Some(&spare.worker), &Arc::from("it took over in mid-run, without the master's earlier messages"));
+            let text = "it took over in mid-run, without the master's earlier messages";
+            run.raise(Some(&spare.worker), Notice::new(Code::MessageUndelivered, text));
         }
         let participants = &mut run.participants;
         let positions = participants.len()..participants.len() + joined.len();

@@ -1,14 +1,15 @@
 //! What a command needs that masters of an earlier cluster version lack.
 
 use akrida_model::layout::Versioned;
-use akrida_model::settings::REPLAY;
+use akrida_model::settings::{NOTICE_CODES, REPLAY};
 use akrida_model::stop_reason::StopReason;
 
 use crate::access::AccessChange;
-use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4};
+use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4, RELEASE_0_5};
 use crate::command::{Command, RunSpec};
 use crate::hooks::HookChange;
 use crate::library::{LibraryChange, SavedScenario};
+use crate::master_side::HostAction;
 use crate::schedules::ScheduleChange;
 use crate::webhooks::WebhookChange;
 
@@ -47,6 +48,9 @@ impl Command {
                 wanted.iter().find_map(|one| since(one.event.first_version(), one.event.as_str()))
             }
             Self::Access { change: AccessChange::OpenSsoSession { .. }, .. } => since(RELEASE_0_4, "single sign-on"),
+            Self::RecordNotice { .. } | Self::HostAct { action: HostAction::Notice(_), .. } => {
+                since(RELEASE_0_5, "notices")
+            }
             Self::RegisterWorker { profile, .. } => profile.find_newer(version),
             Self::LoseWorker { .. }
             | Self::ReadmitWorker { .. }
@@ -98,6 +102,7 @@ impl RunSpec {
             .next()
             .filter(|_| version < RELEASE_0_3)
             .or_else(|| (version < RELEASE_0_4 && self.settings.has(REPLAY)).then_some("replays"))
+            .or_else(|| (version < RELEASE_0_5 && self.settings.has(NOTICE_CODES)).then_some("fail_on"))
             .or_else(|| self.find_newer(version))
             .or_else(|| self.gate.as_ref()?.find_newer(version))
             .or_else(|| self.plan.find_newer(version))

@@ -39,7 +39,7 @@ impl Handler<SendToMaster> for Uplinker {
 
     /// Answers when there is place for the message, and takes no other one before. A segment is dropped instead.
     fn handle(&mut self, SendToMaster(message): SendToMaster, _: &mut Self::Context) -> Self::Result {
-        let (queue, message) = (self.queue.clone(), message.is_in_protocol(self.protocol).then_some(message));
+        let (queue, message) = (self.queue.clone(), message.into_protocol(self.protocol));
         let pushed = async move {
             match message {
                 Some(segment @ FromWorker::MasterSide { .. }) => _ = queue.offer(FrameKind::FromWorker, pack(&segment)),

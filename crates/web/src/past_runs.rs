@@ -37,9 +37,19 @@ pub(super) async fn again(request: HttpRequest, payload: Payload, id: Path<Strin
             return Ok(answer);
         }
         let start = library.repeat_of(run).await.map_err(of_unknown_run)?.map_err(|reason| refuse(&reason))?;
-        let RepeatRun { wait_for_turn_ms, detach, user, fail_on_invalid, strict, may_be_stopped } = repeat.clone();
+        let RepeatRun {
+            wait_for_turn_ms,
+            detach,
+            user,
+            fail_on_invalid,
+            strict,
+            may_be_stopped,
+            exit_code_on_error,
+            ..
+        } = repeat.clone();
         let strict = strict || start.params.strict;
-        let params = RunParams { exit_code_on_error: None, fail_on_invalid, strict, may_be_stopped, ..start.params };
+        let mut params = RunParams { exit_code_on_error, fail_on_invalid, strict, may_be_stopped, ..start.params };
+        params.add_to_gate(&repeat.accept_gaps, &repeat.fail_on);
         let start = StartRun { wait_for_turn_ms, detach, user, params, ..start };
         app.start_run(&relayed, start).await.map_err(|failure| match failure {
             LeaderFailure::Control(ControlError::FilesLacking) => refuse("its large files are no longer stored"),

@@ -35,6 +35,7 @@ use akrida_model::rows::ranges::RowRange;
 use akrida_model::settings::Capabilities;
 use akrida_model::stats::delta::Delta;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::Notice;
 use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use serde::{Deserialize, Serialize};
 
@@ -251,7 +252,7 @@ pub enum FromWorker {
         epoch: u64,
         segment: Segment,
     },
-    /// A warning for the run's output and report. Repeated while the worker is in the run.
+    /// [`Self::Notice`] before protocol 8.
     Warning {
         run: RunId,
         /// One line.
@@ -259,6 +260,8 @@ pub enum FromWorker {
     },
     /// No leader answers the worker. Sent to every master, and repeated while that lasts.
     NoLeader,
+    /// A notice of the run, with its count so far. Repeated while the worker is in the run.
+    Notice { run: RunId, notice: Notice },
     /// [`Self::Delta`] as [`Self::from_body`] reads it; the same bytes on the wire.
     #[serde(skip)]
     PackedDelta(PackedDelta),
@@ -309,9 +312,13 @@ impl ToWorker {
 }
 
 impl FromWorker {
-    /// Whether a master of this protocol can read it.
+    /// What a master of this protocol can read of it.
     #[must_use]
-    pub fn is_in_protocol(&self, protocol: u8) -> bool {
-        protocol >= 6 || !matches!(self, Self::ExchangeRows { .. } | Self::NoLeader)
+    pub fn into_protocol(self, protocol: u8) -> Option<Self> {
+        match self {
+            Self::ExchangeRows { .. } | Self::NoLeader if protocol < 6 => None,
+            Self::Notice { run, notice } if protocol < 8 => Some(Self::Warning { run, text: notice.text }),
+            known => Some(known),
+        }
     }
 }

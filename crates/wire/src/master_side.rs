@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use akrida_model::ids::{RunId, WorkerId};
+use akrida_model::layout;
 use akrida_model::plan::rate::SpawnRate;
 pub use akrida_state::master_side::Finished;
 use akrida_state::master_side::{HostAction, HostId};
@@ -79,7 +80,7 @@ pub enum ToHost {
 }
 
 /// A run, as far as its master side needs to know it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct HostStatus {
     pub run: RunId,
     /// The log index of the state that this shows: a status with a lower one is outdated.
@@ -106,7 +107,17 @@ pub struct HostStatus {
     pub segment: u32,
     /// The participants that take part or get ready to.
     pub workers: Vec<HostedWorker>,
+    /// Whether the run takes [`HostAction::Notice`].
+    #[serde(default)]
+    pub keeps_notices: bool,
 }
+
+layout!(HostStatus {
+    run, index, epoch, owner, applied, has_begun_setup, finished, phase, plan_us, users, rate, operator_edits, segment,
+    workers
+} since 8 {
+    keeps_notices
+});
 
 /// A participant of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use akrida_api::RunParams;
 use akrida_criteria::threshold::Threshold;
-use akrida_notice::selector::Selector;
 
+use super::gate::GateFlags;
 use crate::cli::duration;
 use crate::cli::values::{self, Autoquit, Processes};
 
@@ -55,18 +55,9 @@ pub struct LoadFlags {
     /// Pass/fail criterion in addition to the scenario's thresholds, such as 'p95 < 300ms'; may be repeated
     #[arg(long, value_name = "LIMIT", value_parser = values::threshold)]
     pub threshold: Vec<Threshold>,
-    /// Exit code of a failed run; with 0, a missed threshold passes too [default: 1]
-    #[arg(long, value_name = "CODE", value_parser = values::exit_code, allow_negative_numbers = true)]
-    pub exit_code_on_error: Option<u8>,
-    /// Exit with 3 if the measurement is INVALID
-    #[arg(long)]
-    pub fail_on_invalid: bool,
-    /// Fail on a gap or on missing evidence; implies --fail-on-invalid
-    #[arg(long)]
-    pub strict: bool,
-    /// Gap that does not fail a strict run, such as name_never_succeeded=/login; may be repeated
-    #[arg(long, value_name = "CODE[=NAME]", value_parser = Selector::parse_gap)]
-    pub accept_gap: Vec<Selector>,
+    /// Whether it passes.
+    #[command(flatten)]
+    pub gate: GateFlags,
     /// Seed of the users' random values, to repeat those of an earlier run [default: a new one]
     #[arg(long, value_name = "N", value_parser = values::seed, allow_negative_numbers = true)]
     pub seed: Option<u64>,
@@ -76,7 +67,7 @@ impl LoadFlags {
     /// The parameters of a run with this label.
     pub(crate) fn to_params(&self, profile: Option<String>) -> RunParams {
         let defaults = RunParams::default();
-        RunParams {
+        self.gate.add_to(RunParams {
             users: self.users.unwrap_or(defaults.users),
             spawn_rate_per_s: self.spawn_rate.unwrap_or(defaults.spawn_rate_per_s),
             run_time: self.run_time,
@@ -87,12 +78,8 @@ impl LoadFlags {
             arrival_rate_per_s: self.arrival_rate,
             max_users: self.arrival_rate.and(self.users),
             max_names: self.max_names,
-            exit_code_on_error: self.exit_code_on_error,
-            fail_on_invalid: self.fail_on_invalid,
-            strict: self.strict,
-            accept_gaps: self.accept_gap.iter().map(ToString::to_string).collect(),
             seed: self.seed,
             ..defaults
-        }
+        })
     }
 }

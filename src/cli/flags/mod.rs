@@ -5,6 +5,7 @@ mod analysis;
 pub mod capture;
 pub mod cluster;
 pub mod connection;
+pub mod gate;
 pub mod load;
 pub mod logging;
 pub mod output;
@@ -13,6 +14,7 @@ pub mod scenario;
 
 use std::path::PathBuf;
 
+use akrida_notice::Code;
 use clap::builder::Resettable;
 use clap::{Arg, ArgAction, CommandFactory};
 
@@ -182,6 +184,12 @@ pub(crate) enum Subcommand {
     },
     /// Read a password and print its hash, for master.web.auth_hash
     HashPassword,
+    /// Print what the code of a notice means and what to do, or list all codes
+    Explain {
+        /// A code, such as users_not_reached
+        #[arg(value_name = "CODE")]
+        code: Option<Code>,
+    },
     /// Print the JSON Schema of scenario files
     Schema,
     /// Compare summaries of runs; exit with 1 if the last has regressed

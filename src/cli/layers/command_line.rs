@@ -26,7 +26,14 @@ pub(super) fn read(mut arguments: Vec<OsString>) -> Result<Reading, CliError> {
     let untyped = command().mut_args(without_type);
     loop {
         let error = match untyped.clone().try_get_matches_from(&arguments) {
-            Ok(matches) => return Ok(Reading { settings: settings(&matches), problems, ..Reading::default() }),
+            Ok(matches) => {
+                return Ok(Reading {
+                    settings: settings(&matches),
+                    problems,
+                    repeated: list_repeated(&matches),
+                    ..Reading::default()
+                });
+            }
             Err(error) => error,
         };
         match error.kind() {
@@ -70,6 +77,11 @@ fn names(argument: &str, name: &str) -> bool {
 
 fn settings(matches: &ArgMatches) -> Vec<Setting> {
     option_table::options().iter().filter_map(|option| setting(option, matches)).collect()
+}
+
+fn list_repeated(matches: &ArgMatches) -> Vec<&'static str> {
+    let is_repeated = |option: &&OptionSpec| matches.get_raw_occurrences(&option.id).is_some_and(|all| all.count() > 1);
+    option_table::options().iter().filter(is_repeated).map(|option| option.key.as_str()).collect()
 }
 
 fn setting(option: &'static OptionSpec, matches: &ArgMatches) -> Option<Setting> {

@@ -32,6 +32,10 @@ impl Effective {
         self.0.contains_key(key)
     }
 
+    pub fn settings(&self) -> impl Iterator<Item = &Setting> {
+        self.0.values()
+    }
+
     /// A command line that sets the same options.
     #[must_use]
     pub fn arguments(&self) -> Vec<OsString> {

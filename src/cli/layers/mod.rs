@@ -54,6 +54,8 @@ pub(crate) struct Reading {
     pub(crate) unknown: Vec<UnknownKey>,
     /// The keys that were left to a locustfile although they are options, each as arguments, in the same order.
     pub(crate) left: Vec<Vec<String>>,
+    /// The keys of the options that the command line has more than once.
+    pub(crate) repeated: Vec<&'static str>,
 }
 
 /// A key of a file that is no option of ours.
@@ -87,5 +89,6 @@ impl Reading {
         self.problems.extend(stronger.problems);
         self.unknown.extend(stronger.unknown);
         self.left.extend(stronger.left);
+        self.repeated.extend(stronger.repeated);
     }
 }

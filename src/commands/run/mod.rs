@@ -25,7 +25,7 @@ use akrida_run::conclusion::Conclusion;
 use akrida_run::follow::follow as follow_to_the_end;
 use akrida_run::local_run::{display, has_live_view};
 use akrida_run::outputs::Outputs;
-use akrida_run::{awaited_workers, hangup, hosting, kinds, run_spec};
+use akrida_run::{awaited_workers, hangup, hosting, kinds, start_notices};
 use akrida_scenario::model::Scenario;
 use akrida_state::master_side::HostKind;
 use anyhow::anyhow;
@@ -38,14 +38,17 @@ use crate::cli::ClusterRun;
 /// Runs what the options ask for on a cluster.
 pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptions) -> anyhow::Result<Exit> {
     let purpose = if cluster.keeps_scenario || cluster.detaches { Purpose::Inspect } else { Purpose::Host };
-    let Loaded { options, process } = test.load(options, purpose, &[])?;
+    let Loaded { mut options, process } = test.load(options, purpose, &[])?;
+    let packed = test.pack(&options)?;
+    let (kind, mut found) = (kinds::for_bundle(&packed.bundle), packed.notices.clone());
+    let features = kind.features(&packed.bundle);
+    found.extend(kind.advise_run(&packed.bundle, &packed.scenario)?);
+    start_notices::add_of_process(&mut options, &packed.scenario, &features, found);
     let options = &options;
-    let packed = test.pack(options)?;
-    let mut warnings = run_spec::warnings_for_cluster(&packed.bundle, &packed.scenario, options)?;
     logging::start(&options.log, LogLines)?;
-    packed.notes.log();
-    warnings.extend(no_effect(options, kinds::features(&packed.bundle).runtime.is_some()));
-    warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+    packed.listing.log();
+    logging::log_notices(&options.notices);
+    start_notices::log_of_test(&packed.scenario, &features, &options.params);
     let client = || Rc::new(ClusterClient::new(cluster.masters.clone(), RetryPolicy::default()));
     if options.params.baseline.is_some()
         || options.params.baseline_estimates.is_some()
@@ -57,6 +60,7 @@ pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptio
         let client = client();
         client.check_balancer().await?;
         client.require_paired_runs(options.against.is_some()).await?;
+        client.require_0_5(!options.params.fail_on.is_empty(), "--fail-on").await?;
         upload::protect(&client, packed).await
     });
     let Packed { bundle, scenario, large, .. } = match protected {
@@ -67,7 +71,7 @@ pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptio
         }
     };
     if let Some(name) = &cluster.save_as {
-        return Ok(actix_rt::System::new().block_on(save::save(&client(), name, (bundle, &large), cluster, options)));
+        return Ok(actix_rt::System::new().block_on(save::save(&client(), name, (bundle, &large), options)));
     }
     if cluster.keeps_scenario {
         return Ok(actix_rt::System::new().block_on(async { keep(&client(), &bundle, &large).await }));
@@ -98,12 +102,6 @@ async fn detach(
     files: &[LargeFile],
     options: &RunOptions,
 ) -> anyhow::Result<Exit> {
-    if options.outputs != akrida_kind::options::Outputs::default() {
-        tracing::warn!(
-            "report options and --otlp have no effect with --detach: 'akrida runs export' writes reports, and \
-             masters with --otlp export the metrics"
-        );
-    }
     let mut signals = Signals::listen()?;
     if let Some(exit) = without_workers(client, start, options, &mut signals).await {
         return Ok(exit);
@@ -134,7 +132,13 @@ async fn keep(client: &ClusterClient, bundle: &Arc<Bundle>, files: &[LargeFile])
 
 /// The run that the options ask for.
 pub(super) fn start_run(options: &RunOptions, bundle: Arc<Bundle>) -> StartRun {
-    StartRun { bundle: Some(bundle), params: options.params.clone(), user: super::local_user(), ..StartRun::default() }
+    StartRun {
+        bundle: Some(bundle),
+        params: options.params.clone(),
+        user: super::local_user(),
+        notices: options.notices.clone(),
+        ..StartRun::default()
+    }
 }
 
 /// How a run on a cluster ended.
@@ -256,30 +260,4 @@ pub(super) fn exit_of(error: &ClientError) -> Exit {
         _ if error.is_no_such_scenario() => Exit::Usage,
         _ => Exit::Failed { code: 1 },
     }
-}
-
-/// Options that are the workers' own.
-fn no_effect(options: &RunOptions, has_runtime: bool) -> Vec<String> {
-    let given = [
-        ("--dns", options.network.dns.is_some() && has_runtime),
-        ("--insecure", options.network.tls.insecure),
-        ("--cacert", options.network.tls.ca.is_some()),
-        ("--client-cert", options.network.tls.client.is_some()),
-        ("--allow-host", !options.network.allowed_hosts.is_empty()),
-        ("--resolve", !options.network.pinned_addresses.is_empty()),
-        ("--unix-socket", options.network.unix_socket.is_some()),
-        (
-            "the login in --observe-url",
-            options.network.observed_server.as_ref().is_some_and(|server| server.url.authority().contains('@')),
-        ),
-        ("--otel", options.locust.otel),
-        ("--install-requirements", options.project.installs_requirements),
-    ];
-    let given = given.into_iter().filter(|(_, given)| *given);
-    let of_workers =
-        given.map(|(flag, _)| format!("{flag} has no effect: it is an option of each worker of the cluster"));
-    let dns = "--dns has no effect: give the scenario `connection: { dns: ... }`, or each worker this option";
-    let project = options.project.directory.as_ref().filter(|_| !has_runtime);
-    let project = project.map(|_| "--project has no effect: it is for locustfiles".to_owned());
-    of_workers.chain(options.network.dns.filter(|_| !has_runtime).map(|_| dns.to_owned())).chain(project).collect()
 }

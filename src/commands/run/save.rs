@@ -6,28 +6,20 @@ use akrida_api::scenarios::SaveScenario;
 use akrida_client::ClusterClient;
 use akrida_cluster::exit::Exit;
 use akrida_kind::bundle_file::LargeFile;
-use akrida_kind::options::{Outputs, RunOptions};
+use akrida_kind::options::RunOptions;
 use akrida_model::bundle::Bundle;
 use akrida_os::stdio::print_to_stderr;
 use akrida_state::provenance::short_version;
 
 use super::{exit_of, upload};
-use crate::cli::ClusterRun;
 use crate::commands::local_user;
 
 pub(super) async fn save(
     client: &ClusterClient,
     name: &str,
     (bundle, files): (Arc<Bundle>, &[LargeFile]),
-    cluster: &ClusterRun,
     options: &RunOptions,
 ) -> Exit {
-    if !cluster.select_workers.is_empty() || cluster.on_loss.is_some() || cluster.workers.is_some() {
-        tracing::warn!("the choice of workers is not saved with a scenario: give it with each start");
-    }
-    if options.outputs != Outputs::default() {
-        tracing::warn!("report options and --otlp are not saved with a scenario: 'akrida runs export' writes reports");
-    }
     let (name, load) = (name.to_owned(), Some(options.params.clone()));
     let request = SaveScenario { name, bundle: Some(bundle), text: None, load, user: local_user() };
     match upload::after_files(client, files, async || client.save_scenario(&request).await).await {

@@ -7,9 +7,11 @@ use akrida_api::{ClusterStatus, StartRun, WorkerStatus};
 use akrida_client::{ClientError, ClusterClient};
 use akrida_cluster::limits::CHUNKS_AT_ONCE;
 use akrida_kind::bundle_file::{LargeFile, Packed};
+use akrida_kind::logging::log_notices;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
+use akrida_notice::Notices;
 use akrida_run::secret_parts;
 use akrida_state::cluster_version::RELEASE_0_3;
 use futures_util::stream::{StreamExt, TryStreamExt, iter};
@@ -17,13 +19,13 @@ use futures_util::stream::{StreamExt, TryStreamExt, iter};
 /// How often files are sent again that the cluster has lost since.
 const ATTEMPTS_MAX: usize = 3;
 
-/// Encrypts the large files of a test that has secrets in them, or warns if the cluster could not read them then.
+/// Encrypts the large files of a test that has secrets in them, or logs a notice if the cluster could not read them then.
 pub(super) async fn protect(client: &ClusterClient, packed: Packed) -> Result<Packed, ClientError> {
-    let Some(warning) = secret_parts::find_unprotected(&packed.bundle, &packed.scenario) else { return Ok(packed) };
+    let Some(notice) = secret_parts::find_unprotected(&packed.bundle, &packed.scenario) else { return Ok(packed) };
     if reads_encrypted_files(&client.await_version(RELEASE_0_3).await?) {
         return packed.encrypt().map_err(ClientError::File);
     }
-    tracing::warn!("{warning}");
+    log_notices(&Notices::from_iter([notice]));
     Ok(packed)
 }
 

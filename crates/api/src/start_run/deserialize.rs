@@ -92,6 +92,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for ParamEntries<'_, A> {
             workers,
             wait_for_turn_ms,
             detach,
+            notices,
         } = self.start;
         while let Some(key) = self.map.next_key_seed(KeyVisitor)? {
             if self.seen.contains(&key) {
@@ -113,6 +114,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for ParamEntries<'_, A> {
                 "workers" => *workers = self.map.next_value()?,
                 "wait_for_turn_ms" => *wait_for_turn_ms = self.map.next_value()?,
                 "detach" => *detach = self.map.next_value()?,
+                "notices" => *notices = self.map.next_value()?,
                 _ => return seed.deserialize(key.into_deserializer()).map(Some),
             }
             self.seen.insert(key);

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_model::bundle::Bundle;
+use akrida_notice::Notices;
 use akrida_state::command::QueuePolicy;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -75,6 +76,10 @@ pub struct StartRun {
     /// Whether no client stays with the run. A queued run that is not detached must be renewed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub detach: bool,
+    /// What the client has to say about the run, each with `code`, `subject`, `text` and `count`.
+    #[serde(default, skip_serializing_if = "Notices::is_empty")]
+    #[schema(value_type = Vec<Object>)]
+    pub notices: Notices,
 }
 
 impl StartRun {

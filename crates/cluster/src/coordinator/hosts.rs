@@ -129,6 +129,7 @@ impl Coordinator {
         let (at_us, action) = match action {
             HostAction::Edit { .. } => (self.edit_instant_us(run, at), action),
             HostAction::Warn(text) => (Some(0), HostAction::Warn(one_line(&text))),
+            HostAction::Notice(notice) => (Some(0), HostAction::Notice(notice.to_bounded())),
             HostAction::Reset => (self.instant_us(run, at), action),
             HostAction::Stop(_) | HostAction::Finish { .. } => (self.stop_instant_us(run, at), action),
             HostAction::BeginSetup | HostAction::Launch { .. } => (Some(self.lower_bound_us(run, at)), action),
@@ -196,6 +197,7 @@ impl Coordinator {
             epoch: side.epoch,
             owner: side.owner.clone(),
             applied: side.applied,
+            keeps_notices: run.keeps_notices(),
             has_begun_setup: side.has_begun_setup,
             finished: side.finished,
             phase: run.phase(),

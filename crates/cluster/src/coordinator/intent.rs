@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_notice::Notice;
 use akrida_state::command::Command;
 use akrida_state::webhooks::WebhookChange;
 
@@ -47,7 +48,7 @@ pub(super) enum Intent {
     HostAct(RunId, u64, u64),
     LoseHost(RunId, u64),
     TimeOutHostClaim(RunId),
-    Warn(RunId, WorkerId, Arc<str>),
+    Notice(RunId, WorkerId, Notice),
 }
 
 impl Intent {
@@ -97,7 +98,10 @@ impl Intent {
             Command::HostAct { run, epoch, seq, .. } => Self::HostAct(*run, *epoch, *seq),
             Command::LoseHost { run, epoch, .. } => Self::LoseHost(*run, *epoch),
             Command::TimeOutHostClaim { run, .. } => Self::TimeOutHostClaim(*run),
-            Command::NoteWarning { run, worker, text } => Self::Warn(*run, worker.clone(), Arc::clone(text)),
+            Command::NoteWarning { run, worker, text } => {
+                Self::Notice(*run, worker.clone(), Notice::from_released_text(text, true))
+            }
+            Command::RecordNotice { run, worker, notice } => Self::Notice(*run, worker.clone(), notice.clone()),
         }
     }
 }

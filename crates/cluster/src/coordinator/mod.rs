@@ -15,6 +15,7 @@ mod greet;
 mod hooks;
 mod hosts;
 mod intent;
+mod notices;
 mod operator_commands;
 mod overload;
 mod plan_clock;

@@ -28,10 +28,12 @@ impl Coordinator {
             OperatorCommand::Start(run, mut spec) => {
                 spec.distribution.downgrade(state.cluster_version());
                 may_start(&spec, at)?;
-
+                if state.cluster_version() < cluster_version::RELEASE_0_5 {
+                    spec.downgrade_notices();
+                }
                 if state.cluster_version() < cluster_version::RELEASE_0_3 {
                     // Its client judges it. A strict run is refused, since it must not pass unchecked.
-                    spec.gate.take_if(|gate| !gate.is_strict && gate.accept_gaps.is_empty());
+                    spec.gate.take_if(|gate| !gate.is_strict && gate.accept_gaps.is_empty() && gate.fail_on.is_empty());
                     spec.storage_warning = None;
                 }
                 Ok(Command::StartRun { run, spec })

@@ -1,14 +1,12 @@
 //! Handles messages from workers, except their greeting.
 
-use std::sync::Arc;
-
 use akrida_model::ids::{Incarnation, RunId, Seq, WorkerId};
+use akrida_notice::{Code, Notice};
 use akrida_state::command::Command;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
 use akrida_state::worker::{LossReason, WorkerHealth};
 use akrida_text::excerpt::excerpt;
-use akrida_text::one_line::one_line;
 use akrida_wire::packed_delta::PackedDelta;
 use akrida_wire::{FromWorker, Running, ToWorker};
 
@@ -166,32 +164,13 @@ impl Coordinator {
                 self.propose_lease(Command::ExchangeRows { run, worker, incarnation, request })
             }
             (FromWorker::Warning { run, text }, Some(active)) if run == active.id() => {
-                self.propose_warning(active, worker, one_line(&text))
+                self.propose_notice(active, worker, &Notice::from_released_text(&text, true))
+            }
+            (FromWorker::Notice { run, notice }, Some(active)) if run == active.id() => {
+                self.propose_notice(active, worker, &notice)
             }
             _ => Vec::new(),
         }
-    }
-
-    fn propose_warning(&mut self, run: &Run, worker: WorkerId, text: Arc<str>) -> Vec<Output> {
-        let is_full = self.list_proposed_warnings(run.id()).count() >= limits::WARNINGS_IN_FLIGHT_MAX;
-        if is_full || !run.accepts_warning(Some(&worker), &text) {
-            return Vec::new();
-        }
-        self.propose(Command::NoteWarning { run: run.id(), worker, text })
-    }
-
-    /// Names only the first worker that a warning applies to, so that many cannot use up the room for warnings.
-    fn propose_warning_once(&mut self, run: &Run, worker: WorkerId, text: Arc<str>) -> Vec<Output> {
-        let applied = run.warnings().iter().map(|warning| &warning.text);
-        let is_known = applied.chain(self.list_proposed_warnings(run.id())).any(|known| *known == text);
-        if is_known { Vec::new() } else { self.propose_warning(run, worker, text) }
-    }
-
-    fn list_proposed_warnings(&self, run: RunId) -> impl Iterator<Item = &Arc<str>> {
-        self.under_way.iter().filter_map(move |intent| match intent {
-            Intent::Warn(of, _, text) if *of == run => Some(text),
-            _ => None,
-        })
     }
 
     fn receive(&mut self, mut packed: PackedDelta, at: At<'_>) -> Vec<Output> {
@@ -237,8 +216,9 @@ impl Coordinator {
         match receipt {
             Receipt::Kept => {
                 // Before the batch, so that no leader commits that without it.
-                let warning = missed_reset.map(|(run, text)| self.propose_warning_once(run, worker, text.into()));
-                warning.into_iter().flatten().chain(self.propose_batch(run, at)).collect()
+                let notice = missed_reset
+                    .map(|(run, text)| self.propose_notice_once(run, worker, &Notice::new(Code::ResetMissed, text)));
+                notice.into_iter().flatten().chain(self.propose_batch(run, at)).collect()
             }
             Receipt::Safe => vec![to(&worker, ToWorker::Acknowledge { run, seq: applied })],
             Receipt::Gap if !is_late => self.welcome_again(&worker, at),

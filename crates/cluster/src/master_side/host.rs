@@ -77,6 +77,12 @@ impl HostSession {
     /// Queues an action. `Stop` and `Finish` are queued even when the queue is full.
     pub fn act(&mut self, action: HostAction) {
         // The first one may have been applied already.
+        if let HostAction::Notice(notice) = &action {
+            let is_same = |queued: &&mut HostAction| matches!(queued, HostAction::Notice(one) if one.is_same(notice));
+            if let Some(queued) = self.actions.iter_mut().skip(1).find(is_same) {
+                return *queued = action;
+            }
+        }
         let last = self.actions.iter_mut().skip(1).next_back();
         match (last, action) {
             (Some(last @ HostAction::Edit { .. }), edit @ HostAction::Edit { .. }) => *last = edit,
@@ -89,10 +95,10 @@ impl HostSession {
         }
     }
 
-    /// Whether a warning has yet to be applied.
+    /// Whether a notice has yet to be applied.
     #[must_use]
-    pub fn has_pending_warning(&self) -> bool {
-        self.actions.iter().any(|action| matches!(action, HostAction::Warn(_)))
+    pub fn has_pending_notice(&self) -> bool {
+        self.actions.iter().any(|action| matches!(action, HostAction::Notice(_)))
     }
 
     /// Queues a message for the worker at a position.
@@ -182,7 +188,13 @@ impl HostSession {
         if let Some(epoch) = self.epoch {
             if let Some(action) = self.actions.front().filter(|_| is_heartbeat_due || !self.is_action_sent) {
                 self.is_action_sent = true;
-                requests.push(HostRequest::Act { epoch, seq: self.applied + 1, action: action.clone() });
+                let action = match action {
+                    HostAction::Notice(notice) if self.status.as_ref().is_none_or(|status| !status.keeps_notices) => {
+                        HostAction::Warn(notice.text.clone())
+                    }
+                    action => action.clone(),
+                };
+                requests.push(HostRequest::Act { epoch, seq: self.applied + 1, action });
             }
             for (&position, stream) in &mut self.streams {
                 let greeting = stream.is_new().then(Segment::default).filter(|_| is_heartbeat_due);
@@ -224,6 +236,7 @@ mod tests {
             owner: owner.map(host),
             applied,
             has_begun_setup: false,
+            keeps_notices: true,
             finished: None,
             phase: RunPhase::Active,
             plan_us: None,

@@ -57,6 +57,28 @@ impl Threshold {
     pub fn is_of_script(&self) -> bool {
         matches!(self.metric, Metric::Script(_))
     }
+
+    /// Whether it would be decided otherwise if each value of its metric were off by what rounding to millionths can cost.
+    #[must_use]
+    pub fn depends_on_rounding(&self, stats: &RunStats, duration_us: u64) -> bool {
+        let decide = || {
+            let (Metric::Script(aggregate), name) = (self.metric, self.target.as_ref()?) else { return None };
+            let values = stats.total.metrics.0.get(name)?;
+            let (Fixed(value), denominator) = aggregate.compute(values, duration_us)?;
+            let count = i128::from(values.count());
+            // Each value is off by half a millionth at most, so all is counted in halves.
+            let error = match aggregate {
+                Aggregate::Count if values.kind() != MetricKind::Counter => 0,
+                Aggregate::Count | Aggregate::Share | Aggregate::Mean => count,
+                Aggregate::PerSecond => count.saturating_mul(1_000_000),
+                Aggregate::Value | Aggregate::Min | Aggregate::Max | Aggregate::Quantile(_) => 1,
+            };
+            let bound =
+                |error| Fraction::new(value.saturating_mul(2).saturating_add(error), denominator.checked_mul(2)?);
+            Some(is_limit_between(self, bound(-error)?, bound(error)?) && error > 0)
+        };
+        decide() == Some(true)
+    }
 }
 
 fn measure(threshold: &Threshold, stats: &RunStats, duration_us: u64) -> Option<Fraction> {
@@ -70,8 +92,13 @@ fn measure(threshold: &Threshold, stats: &RunStats, duration_us: u64) -> Option<
 pub(super) fn measure_so_far(threshold: &Threshold, stats: &RunStats, complete_s: u64) -> Option<Fraction> {
     let is_upper_bound = matches!(threshold.operator, Operator::Less | Operator::LessOrEqual);
     let complete_us = complete_s.saturating_mul(1_000_000);
-    // The load of one segment may have ended while others go on.
-    let shortest_us = if stats.users() > 0 { complete_us } else { stats.total.script.limit_to_load_us(complete_us) };
+    // The load of one segment may have ended while others go on, at times without an active VU.
+    let has_load_ended = match stats.total.script.ended_loads as usize {
+        // Nothing counts them before cluster version 8.
+        0 => stats.users() == 0,
+        ended => ended >= stats.workers.len(),
+    };
+    let shortest_us = if has_load_ended { stats.total.script.limit_to_load_us(complete_us) } else { complete_us };
     let load_us = if is_upper_bound { stats.until_us } else { shortest_us };
     measure(threshold, stats, load_us.saturating_add(stats.total.script.hooks_us))
 }
@@ -80,13 +107,18 @@ pub(super) fn measure_so_far(threshold: &Threshold, stats: &RunStats, complete_s
 fn is_within_rounding(threshold: &Threshold, stats: &RunStats) -> Option<bool> {
     let Metric::Script(Aggregate::Quantile(ppm)) = threshold.metric else { return None };
     let [low, high] = stats.total.metrics.0.get(threshold.target.as_ref()?)?.bound_quantile(ppm)?;
-    let keeps = |bound: Fixed, operator| Some(Fraction::new(bound.0, 1)?.keeps(operator, threshold.limit));
-    Some(match threshold.operator {
+    Some(low != high && is_limit_between(threshold, Fraction::new(low.0, 1)?, Fraction::new(high.0, 1)?))
+}
+
+/// Whether some values between two bounds keep a threshold, and others do not.
+fn is_limit_between(threshold: &Threshold, low: Fraction, high: Fraction) -> bool {
+    let limit = threshold.limit;
+    match threshold.operator {
         Operator::Equal | Operator::NotEqual => {
-            low != high && keeps(low, Operator::LessOrEqual)? && keeps(high, Operator::GreaterOrEqual)?
+            low.keeps(Operator::LessOrEqual, limit) && high.keeps(Operator::GreaterOrEqual, limit)
         }
-        operator => keeps(low, operator)? != keeps(high, operator)?,
-    })
+        operator => low.keeps(operator, limit) != high.keeps(operator, limit),
+    }
 }
 
 /// Without samples a ratio passes, and any other statistic is 0.

@@ -21,6 +21,7 @@ from . import entry_changes, listeners
 from .channel import CONTROL, Channel, parse_command
 from .forks import is_forked
 from .initialization import Initialization
+from .notices import notices
 from .patching import is_users_frame, wrap
 from .recorder import UNREPORTED, Recorder
 from .routes import Routes
@@ -49,11 +50,11 @@ class Controller(ABC):
     def __init__(self, channel: Channel, environment: Any) -> None:
         self.channel, self.environment, self.runner = channel, environment, environment.runner
         self.settings = Settings(environment)
-        self.recorder = Recorder(environment, self.on_reset, self.warn)
+        self.recorder = Recorder(environment, self.on_reset)
         self.entry_resets = entry_changes.EntryResets(environment, self.on_last_entry_reset)
         self.routes = Routes(environment.web_ui)
         self.is_headless = environment.web_ui is None
-        self.initialization = Initialization(self.runner, self.warn)
+        self.initialization = Initialization(self.runner)
         self.init_error: str | None = None
         self.deliver_signal: Callable[[int], None] = lambda _: None
         self.has_run = self.is_resetting = False
@@ -77,7 +78,7 @@ class Controller(ABC):
         wrap(self.runner, "stop", self.on_stop_call)
         wrap(self.runner, "quit", self.on_quit_call)
         listeners.on_listener_error(self.on_listener_error)
-        listeners.on_slow_listener(self.warn)
+        listeners.on_slow_listener()
 
     @abstractmethod
     def start_users(self, start: Callable[..., Any], users: int, rate: float, **keywords: Any) -> None:
@@ -130,12 +131,10 @@ class Controller(ABC):
         has_chosen = not isinstance(error, UsualExit)
         # The kernel keeps one byte, which would turn a count of 256 failures into a pass.
         byte = (code % 256 or int(code != 0)) if isinstance(code, int) else 1
+        notices.flush()
         self.channel.emit("exit", byte if has_chosen else None)
         self.channel.flush()
         raise error
-
-    def warn(self, text: str) -> None:
-        self.channel.emit("warning", text)
 
     def filter_log(self, record: logging.LogRecord) -> bool:
         """In an open model the runner ramps to 0 users, which would only confuse."""
@@ -145,13 +144,14 @@ class Controller(ABC):
         if event == "init":
             self.init_error = f"a listener of init raised {listeners.summarize(error)}"
         elif event is None:
-            self.warn(f"a message handler raised {listeners.summarize(error)}")
+            notices.count("uncaught_exception", f"a message handler raised {listeners.summarize(error)}")
         else:
             self.report_listener_error(event, error)
 
     # Commands of the parent. They must not block.
 
     def command_begin(self, run: dict[str, Any]) -> None:
+        notices.begin_run()
         self.settings.apply_to_run(run["settings"])
         self.has_run = True
         self.target_users, self.started_classes, self.entry_resets.is_partial = 0, set(), False
@@ -182,6 +182,7 @@ class Controller(ABC):
             self.begin_stop(None)
 
     def command_end(self, result: dict[str, Any]) -> None:
+        notices.flush()
         gevent.spawn(self.end_run, result)
 
     def command_quit(self, _: None) -> None:
@@ -266,21 +267,24 @@ class Controller(ABC):
             code = 2 if log.unhandled_greenlet_exception else 0
             is_usual = code == 0 and not total.num_failures
             if code == 0 and total.num_failures:
-                self.warn("the locustfile has cleared stats.errors, so its failed requests do not fail the run")
+                notices.warn(
+                    "statistics_changed",
+                    "the locustfile has cleared stats.errors, so its failed requests do not fail the run",
+                )
         runner.greenlet.kill(block=True)
         environment.events.quit.fire(exit_code=code)
         raise UsualExit if is_usual else SystemExit(code)
 
     def warn_of_unreported(self) -> None:
         if self.has_measured and self.recorder.has_unreported() and not is_forked():
-            self.warn(UNREPORTED)
+            notices.warn("requests_unreported", UNREPORTED)
             self.channel.flush()
 
     def has_changed_entries(self) -> bool:
         return self.entry_resets.is_partial or not self.recorder.side_entries.add_up()
 
     def send_entries(self) -> None:
-        self.warn(CHANGED_ENTRIES)
+        notices.warn("statistics_changed", CHANGED_ENTRIES)
         self.channel.emit("entries", entry_changes.serialize(self.environment.stats))
 
     # Calls by the locustfile's code, and by Locust itself.
@@ -313,7 +317,7 @@ class Controller(ABC):
             self.check_classes(user_count, keywords.get("user_classes"))
             self.start_users(start, user_count, spawn_rate, wait=wait, **keywords)
         elif self.stopper is None and is_users_frame(sys._getframe(1).f_back):
-            self.warn(START_CONFLICT)
+            notices.warn("setting_ignored", START_CONFLICT)
             if self.is_headless:
                 self.environment.process_exit_code = USAGE_EXIT_CODE
             self.begin_stop("quit")
@@ -323,7 +327,10 @@ class Controller(ABC):
         if users > self.target_users:
             self.started_classes.update(classes or self.started_classes or self.runner.user_classes)
         elif unused := [one.__name__ for one in classes or () if users and one not in self.started_classes]:
-            self.warn(f"no user of {', '.join(unused)} starts: the stage that chooses it does not add users")
+            notices.warn(
+                "setting_ignored",
+                f"no user of {', '.join(unused)} starts: the stage that chooses it does not add users",
+            )
         self.target_users = users
 
     def on_stop_call(self, stop: Callable[..., Any], *arguments: Any, **keywords: Any) -> None:

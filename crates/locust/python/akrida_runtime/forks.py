@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import functools
-import logging
+import mmap
 import os
 import sys
-from typing import Any
+from typing import Any, Callable
 
 from gevent import monkey
 from gevent.event import Event
@@ -44,13 +43,12 @@ def exit_with_parent(_: object) -> None:
     monkey.get_original("_thread", "start_new_thread")(wait, ())
 
 
-def warn_of_requests_in_children(environment: Any) -> None:
-    os.register_at_fork(after_in_child=lambda: environment.events.request.add_listener(lambda **_: warn_of_requests()))
+def watch_requests_in_children(environment: Any) -> Callable[[], bool]:
+    """The result tells whether a child has sent a request. They share one byte of memory."""
+    has_sent = mmap.mmap(-1, 1)
 
+    def note_request(**_: Any) -> None:
+        has_sent[0] = 1
 
-@functools.lru_cache(maxsize=None)
-def warn_of_requests() -> None:
-    logging.warning(
-        "a process that the locustfile has forked sends requests, which are in no report; "
-        "it has a copy of each user, unless it is started with subprocess or the method 'spawn'"
-    )
+    os.register_at_fork(after_in_child=lambda: environment.events.request.add_listener(note_request))
+    return lambda: has_sent[0] == 1

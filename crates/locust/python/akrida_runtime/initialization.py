@@ -9,6 +9,7 @@ from gevent.event import Event
 from locust import log, runners
 
 from . import listeners, outline
+from .notices import notices
 from .patching import wrap
 
 # Generous, because listeners prepare test data.
@@ -17,8 +18,8 @@ POLL_S = 0.05
 
 
 class Initialization:
-    def __init__(self, runner: Any, warn: Callable[[str], None]) -> None:
-        self.runner, self.warn = runner, warn
+    def __init__(self, runner: Any) -> None:
+        self.runner = runner
         self.is_done = Event()
         self.firing: Any = None
         self.has_read_workers = False
@@ -63,7 +64,8 @@ class Initialization:
 
     def send_message(self, send: Callable[..., None], msg_type: str, *arguments: Any, **keywords: Any) -> None:
         if gevent.getcurrent() is self.firing and not self.runner.clients._worker_nodes:
-            self.warn(
-                f"a listener of init sent {msg_type!r} before any worker was ready: wait for runner.clients.ready"
+            notices.warn(
+                "message_undelivered",
+                f"a listener of init sent {msg_type!r} before any worker was ready: wait for runner.clients.ready",
             )
         send(msg_type, *arguments, **keywords)

@@ -7,6 +7,7 @@ from typing import Any, Callable
 
 import gevent
 
+from .notices import notices
 from .patching import frames, wrap
 
 # The time that Locust gives each step of a ramp.
@@ -63,7 +64,7 @@ class LateUsers:
         return max(int(due) - reached, 0)
 
 
-def on_slow_constructor(runner: Any, warn: Callable[[str], None]) -> None:
+def on_slow_constructor(runner: Any) -> None:
     """The next step may kill one that is too slow, so the time runs until a step is complete."""
     watchdog: Any = None
 
@@ -78,17 +79,15 @@ def on_slow_constructor(runner: Any, warn: Callable[[str], None]) -> None:
 
     def warn_if_spawning() -> None:
         if runner.spawning_greenlet:
-            warn(SLOW_INIT)
+            notices.warn("slow_code", SLOW_INIT)
 
     wrap(runner, "spawn_users", spawn_users)
 
 
-def warn_of_stuck_start(
-    runner: Any, warn: Callable[[str], None], stop_users: Callable[[dict[str, int]], None], counts: dict[str, int]
-) -> None:
+def warn_of_stuck_start(runner: Any, stop_users: Callable[[dict[str, int]], None], counts: dict[str, int]) -> None:
     """In a step of a ramp-down, the group yields only the users that the step stops."""
     if any(counts.values()) and any(map(is_stuck_in_on_start, runner.user_greenlets)):
-        warn(STUCK_START)
+        notices.warn("users_stuck_in_start", STUCK_START)
     stop_users(counts)
 
 

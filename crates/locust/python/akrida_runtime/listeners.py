@@ -12,6 +12,7 @@ import gevent
 import locust
 from locust.event import EventHook
 
+from .notices import notices
 from .patching import frames, wrap
 
 # Ends the traceback of an exception that a listener raised. `verdict::OF_LISTENER` in Rust is the same.
@@ -74,14 +75,15 @@ def on_spawn_error(runner: Any, callback: Callable[[BaseException], None]) -> No
             wrap(runner, method, spawn)
 
 
-def on_late_stop_timeout(environment: Any, callback: Callable[[str], None]) -> None:
-    """Calls back with a warning if the file changes it during a run with workers, which keep the run's."""
+def on_late_stop_timeout(environment: Any) -> None:
+    """Raises a notice if the file changes it during a run with workers, which keep the run's."""
     at_start: list[Any] = []
 
     def compare() -> None:
         if at_start and environment.stop_timeout != at_start[0]:
             at_start.clear()
-            callback("with workers, a change of environment.stop_timeout during the run has no effect; set it in init")
+            text = "with workers, a change of environment.stop_timeout during the run has no effect; set it in init"
+            notices.warn("setting_ignored", text)
 
     def fire_start(fire: Callable[..., None], **keywords: Any) -> None:
         at_start[:] = [environment.stop_timeout]
@@ -96,8 +98,8 @@ def on_late_stop_timeout(environment: Any, callback: Callable[[str], None]) -> N
     wrap(environment.events.test_stopping, "fire", fire_stopping)
 
 
-def on_slow_listener(callback: Callable[[str], None]) -> None:
-    """Calls back with a text that names a listener which holds up the start or the end of a run."""
+def on_slow_listener() -> None:
+    """Raises a notice that names a listener which holds up the start or the end of a run."""
 
     def describe(event: str, firing: Any) -> None:
         stack = list(frames(firing.gr_frame))
@@ -106,7 +108,7 @@ def on_slow_listener(callback: Callable[[str], None]) -> None:
             listener = stack[fire[-1] - 1]
             if not str(listener.f_globals.get("__name__")).startswith(__package__):
                 place = f"{listener.f_code.co_name} ({listener.f_code.co_filename}, line {listener.f_lineno})"
-                callback(f"the {event} listener {place} has not returned after {SLOW_LISTENER_S} s")
+                notices.warn("slow_code", f"the {event} listener {place} has not returned after {SLOW_LISTENER_S} s")
 
     for event in LIFECYCLE_EVENTS:
         watch(getattr(locust.events, event), "fire", lambda: SLOW_LISTENER_S, functools.partial(describe, event))

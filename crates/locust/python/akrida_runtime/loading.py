@@ -19,6 +19,7 @@ from .debug import Debugger
 from .local import LocalController
 from .local_modules import local_modules
 from .master import MasterController, replace_transport
+from .notices import notices
 from .option_changes import Defaults, InitChanges
 from .patching import wrap
 from .signals import SignalHandlers, ignore_sigterm
@@ -26,7 +27,9 @@ from .signals import SignalHandlers, ignore_sigterm
 
 def run(parent: int, configuration: dict[str, Any]) -> None:
     ignore_sigterm()
-    Loader(Channel(parent), configuration).run()
+    channel = Channel(parent)
+    notices.connect(lambda notice: channel.emit("notice", notice))
+    Loader(channel, configuration).run()
 
 
 class Loader:
@@ -111,7 +114,7 @@ class Loader:
         def announce() -> None:
             controller.settings.keep_changes_of_init()
             for text in (*controller.routes.warnings(), *changes.find_warnings()):
-                controller.warn(text)
+                notices.warn("setting_ignored", text)
             described = self.describe(environment, is_initialized=True)
             self.channel.emit("outline", {**described, "init_changes": changes.find_followed()})
             controller.accept_commands()

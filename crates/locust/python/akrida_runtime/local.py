@@ -40,13 +40,13 @@ class LocalController(Controller):
         wrap(self.runner, "log_exception", self.log_exception)
         listeners.on_spawn_error(self.runner, self.report_exception)
         report = functools.partial(self.send, "exception")
-        UncaughtExceptions(self.runner, report, self.warn)
-        user_stops.install(self.runner, report, self.warn)
+        UncaughtExceptions(self.runner, report)
+        user_stops.install(self.runner, report)
         self.late_users = LateUsers(self.runner)
         # Since the last reset.
         self.has_late_users = False
         environment.events.spawning_complete.add_listener(self.reset_after_late_start)
-        on_slow_constructor(self.runner, self.warn)
+        on_slow_constructor(self.runner)
 
     def command_connect(self, options: dict[str, Any]) -> None:
         # The run may have been given up.

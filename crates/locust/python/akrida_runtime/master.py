@@ -21,6 +21,7 @@ from .arguments import RUN_OPTIONS, stock_names
 from .channel import Channel
 from .controller import Controller, load_of
 from .deferred_stats import round_times_as_locust
+from .notices import notices
 from .option_changes import InitChanges
 from .patching import is_json, module_of, wrap
 from .ramps import Ramps
@@ -108,11 +109,11 @@ class MasterController(Controller):
         self.late_changes: InitChanges | None = None
         # Files for Akrida 0.1.0 read it in init without asking for the role. -1 is Locust's value for "none yet".
         self.runner.worker_index = -1
-        listeners.on_late_stop_timeout(environment, self.warn)
+        listeners.on_late_stop_timeout(environment)
         wrap(self.runner, "log_exception", self.log_exception)
         wrap(environment.events.test_start, "fire", self.fire_test_start)
         # No user runs here.
-        UncaughtExceptions(self.runner, lambda _: None, self.warn)
+        UncaughtExceptions(self.runner, lambda _: None)
         gevent.spawn(self.forward_forever)
 
     def configure(self, settings: dict[str, Any]) -> None:
@@ -131,7 +132,7 @@ class MasterController(Controller):
         original(node_id, msg, formatted_tb)
         if not self.server.is_listener() or node_id not in self.server.positions:
             self.has_unreported_errors = True
-            self.warn(f"the master-side code has logged an exception: {msg}")
+            notices.count("uncaught_exception", f"the master-side code has logged an exception: {msg}")
 
     def on_reset(self) -> None:
         """Returns once the workers have followed, so that requests which the code causes next are not reset too."""
@@ -148,7 +149,9 @@ class MasterController(Controller):
         super().command_begin(run)
         self.late_changes = None if self.initialization.is_done.is_set() else InitChanges(self.environment)
         if getattr(self.environment, "dispatcher_class", dispatch.UsersDispatcher) is not dispatch.UsersDispatcher:
-            self.warn("environment.dispatcher_class has no effect with workers: Akrida assigns the users")
+            notices.warn(
+                "setting_ignored", "environment.dispatcher_class has no effect with workers: Akrida assigns the users"
+            )
 
     def command_workers(self, workers: list[dict[str, Any]]) -> None:
         self.workers = workers
@@ -166,7 +169,7 @@ class MasterController(Controller):
     def start_test(self) -> None:
         self.initialization.is_done.wait()
         for text in self.late_changes.find_late_warnings() if self.late_changes else ():
-            self.warn(text)
+            notices.warn("setting_ignored", text)
         self.wait_for_workers()
         super().start_test()
 
@@ -189,7 +192,9 @@ class MasterController(Controller):
 
         wait_until(lambda: not silent(), WORKER_WAIT_S)
         for worker in silent():
-            self.warn(f"worker {worker['name']} exchanges no messages with the master-side code")
+            notices.warn(
+                "message_undelivered", f"worker {worker['name']} exchanges no messages with the master-side code"
+            )
         if not self.runner.clients:
             self.add_placeholder()
 
@@ -355,4 +360,4 @@ class MasterController(Controller):
             self.server.send_to_bridge("stats", self.recorder.take_report())
 
     def report_listener_error(self, event: str, error: BaseException) -> None:
-        self.warn(f"a listener of {event} raised {listeners.summarize(error)}")
+        notices.count("uncaught_exception", f"a listener of {event} raised {listeners.summarize(error)}")

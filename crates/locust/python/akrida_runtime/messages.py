@@ -12,7 +12,7 @@ SYNCED = "akrida_synced"
 JOB = "akrida_job"
 USERS_STOPPED = "akrida_users_stopped"
 MASTER_STOPPED = "akrida_master_stopped"
-WARNING = "akrida_warning"
+NOTICE = "akrida_notice"
 # `message/from_worker.rs` and `message/to_worker.rs` describe these two.
 FLUSH = "akrida_flush"
 FLUSHED = "akrida_flushed"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import logging
 import math
 import operator
 import sys
@@ -19,8 +18,9 @@ from .client.link import link
 from .client.tally import tally
 from .deferred_stats import Batch, Failures, batches, has_logged_in
 from .entry_changes import REPORT_KEY, SideEntries
-from .forks import warn_of_requests_in_children
+from .forks import watch_requests_in_children
 from .loop_lag import LoopLag
+from .notices import notices
 from .pairing import pairing
 from .patching import module_of
 from .report_parts import (
@@ -34,6 +34,11 @@ from .report_parts import (
 from .samples import Sampler
 
 UNREPORTED = "requests after test_stop, as from a listener of quitting, a greenlet or a thread, are in no report"
+OF_CHILDREN = (
+    "a process that the locustfile has forked sends requests, which are in no report; "
+    "it has a copy of each user, unless it is started with subprocess or the method 'spawn'"
+)
+NEGATIVE_TIME = "the locustfile has logged a negative response time, which counts as 0 in reports"
 SILENT_BODY = (
     "the body of a response had stalled when a gevent.Timeout or a stop ended the wait for it; "
     "the statistics do not show that, because with stream=True a request ends with its headers"
@@ -55,10 +60,10 @@ read_methods = operator.attrgetter(
 
 
 class Recorder:
-    def __init__(self, environment: Any, on_reset: Callable[[], None], warn: Callable[[str], None]) -> None:
+    def __init__(self, environment: Any, on_reset: Callable[[], None]) -> None:
         """`on_reset` is called when the statistics are reset while they hold requests."""
         self.environment = environment
-        self.on_reset, self.warn = on_reset, warn
+        self.on_reset = on_reset
         self.samples: dict[Any, Samples] = {}
         self.errors: dict[Any, Any] = {}
         self.sampler = Sampler()
@@ -69,14 +74,14 @@ class Recorder:
         self.may_defer = all(module_of(one) == "locust.stats" for one in read_methods(stats))
         if self.may_defer and not deferred_stats.matches_locust():
             self.may_defer = False
-            features.log_difference("requests are logged one by one", "statistics")
+            features.report_difference("requests are logged one by one", "statistics")
         # The batch of replies in which patches were last looked for.
         self.checked_batch = -1
         self.hook_entries()
         self.hook_statistics()
         self.methods = read_methods(stats)
         self.hook_request_event()
-        warn_of_requests_in_children(environment)
+        self.has_child_sent = watch_requests_in_children(environment)
 
     def begin_arrival(self, late_s: float, delay_s: float) -> None:
         """The current greenlet starts the task of an arrival. Its first request takes the lateness on.
@@ -295,17 +300,19 @@ class Recorder:
             link.flush()
             unanswered.record_remaining()
             if text := uncounted.record_remaining():
-                self.warn(text)
+                notices.warn("requests_unreported", text)
             if tally.has_silent_body:
                 tally.has_silent_body = False
-                self.warn(SILENT_BODY)
+                notices.warn("requests_unreported", SILENT_BODY)
+        if self.has_child_sent():
+            notices.warn("requests_unreported", OF_CHILDREN)
         deferred_stats.flush()
         scratch = stats.RequestStats(use_response_times_cache=False)
         entries, failed, phases, side = [], [], [], []
         for live, pending in self.samples.items():
             entry = entry_of(scratch, live, pending)
-            if (live.min_response_time or 0) < 0:
-                warn_of_negative_time()
+            if (entry.min_response_time or 0) < 0:
+                notices.count("negative_time", NEGATIVE_TIME, sum(time_ms < 0 for time_ms in as_floats(pending.times)))
             if (live.name, live.method) in self.side_entries:
                 side.append([entry.name, entry.method])
             else:
@@ -321,6 +328,8 @@ class Recorder:
         }
         self.samples.clear()
         self.errors.clear()
+        if is_last:
+            notices.flush()
         before, self.reported_at = self.reported_at, time.monotonic()
         return {
             "stats": entries,
@@ -335,11 +344,6 @@ class Recorder:
             # A long gap means that code blocked the event loop, and with it all users.
             "seconds_since_report": self.reported_at - before,
         }
-
-
-@functools.lru_cache(maxsize=None)
-def warn_of_negative_time() -> None:
-    logging.warning("the locustfile has logged a negative response time, which counts as 0 in reports")
 
 
 def text_of(error: Any) -> str | None:

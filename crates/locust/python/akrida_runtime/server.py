@@ -13,6 +13,7 @@ from locust.rpc import Message
 
 from . import messages
 from .deferred_stats import round_times_as_locust
+from .notices import notices
 
 if TYPE_CHECKING:
     from .master import MasterController
@@ -108,7 +109,7 @@ class Server:
         done = Event()
         self.inbox.put((None, done.set))
         if not done.wait(DRAIN_TIMEOUT_S):
-            self.controller.warn(f"a message handler has not returned after {DRAIN_TIMEOUT_S:.0f} s")
+            notices.warn("slow_code", f"a message handler has not returned after {DRAIN_TIMEOUT_S:.0f} s")
         self.is_drained = True
 
     def translate(self, position: int, message: Any) -> Any:
@@ -134,7 +135,9 @@ class Server:
             self.send(position, Message(messages.SYNCED, None, ""))
         else:
             name = self.names.get(position, position)
-            self.controller.warn(f"worker {name} sent the message {kind!r}, for which the master has no handler")
+            notices.count(
+                "message_undelivered", f"worker {name} sent the message {kind!r}, for which the master has no handler"
+            )
         return None
 
     def connect(self, position: int, client: str, index: int | None) -> Any:
@@ -162,7 +165,7 @@ class Server:
         body = message.serialize()
         if len(body) > messages.MESSAGE_BYTES_MAX:
             error = messages.MessageTooLarge(message, len(body))
-            self.controller.warn(str(error))
+            notices.count("message_undelivered", str(error))
             raise error
         self.controller.channel.send(position, body)
 

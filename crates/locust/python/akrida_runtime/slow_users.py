@@ -10,6 +10,7 @@ from locust.runners import STATE_CLEANUP
 
 from .listeners import SLOW_LISTENER_S
 from .local_modules import is_of_project
+from .notices import notices
 from .patching import frames
 from .users import STOP_GRACE_S, is_in_on_stop, list_stopping
 
@@ -20,9 +21,9 @@ SWALLOWED_KILL = "a bare `except:` also catches the GreenletExit that ends a tas
 
 
 class SlowUsers:
-    def __init__(self, runner: Any, report: Callable[[dict[str, str]], None], warn: Callable[[str], None]) -> None:
+    def __init__(self, runner: Any, report: Callable[[dict[str, str]], None]) -> None:
         """`report` gets the data of Locust's message `exception` if the end of the run gives up on users."""
-        self.runner, self.report, self.warn = runner, report, warn
+        self.runner, self.report = runner, report
 
     def add_stop_timeout(self, seconds: float) -> float:
         return seconds + float(self.runner.environment.stop_timeout or 0)
@@ -31,7 +32,8 @@ class SlowUsers:
         for user in list_stopping(self.runner):
             if place := find_place(user):
                 cause = SLOW_ON_STOP if is_in_on_stop(user.gr_frame) else SWALLOWED_KILL
-                return self.warn(f"{place} still runs {SLOW_LISTENER_S} s after its user was stopped; {cause}")
+                text = f"{place} still runs {SLOW_LISTENER_S} s after its user was stopped; {cause}"
+                return notices.warn("slow_code", text)
 
     def stop_in_time(self, stop_users: Callable[..., None], *arguments: Any, **keywords: Any) -> None:
         """Giving up saves the last report, which names the requests that these users wait for."""

@@ -10,6 +10,7 @@ import gevent
 
 from . import listeners
 from .forks import is_forked
+from .notices import notices
 from .patching import wrap
 
 # These end the process or the greenlet on purpose.
@@ -17,11 +18,11 @@ EXITS = (SystemExit, KeyboardInterrupt, gevent.GreenletExit)
 
 
 class UncaughtExceptions:
-    def __init__(self, runner: Any, report: Callable[[dict[str, str]], None], warn: Callable[[str], None]) -> None:
+    def __init__(self, runner: Any, report: Callable[[dict[str, str]], None]) -> None:
         """`report` gets the data of Locust's message `exception` for each user that dies."""
-        self.runner, self.report, self.warn = runner, report, warn
-        # Messages often differ for each request, so there is one warning for a type and a line.
-        self.warned: set[tuple[type, str, int | None]] = set()
+        self.runner, self.report = runner, report
+        # Messages often differ for each request, so there is one notice for a type and a line.
+        self.texts: dict[tuple[type, str, int | None], str] = {}
         wrap(runner.environment.events.user_error, "fire", self.fire_user_error)
         wrap(gevent.get_hub(), "handle_error", self.handle_error)
         wrap(threading, "excepthook", self.handle_thread_error)
@@ -34,9 +35,9 @@ class UncaughtExceptions:
     def handle_error(self, handle: Callable[..., None], context: Any, kind: type, error: Any, *more: Any) -> None:
         if context is gevent.getcurrent() and is_news(error):
             if context not in self.runner.user_greenlets:
-                self.warn_once("a greenlet", error)
+                self.count("a greenlet", error)
             elif any(frame.f_code.co_name == "on_stop" for frame, _ in traceback.walk_tb(error.__traceback__)):
-                self.warn_once("on_stop", error)
+                self.count("on_stop", error)
             else:
                 text = f"a user ended with {listeners.summarize(error)}"
                 self.report({**listeners.exception_message(error), "msg": text})
@@ -44,14 +45,13 @@ class UncaughtExceptions:
 
     def handle_thread_error(self, handle: Callable[..., None], details: Any) -> None:
         if is_news(details.exc_value):
-            self.warn_once("a thread", details.exc_value)
+            self.count("a thread", details.exc_value)
         handle(details)
 
-    def warn_once(self, source: str, error: BaseException) -> None:
+    def count(self, source: str, error: BaseException) -> None:
         place = traceback.extract_tb(error.__traceback__)[-1]
-        if (key := (type(error), place.filename, place.lineno)) not in self.warned:
-            self.warned.add(key)
-            self.warn(f"{source} raised {listeners.summarize(error)}")
+        text = f"{source} raised {listeners.summarize(error)}"
+        notices.count("uncaught_exception", self.texts.setdefault((type(error), place.filename, place.lineno), text))
 
 
 def is_news(error: object) -> bool:

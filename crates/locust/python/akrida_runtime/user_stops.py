@@ -16,12 +16,12 @@ from .user_group import UserGroup, follow_plan
 from .users import list_stopping
 
 
-def install(runner: Any, report: Callable[[dict[str, str]], None], warn: Callable[[str], None]) -> None:
-    """Call it before the first user starts. The callbacks are those of `SlowUsers`."""
+def install(runner: Any, report: Callable[[dict[str, str]], None]) -> None:
+    """Call it before the first user starts. The callback is that of `SlowUsers`."""
     runner.user_greenlets = UserGroup(runner)
-    slow_users = SlowUsers(runner, report, warn)
+    slow_users = SlowUsers(runner, report)
     # Each runs inside the next: the limits cover the wait for earlier steps, and apply in the greenlet of a step.
-    wrap(runner, "stop_users", functools.partial(warn_of_stuck_start, runner, warn))
+    wrap(runner, "stop_users", functools.partial(warn_of_stuck_start, runner))
     wrap(runner, "stop_users", functools.partial(join_earlier_steps, runner))
     watch(runner, "stop_users", lambda: slow_users.add_stop_timeout(SLOW_LISTENER_S), slow_users.warn_of_one)
     wrap(runner, "stop_users", slow_users.stop_in_time)

@@ -26,6 +26,7 @@ from .client import real_sockets
 from .ended_users import EndedUsers
 from .forks import block_if_forked, is_forked
 from .late_users import on_slow_constructor
+from .notices import notices
 from .patching import module_of, wrap
 from .recorder import Recorder
 from .run_limits import exempt_startup, hold_tasks_after_run_time
@@ -81,7 +82,6 @@ class Worker:
         self.pool: ArrivalPool | None = None
         self.is_initialized = Event()
         self.early_messages: deque[Any] = deque(maxlen=EARLY_MESSAGES_MAX)
-        self.warnings: set[str] = set()
         typed, arguments = configuration["typed"], configuration["arguments"]
         self.command_line = CommandLine(typed, arguments, [], configuration["stock_arguments"], True)
         sys.argv += configuration["own_arguments"]
@@ -93,7 +93,7 @@ class Worker:
         vars(runners).update(
             WORKER_REPORT_INTERVAL=REPORT_INTERVAL_S, CPU_MONITOR_INTERVAL=1.0, MASTER_HEARTBEAT_TIMEOUT=math.inf
         )
-        # Older versions complain of newer messages. Custom messages without a handler get a warning of their own.
+        # Older versions complain of newer messages. Custom messages without a handler get a notice of their own.
         runners.logger.addFilter(lambda record: "Unknown message type received" not in record.getMessage())
         wrap(gevent, "signal_handler", skip_sigterm)
         self.handled_signals: set[int] = set()
@@ -106,10 +106,11 @@ class Worker:
             wrap(env.Environment, "update_user_class", update_user_class)
         wrap(locust.events.init, "fire", self.init)
         listeners.on_listener_error(self.on_listener_error)
-        listeners.on_slow_listener(self.warn_of_delay)
+        listeners.on_slow_listener()
 
     def init(self, fire: Callable[..., None], environment: Any, **arguments: Any) -> None:
         self.runner = runner = environment.runner
+        notices.connect(functools.partial(self.notify, messages.NOTICE))
         real_sockets.provide_for(environment)
         options = self.configuration["options"]
         own = self.command_line.parse_own(self.configuration["own_arguments"], self.configuration["contested"])
@@ -118,7 +119,7 @@ class Worker:
         # Last, as these fire in reverse. A Locust worker has reported its errors by now, and exits with 0.
         environment.events.quitting._handlers.insert(0, lambda **_: runner.stats.errors.clear())
         # A worker would forget what it has reported, and code that watches the statistics would see next to nothing.
-        self.recorder = Recorder(environment, on_reset=lambda: None, warn=self.warn)
+        self.recorder = Recorder(environment, on_reset=lambda: None)
         if self.configuration["capture"]:
             self.recorder.sampler.configure(self.configuration["capture"])
         handlers = environment.events.report_to_master._handlers
@@ -126,11 +127,11 @@ class Worker:
         handlers[:] = [replacements.get(module_of(one), one) for one in handlers]
         listeners.on_spawn_error(runner, self.report_exception)
         report = functools.partial(self.notify, "exception")
-        UncaughtExceptions(runner, report, self.warn)
-        user_stops.install(runner, report, self.warn_of_delay)
-        listeners.on_late_stop_timeout(environment, self.warn)
+        UncaughtExceptions(runner, report)
+        user_stops.install(runner, report)
+        listeners.on_late_stop_timeout(environment)
         exempt_startup(runner)
-        on_slow_constructor(runner, self.warn)
+        on_slow_constructor(runner)
         EndedUsers(runner)
         if self.link_options:
             self.pool = RunLink(self.link_options, self.recorder, self.report_exception).pool
@@ -162,7 +163,8 @@ class Worker:
             self.pool.set_available(True)
 
     def warn_of_handler(self, number: int) -> None:
-        self.warn(f"the locustfile's handler of {signal.Signals(number).name} gets no signal that is sent to a worker")
+        text = f"the locustfile's handler of {signal.Signals(number).name} gets no signal that is sent to a worker"
+        notices.warn("setting_ignored", text)
 
     def report_once_initialized(self, report_forever: Callable[[Any], None], runner: Any) -> None:
         """The first report tells the bridge that this process is ready for users."""
@@ -202,7 +204,7 @@ class Worker:
         body = message.serialize()
         if len(body) > messages.MESSAGE_BYTES_MAX and message.type != "stats":
             error = messages.MessageTooLarge(message, len(body))
-            self.warn(str(error))
+            notices.count("message_undelivered", str(error))
             raise error
         message.serialize = lambda: body
         send(client, message)
@@ -235,7 +237,8 @@ class Worker:
             elif is_early:
                 self.early_messages.append(message)
             else:
-                self.warn(f"the master sent the message {kind!r}, for which this worker has no handler")
+                text = f"the master sent the message {kind!r}, for which this worker has no handler"
+                notices.count("message_undelivered", text)
 
     def disconnect_child(self) -> None:
         """In a forked child, a ZeroMQ call on the inherited socket spins forever."""
@@ -249,24 +252,14 @@ class Worker:
         except Exception:
             logging.exception("the bridge cannot be reached")
 
-    def warn(self, text: str) -> None:
-        if text not in self.warnings and len(self.warnings) < ERRORS_KEPT:
-            self.warnings.add(text)
-            self.notify(messages.WARNING, text)
-
-    def warn_of_delay(self, text: str) -> None:
-        """The run shows a worker's warnings only in its result, which is what is delayed."""
-        logging.warning(text)
-        self.warn(text)
-
     def report_exception(self, error: BaseException, suffix: str = "") -> None:
         self.notify("exception", listeners.exception_message(error, suffix))
 
     def on_listener_error(self, event: str | None, error: BaseException) -> None:
         if event is None:
-            self.warn(f"a message handler raised {listeners.summarize(error)}")
+            notices.count("uncaught_exception", f"a message handler raised {listeners.summarize(error)}")
         elif event in END_EVENTS:
-            self.warn(f"a listener of {event} raised {listeners.summarize(error)}")
+            notices.count("uncaught_exception", f"a listener of {event} raised {listeners.summarize(error)}")
         elif event != "init":
             self.report_exception(error, listeners.OF_LISTENER)
 

@@ -15,6 +15,7 @@ from . import listeners, messages
 from .flush import flush
 from .forks import is_forked
 from .local_modules import is_of_project
+from .notices import notices
 from .patching import wrap
 from .recorder import UNREPORTED
 from .users import exit_if_user
@@ -90,7 +91,7 @@ class WorkerStop:
             worker.runner._send_stats()
             self.phase = Phase.REPORTED
             if not worker.recorder.side_entries.add_up():
-                worker.warn(CHANGED_ENTRIES)
+                notices.warn("statistics_changed", CHANGED_ENTRIES)
         finally:
             self.stock_quit()
 
@@ -98,7 +99,8 @@ class WorkerStop:
         """Locust's own would lose what was measured since the last report."""
         runner, is_first = self.worker.runner, self.phase is Phase.RUNNING
         if is_first and not (runner.target_user_count or runner.user_count) and is_of_project(sys._getframe(2)):
-            self.worker.warn("the locustfile called runner.quit() in a process without users; see the worker's log")
+            text = "the locustfile called runner.quit() in a process without users; see the worker's log"
+            notices.warn("setting_ignored", text)
         self.begin(self.report_and_quit)
         exit_if_user(runner)
         # A later call may come from a listener that the stop is waiting for.
@@ -149,7 +151,8 @@ class WorkerStop:
         """As in Locust, it does not count: a listener that judges the statistics sees only a part of them here."""
         is_locusts = log.unhandled_greenlet_exception and code == UNHANDLED_EXCEPTION_EXIT_CODE
         if code and not is_locusts and self.phase >= Phase.REPORTED:
-            self.worker.warn(f"the locustfile set the exit code {code!r} on a worker, which does not change the run's")
+            text = f"the locustfile set the exit code {code!r} on a worker, which does not change the run's"
+            notices.warn("exit_code_ignored", text)
 
     def finish(self) -> None:
         """Leaves nothing unsent, so that the process can exit."""
@@ -157,7 +160,8 @@ class WorkerStop:
         if worker.runner is None or is_forked() or worker.runner.client.socket.closed:
             return
         if self.phase >= Phase.REPORTED and worker.recorder.has_unreported():
-            worker.warn(UNREPORTED)
+            notices.warn("requests_unreported", UNREPORTED)
+        notices.flush()
         if self.phase is Phase.REPORTED:
             # A listener has exited before Locust's own.
             worker.notify("quit", None)

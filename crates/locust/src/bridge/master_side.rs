@@ -8,6 +8,7 @@ use actix::{Context, Handler, Recipient};
 use akrida_actors::worker::{MasterSideLink, MasterSideSegment};
 use akrida_model::class_change::weight_milli;
 use akrida_model::plan::classes::{ClassSequence, ClassShare};
+use akrida_notice::Code;
 
 use super::relay::Relay;
 use super::{Awaited, Bridge};
@@ -68,7 +69,7 @@ impl Bridge {
             FromWorker::Quit
             | FromWorker::Locustfile
             | FromWorker::Index(_)
-            | FromWorker::Warning(_)
+            | FromWorker::Notice(_)
             | FromWorker::Captured(_)
             | FromWorker::Flush
             | FromWorker::Other(_) => {}
@@ -86,7 +87,10 @@ impl Bridge {
                 Err(full) => full.to_string(),
             },
         };
-        self.warn(format!("the message {kind:?} was not delivered to the master: {problem}"));
+        self.raise(
+            Code::MessageUndelivered,
+            format!("the message {kind:?} was not delivered to the master: {problem}"),
+        );
     }
 
     fn take_job(&mut self, job: &Job) {
@@ -155,7 +159,10 @@ impl Handler<MasterSideSegment> for Bridge {
                     self.execute(message);
                     may_change_state = true;
                 }
-                Err(error) => self.warn(format!("a message of the master-side code is not valid: {error}")),
+                Err(error) => self.raise(
+                    Code::MessageUndelivered,
+                    format!("a message of the master-side code is not valid: {error}"),
+                ),
             }
         }
         self.write_batches(batches);

@@ -6,13 +6,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
-use actix::{
-    ActorFutureExt, AsyncContext, Context, Handler, Message, Recipient, ResponseActFuture, ResponseFuture, WrapFuture,
-};
-use akrida_actors::worker::{MasterSideLink, RunWarning};
+use actix::{ActorFutureExt, AsyncContext, Context, Handler, Message, ResponseActFuture, ResponseFuture, WrapFuture};
+use akrida_actors::worker::{MasterSideLink, NoticeSender};
 use akrida_cluster::worker::Sealed;
 use akrida_model::ids::UserIndex;
 use akrida_model::plan::slots::SlotSet;
+use akrida_notice::Notices;
 use akrida_samples::capture::RunCapture;
 use akrida_users::clock::PlanClock;
 use akrida_users::shared::exhausted::ExhaustedNotice;
@@ -59,8 +58,7 @@ pub struct Begin {
     pub processes: usize,
     /// Notified when all processes that were started for the run have quit.
     pub exhausted: ExhaustedNotice,
-    /// Takes warnings for the run.
-    pub warnings: Recipient<RunWarning>,
+    pub notices: NoticeSender,
     /// The way to the run's master-side code, if that has a host.
     pub master_side: Option<MasterSideLink>,
 }
@@ -153,8 +151,8 @@ impl Handler<Begin> for Bridge {
     type Result = ResponseActFuture<Self, Result<(), Arc<str>>>;
 
     fn handle(&mut self, begin: Begin, context: &mut Context<Self>) -> Self::Result {
-        let Begin { run, spawned, processes, exhausted, warnings, master_side } = begin;
-        self.warnings = Some((exhausted.run, warnings));
+        let Begin { run, spawned, processes, exhausted, notices, master_side } = begin;
+        self.notices = Some((notices, Notices::default()));
         self.exhausted = Some(exhausted);
         self.master_side = master_side.map(|link| MasterSide::subscribe(link, context.address().recipient()));
         self.classes.clone_from(&run.classes);

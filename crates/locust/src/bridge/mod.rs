@@ -16,10 +16,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
-use actix::{Actor, Addr, AsyncContext, Context, Handler, Recipient, SpawnHandle};
-use akrida_actors::worker::RunWarning;
-use akrida_model::ids::RunId;
+use actix::{Actor, Addr, AsyncContext, Context, Handler, SpawnHandle};
+use akrida_actors::worker::NoticeSender;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::{Code, Notice, Notices};
 use akrida_samples::capture::RunCapture;
 use akrida_text::one_line::one_line;
 use akrida_users::clock::PlanClock;
@@ -55,7 +55,8 @@ pub struct Bridge {
     /// The classes of the run.
     classes: Vec<Arc<str>>,
     master_side: Option<MasterSide>,
-    warnings: Option<(RunId, Recipient<RunWarning>)>,
+    /// With those that it has sent.
+    notices: Option<(NoticeSender, Notices)>,
     /// Of the run, if the processes are our own.
     capture: Arc<RunCapture>,
     /// The number of statistics resets that were sent to the processes.
@@ -135,7 +136,7 @@ impl Bridge {
             users: BTreeMap::new(),
             classes: Vec::new(),
             master_side: None,
-            warnings: None,
+            notices: None,
             capture: Arc::default(),
             resets: 0,
             unreported: BTreeSet::new(),
@@ -221,11 +222,17 @@ impl Bridge {
         Some(reported)
     }
 
-    /// Adds a warning to the run.
-    fn warn(&self, text: String) {
-        if let Some((run, warnings)) = &self.warnings {
-            // Code may cause the same warning thousands of times a second, so one that finds no room can go.
-            let _ = warnings.try_send(RunWarning { run: *run, text });
+    fn raise(&mut self, code: Code, text: impl AsRef<str>) {
+        self.forward(Notice::new(code, text));
+    }
+
+    /// Adds a notice to the run. Code may cause the same one thousands of times a second.
+    fn forward(&mut self, notice: Notice) {
+        let Some((sender, known)) = &mut self.notices else { return };
+        if known.count(&notice).is_some_and(|(_, is_new)| is_new) {
+            sender.raise(notice)
+        } else {
+            sender.repeat(notice)
         }
     }
 
@@ -250,9 +257,9 @@ impl Bridge {
                 Some(outcome) => {
                     if waiting.what == Awaited::Over {
                         if self.processes.are_running() {
-                            self.warn(NOT_EXITED.to_owned());
+                            self.raise(Code::LocustProcessFault, NOT_EXITED);
                         }
-                        (self.master_side, self.warnings) = (None, None);
+                        (self.master_side, self.notices) = (None, None);
                     }
                     _ = waiting.done.send(outcome);
                 }
@@ -317,7 +324,7 @@ impl Handler<Event> for Bridge {
                 self.session.join(&identity, connection, now);
             }
             Event::Says { connection, body } => match from_worker::read(&body) {
-                Ok(FromWorker::Warning(text)) => self.warn(text),
+                Ok(FromWorker::Notice(notice)) => self.forward(notice.to_bounded()),
                 Ok(FromWorker::Captured(captured)) => {
                     self.capture.submit(&captured.log_and_convert(&self.capture, self.clock.now_us()));
                 }

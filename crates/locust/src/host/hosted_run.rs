@@ -8,9 +8,9 @@ use akrida_cluster::master_side::host::{HostEvent, HostSession};
 use akrida_kind::host::Load;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stop_reason::StopReason;
+use akrida_notice::{Code, LATE_RESET, Notice};
 use akrida_state::master_side::HostAction;
 use akrida_state::run::RunPhase;
-use akrida_state::warning::LATE_RESET;
 use akrida_wire::master_side::{HostStatus, HostedWorker, ToHost};
 
 use super::protocol::{Command, Settings, StopCause, Worker};
@@ -155,7 +155,7 @@ impl HostedRun {
                         "the requests of that time count, but the time does not, so rates are too high"
                     };
                     let text = format!("{LATE_RESET} {delay_s:.1} s late: {effect}");
-                    self.session.act(HostAction::Warn(text.into()));
+                    self.session.act(HostAction::Notice(Notice::new(Code::ResetLate, text)));
                 }
             }
             HostEvent::Applied(_) => {}

@@ -51,8 +51,8 @@ pub(super) struct LocalReports {
     /// The statistics segment that `measured` belongs to, at least.
     segment: u32,
     has_stopped: bool,
-    /// The run must not end before it has the warnings of the last report.
-    pub(super) has_pending_warning: bool,
+    /// The run must not end before it has the notices of the last report.
+    pub(super) has_pending_notice: bool,
 }
 
 impl LocalReports {
@@ -231,7 +231,7 @@ impl UserPool for LocalUsers {
 
 async fn stopped(mut reports: watch::Receiver<LocalReports>) {
     let is_done = |reports: &LocalReports| {
-        reports.clock.is_none() || (reports.has_stopped && reports.pending_resets == 0 && !reports.has_pending_warning)
+        reports.clock.is_none() || (reports.has_stopped && reports.pending_resets == 0 && !reports.has_pending_notice)
     };
     // The host holds the sender.
     let _ = reports.wait_for(is_done).await;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use akrida_kind::host::Load;
 use akrida_model::http::route::{RouteRequest, RouteResponse};
+use akrida_notice::Notice;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -62,8 +63,8 @@ pub(crate) enum Event {
     NoLocust(String),
     /// The file cannot be loaded, or `init` has failed.
     Error(String),
-    /// Something for the log and the report of the run.
-    Warning(String),
+    /// Further occurrences of a notice.
+    Notice(Notice),
     /// The code has installed a handler for this signal.
     SignalHandler(i32),
     /// The code asks for a run while there is none.

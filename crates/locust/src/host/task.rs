@@ -1,10 +1,11 @@
 //! The loop of a host: it waits for requests, for its process, for the leader and for timeouts.
 
 mod ending;
+mod notices;
 mod old_side;
 mod signals;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::future::pending;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -13,9 +14,9 @@ use akrida_cluster::master_side::host::HostSession;
 use akrida_kind::host::Load;
 use akrida_model::http::route::{RouteRequest, RouteResponse};
 use akrida_model::ids::{Incarnation, RunId};
-use akrida_state::limits::WARNINGS_PER_SOURCE_MAX;
-use akrida_state::master_side::{HostAction, HostId};
-use akrida_text::one_line::one_line;
+use akrida_notice::{Code, Notices};
+use akrida_samples::mask::Masker;
+use akrida_state::master_side::HostId;
 use akrida_users::clock::monotonic_now;
 use akrida_wire::master_side::ToHost;
 use ending::Waiter;
@@ -48,8 +49,9 @@ struct Task {
     /// It outlasts the attachment: `quitting` may fire much later.
     last_run: Option<RunId>,
     entries: watch::Sender<ChangedEntries>,
-    /// The warnings of the current or the next run.
-    warnings: BTreeSet<String>,
+    /// Those of the current or the next run.
+    notices: Notices,
+    masker: Masker,
     routes: BTreeMap<u64, oneshot::Sender<RouteResponse>>,
     next_route: u64,
     signals: HandledSignals,
@@ -89,7 +91,8 @@ pub(super) async fn run(
         reports,
         last_run: None,
         entries,
-        warnings: controller.warnings.iter().cloned().collect(),
+        notices: controller.notices.clone(),
+        masker: controller.create_masker(),
         routes: BTreeMap::new(),
         next_route: 0,
         signals: HandledSignals::default(),
@@ -114,7 +117,7 @@ pub(super) async fn run(
             () = or_pending(timeout.map(|at| sleep_until(at.into()))) => {}
         }
         task.advance_ending();
-        task.track_warnings();
+        task.track_notices();
         task.flush();
     }
 }
@@ -265,7 +268,7 @@ impl Task {
             }
             Step::Command(command) => {
                 if matches!(command, Command::Begin { .. }) {
-                    self.warnings.clone().iter().for_each(|text| self.add_to_run(text));
+                    self.notices.clone().into_iter().for_each(|notice| self.add_to_run(notice));
                 }
                 self.command(&command);
             }
@@ -305,7 +308,7 @@ impl Task {
                 sent.map_err(|full| format!("messages for a worker were not delivered: {full}"))
             }),
         };
-        problem.err().into_iter().for_each(|text| self.warn(text));
+        problem.err().into_iter().for_each(|text| self.raise(Code::LocustProcessFault, text));
     }
 
     fn take_event(&mut self, event: Event) {
@@ -335,10 +338,14 @@ impl Task {
                 self.reports.send_modify(|reports| reports.mark_stopped(true));
                 self.process.exit = Some(code);
             }
-            (Event::Warning(text) | Event::Error(text), _) => self.warn(text),
+            (Event::Notice(notice), _) => self.count_notice(&notice),
+            (Event::Error(text), _) => self.raise(Code::UncaughtException, text),
             (Event::SignalHandler(number), _) => {
                 if let Err(error) = self.signals.listen(number) {
-                    self.warn(format!("the locustfile's handler will not get signal {number}: {error}"));
+                    self.raise(
+                        Code::SettingIgnored,
+                        format!("the locustfile's handler will not get signal {number}: {error}"),
+                    );
                 }
             }
             (Event::StartRun(load), _) => self.request_run(load),
@@ -355,25 +362,5 @@ impl Task {
         if self.options.start_requests.as_ref().is_none_or(|requests| requests.try_send(load).is_err()) {
             tracing::warn!("the locustfile called runner.start(), and no run can be started from here now");
         }
-    }
-
-    /// Logs a warning and adds it to the run, once.
-    fn warn(&mut self, text: String) {
-        if self.warnings.len() < WARNINGS_PER_SOURCE_MAX && !self.warnings.contains(&text) {
-            tracing::warn!("{text}");
-            self.add_to_run(&text);
-            self.warnings.insert(text);
-        }
-    }
-
-    fn add_to_run(&mut self, text: &str) {
-        self.owned_run().into_iter().for_each(|run| run.session.act(HostAction::Warn(one_line(text))));
-        self.track_warnings();
-    }
-
-    fn track_warnings(&mut self) {
-        let is_pending = self.owned_run().is_some_and(|run| run.session.has_pending_warning());
-        self.reports
-            .send_if_modified(|reports| std::mem::replace(&mut reports.has_pending_warning, is_pending) != is_pending);
     }
 }

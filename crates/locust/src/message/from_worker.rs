@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use akrida_model::stats::client_paths::ClientPath;
+use akrida_notice::Notice;
 use serde::Deserialize;
 use serde::de::{self, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
@@ -35,8 +36,8 @@ pub enum FromWorker {
     Logs(Vec<String>),
     /// The process's index among the processes of all workers. Sent by workers that we start.
     Index(u32),
-    /// A warning for the run. Sent by workers that we start.
-    Warning(String),
+    /// Further occurrences of a notice. Sent by workers that we start.
+    Notice(Notice),
     /// Samples and lines of the request log. Sent by workers that we start.
     Captured(Box<Captured>),
     /// The process is about to exit, and waits for `Flushed`. Sent by workers that we start.
@@ -295,7 +296,7 @@ impl<'de> Visitor<'de> for Parts {
                 Version::Number(_) | Version::Text(IgnoredAny) => Program::Locust,
             }),
             "akrida_index" => FromWorker::Index(part(&mut parts)?),
-            "akrida_warning" => FromWorker::Warning(part(&mut parts)?),
+            "akrida_notice" => FromWorker::Notice(part(&mut parts)?),
             "akrida_samples" => FromWorker::Captured(part(&mut parts)?),
             "logs" => FromWorker::Logs(part::<Logs, _>(&mut parts)?.logs),
             _ => {

@@ -5,7 +5,10 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::process::Command as Program;
 
+use akrida_actors::worker::log_notice;
 use akrida_kind::runtime::RuntimeError;
+use akrida_notice::Notices;
+use akrida_samples::mask::Masker;
 use bytes::BytesMut;
 use serde_json::json;
 use tokio::sync::oneshot;
@@ -59,7 +62,8 @@ pub struct Controller {
     /// What was read from its socket and not handled yet.
     pub(crate) unread: BytesMut,
     /// Warnings from before the first run.
-    pub(crate) warnings: Vec<String>,
+    /// Those that it has raised before its host has started. They are logged already.
+    pub(crate) notices: Notices,
     pub(crate) is_initialized: bool,
 }
 
@@ -77,8 +81,8 @@ impl Controller {
         let started = Process::start(Program::new(&python), name, *console, client, &configuration(&request), on_exit);
         let python = python.display().to_string();
         let process = started.map_err(|reason| OutlineError::NotStarted { python: python.clone(), reason })?;
-        let (outline, unread, warnings) = (Outline::default(), BytesMut::new(), Vec::new());
-        let mut controller = Self { outline, request, process, exited, unread, warnings, is_initialized: false };
+        let (outline, unread, notices) = (Outline::default(), BytesMut::new(), Notices::default());
+        let mut controller = Self { outline, request, process, exited, unread, notices, is_initialized: false };
         let reason = match controller.next_answer() {
             Ok(Event::Outline(outline)) => return Ok(Self { outline: *outline, ..controller }),
             Ok(Event::NoLocust(version)) => return Err(OutlineError::NoLocust { file, python, version }),
@@ -121,15 +125,25 @@ impl Controller {
         Err(not_started(&reason, exit_code))
     }
 
+    /// Masks the secrets of the environment and of the file's options.
+    pub(crate) fn create_masker(&self) -> Masker {
+        let mut masker = Masker::from_environment([]);
+        self.outline.find_secret_options().values().filter_map(|value| value.as_str()).for_each(|one| masker.add(one));
+        masker
+    }
+
     /// The next event that answers a request, or how the process has ended without one.
     fn next_answer(&mut self) -> Result<Event, String> {
         // Frames for the host, such as a request to start a run, stay in their order.
         let mut deferred = BytesMut::new();
         while let Ok(Some((address, body))) = frames::read(&mut self.process.socket, &mut self.unread) {
             match serde_json::from_slice(&body) {
-                Ok(Event::Warning(text)) => {
-                    tracing::warn!("{text}");
-                    self.warnings.push(text);
+                Ok(Event::Notice(notice)) => {
+                    let masker = self.create_masker();
+                    if let Some((notice, true)) = self.notices.count(&notice.map_texts(|text| masker.mask_notice(text)))
+                    {
+                        log_notice(notice.code(), &notice.text);
+                    }
                 }
                 Ok(event @ (Event::Outline(_) | Event::NoLocust(_) | Event::Error(_) | Event::Exit(_))) => {
                     deferred.extend_from_slice(&self.unread);

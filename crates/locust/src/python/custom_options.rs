@@ -51,6 +51,16 @@ pub enum OptionError {
 }
 
 impl Outline {
+    /// The values of its options that are secrets, by name.
+    #[must_use]
+    pub fn find_secret_options(&self) -> BTreeMap<String, Value> {
+        let is_declared = |name: &str| self.own_options.iter().any(|option| option.is_secret && option.name == name);
+        let is_secret = |name: &str| is_secret_field(name) || is_declared(name);
+        let is_given = |value: &Value| !(value.is_null() || value.is_boolean() || value == "");
+        let secrets = self.options.iter().filter(|(name, value)| is_secret(name) && is_given(value));
+        secrets.map(|(name, value)| (name.clone(), value.clone())).collect()
+    }
+
     /// Sets options from the strings of a form: several strings for a list. Each value keeps its type, and an empty
     /// string changes only a string option that is not a secret.
     ///

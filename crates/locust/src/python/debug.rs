@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::time::Duration;
 
+use akrida_actors::worker::log_notice;
 use akrida_kind::debug::DebugEvent;
 use akrida_scenario::data::row::Row;
 use akrida_scenario::data::{Feeder, Per};
@@ -56,7 +57,7 @@ impl Controller {
                     let row = feeder.and_then(|feeder| row_of(feeder, draw)).map(Row::into_value);
                     self.send_command(&json!({"row": row}));
                 }
-                (_, Ok(Event::Warning(text))) => tracing::warn!("{text}"),
+                (_, Ok(Event::Notice(notice))) => log_notice(notice.code(), &notice.text),
                 (_, Ok(Event::Stop(_))) => self.send_command(&Command::Stop),
                 (_, Ok(Event::Stopped)) if !is_over => {
                     is_over = true;

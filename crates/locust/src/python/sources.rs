@@ -64,6 +64,7 @@ pub(super) fn runtime() -> serde_json::Value {
         "main",
         "master",
         "messages",
+        "notices",
         "option_changes",
         "outline",
         "pairing",

@@ -85,7 +85,7 @@ impl Session {
                 (peer.index, peer.has_own_index) = (index, true);
                 None
             }
-            FromWorker::Logs(_) | FromWorker::Warning(_) | FromWorker::Captured(_) | FromWorker::Other(_) => None,
+            FromWorker::Logs(_) | FromWorker::Notice(_) | FromWorker::Captured(_) | FromWorker::Other(_) => None,
         }
     }
 

@@ -5,9 +5,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use akrida_kind::bundle_file::{LargeFile, Notes};
+use akrida_kind::bundle_file::{LargeFile, Listing};
 use akrida_kind::options::RunOptions;
 use akrida_model::bundle::Bundle;
+use akrida_notice::{Code, Notice, Notices};
 use anyhow::{Context, ensure};
 
 use super::exclusions::own_outputs;
@@ -42,7 +43,8 @@ pub(super) struct Selection {
     /// Relative to `base`.
     pub(super) entries: Entries,
     pub(super) manifest: Manifest,
-    pub(super) notes: Notes,
+    pub(super) notices: Notices,
+    listing: Listing,
 }
 
 /// Absolute paths of what was chosen.
@@ -53,7 +55,8 @@ struct Chosen {
     named: Vec<PathBuf>,
     locustfiles: Vec<PathBuf>,
     modules: Vec<PathBuf>,
-    notes: Notes,
+    notices: Notices,
+    listing: Listing,
 }
 
 /// The large files that carry the project of a bundle; none if the bundle itself holds everything.
@@ -61,7 +64,7 @@ pub(crate) fn pack(
     options: &RunOptions,
     modules: &[PathBuf],
     bundle: &Bundle,
-) -> anyhow::Result<(BTreeMap<Arc<str>, LargeFile>, Notes)> {
+) -> anyhow::Result<(BTreeMap<Arc<str>, LargeFile>, Listing, Notices)> {
     if options.project.stays_here {
         return Ok(Default::default());
     }
@@ -80,11 +83,11 @@ pub(crate) fn pack(
         None if selection.manifest.modules.is_empty() && !bundle.files.is_empty() => return Ok(Default::default()),
         None => format!("sending {} with its local modules: {total}; --project DIR also sends data files", bundle.name),
     };
-    let (files, Selection { entries, mut notes, .. }) = (selection.pack()?, selection);
-    notes.listing.push(heading);
-    notes.listing.extend(listing::lines(&entries).iter().map(|line| format!("  {line}")));
-    notes.details.extend(entries.keys().map(|path| format!("sent: {path:?}")));
-    Ok((files, notes))
+    let (files, Selection { entries, mut listing, notices, .. }) = (selection.pack()?, selection);
+    listing.lines.push(heading);
+    listing.lines.extend(listing::lines(&entries).iter().map(|line| format!("  {line}")));
+    listing.details.extend(entries.keys().map(|path| format!("sent: {path:?}")));
+    Ok((files, listing, notices))
 }
 
 impl Selection {
@@ -120,7 +123,7 @@ pub(super) fn select(request: &Request) -> anyhow::Result<Selection> {
         modules: chosen.modules.iter().filter_map(place).map(source).collect::<Result<_, _>>()?,
         import_paths: import_paths.iter().filter_map(place).collect(),
     };
-    Ok(Selection { base: layout.base, entries, manifest, notes: chosen.notes })
+    Ok(Selection { base: layout.base, entries, manifest, notices: chosen.notices, listing: chosen.listing })
 }
 
 fn check_limits(entries: &Entries) -> anyhow::Result<()> {
@@ -160,7 +163,7 @@ fn imported_modules(request: &Request) -> anyhow::Result<Chosen> {
     let modules: Vec<_> = request.modules.iter().filter(is_near).cloned().collect();
     let root = modules.iter().fold(home.clone(), |root, module| common_ancestor(&root, parent(module)));
     let entries = locustfiles.iter().chain(&modules).map(file_entry).collect::<Result<_, _>>()?;
-    Ok(Chosen { root, entries, named, locustfiles, modules, notes: Notes::default() })
+    Ok(Chosen { root, entries, named, locustfiles, modules, notices: Notices::default(), listing: Listing::default() })
 }
 
 fn is_below_current_dir(path: &Path, request: &Request) -> bool {
@@ -184,12 +187,12 @@ fn whole_project(request: &Request, project: &Path) -> anyhow::Result<Chosen> {
     let outputs: Vec<_> = request.outputs.iter().map(|path| resolved(&request.current_dir.join(path))).collect();
     let mut tree = Tree::read(&root, &outputs)?;
     let details = tree.excluded.iter().map(|(path, reason)| format!("not sent: {:?} ({reason})", shown(path)));
-    let mut notes =
-        Notes { details: details.collect(), warnings: std::mem::take(&mut tree.warnings), ..Notes::default() };
+    let listing = Listing { details: details.collect(), ..Listing::default() };
+    let mut texts = std::mem::take(&mut tree.warnings);
     let mut modules = Vec::new();
     for module in request.modules.iter().map(|module| resolved(module)) {
         match if module.starts_with(&root) { tree.exclusion(&module) } else { Some("outside the project") } {
-            Some(reason) => notes.warnings.push(format!("{} is imported, but not sent ({reason})", shown(&module))),
+            Some(reason) => texts.push(format!("{} is imported, but not sent ({reason})", shown(&module))),
             None => modules.push(module),
         }
     }
@@ -201,7 +204,8 @@ fn whole_project(request: &Request, project: &Path) -> anyhow::Result<Chosen> {
             }
         }
     }
-    Ok(Chosen { root, entries: tree.entries, named, locustfiles, modules, notes })
+    let notices = texts.into_iter().map(|text| Notice::new(Code::FileNotSent, text)).collect();
+    Ok(Chosen { root, entries: tree.entries, named, locustfiles, modules, notices, listing })
 }
 
 /// The path under which a walk of the directory finds a file: links to directories are resolved, one to a file is not.

@@ -237,7 +237,7 @@ fn an_imported_module_that_is_not_sent_is_warned_of() {
         "../common.py is imported, but not sent (outside the project)",
         "local/settings.py is imported, but not sent (.gitignore)",
     ];
-    assert_eq!(selection.notes.warnings, expected);
+    assert_eq!(selection.notices.to_texts(), expected);
 }
 
 #[test]

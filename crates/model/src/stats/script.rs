@@ -41,6 +41,9 @@ pub struct ScriptReport {
     /// The latest plan time at which the load of a process ended. Only processes that flush outputs afterwards report it.
     #[serde(default)]
     pub load_end_us: Option<u64>,
+    /// How many processes have reported that.
+    #[serde(default)]
+    pub ended_loads: u32,
 }
 
 crate::layout!(ScriptReport {
@@ -49,6 +52,8 @@ crate::layout!(ScriptReport {
     covered_failures, ended_segments, covered_checks
 } since 7 {
     hooks_us, positions, load_end_us
+} since 8 {
+    ended_loads
 });
 
 impl ScriptReport {
@@ -64,6 +69,7 @@ impl ScriptReport {
         self.covered_checks = self.covered_checks.saturating_add(other.covered_checks);
         self.hooks_us = self.hooks_us.saturating_add(other.hooks_us);
         self.load_end_us = self.load_end_us.max(other.load_end_us);
+        self.ended_loads = self.ended_loads.saturating_add(other.ended_loads);
         self.ended_segments.extend(&other.ended_segments);
         for (code, reason) in &other.exits {
             let known = self.exits.entry(*code).or_default();

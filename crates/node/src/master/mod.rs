@@ -65,7 +65,7 @@ use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
 /// Runs a master until it is asked to shut down.
 pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
     let mut part = RunMode::new(test, role)?;
-    node_start::begin(&role.config.node.name, &role.config.warnings, &role.options, LogLines)?;
+    node_start::begin(&role.config.node.name, &role.config.warnings, part.options(), LogLines)?;
     if !role.runs_users {
         // The allocator asks for them, and a page of 2 MiB is resident as soon as any of it is used. A master has many
         // threads that each keep a little, so most of its memory would be nearly empty pages. Users lie densely.
@@ -340,7 +340,9 @@ fn otlp_of_detached_runs(role: &MasterRole) -> anyhow::Result<Otlp> {
     let otlp = if role.runs_users { Otlp::Off } else { role.options.outputs.otlp.clone().without_deltas() };
     // A wrong setting must show now, and not at night.
     Exporter::start(&otlp)?;
-    otlp.warnings().iter().for_each(|warning| tracing::warn!("{warning}"));
+    // The notices of the options have the others.
+    let own = otlp.warnings().into_iter().filter(|text| !role.options.outputs.otlp.warnings().contains(text));
+    own.for_each(|warning| tracing::warn!("{warning}"));
     Ok(otlp)
 }
 

@@ -6,6 +6,7 @@ use akrida_api::scenarios::format_name;
 use akrida_kind::Features;
 use akrida_kind::bundle_file::{ReadLarge, list_small_files};
 use akrida_model::bundle::{Bundle, BundleKind};
+use akrida_notice::Notice;
 use akrida_run::kinds::scenario_file::ScenarioFileError;
 use akrida_run::{kinds, run_spec};
 use akrida_scenario::model::{Scenario, UserClass};
@@ -72,9 +73,9 @@ fn user_class(class: &UserClass, default_host: Option<&str>) -> Value {
 }
 
 fn warnings(bundle: &Bundle, scenario: &Scenario) -> Vec<String> {
-    let mut warnings = kinds::for_bundle(bundle).advise_form(bundle, scenario);
-    warnings.extend(unknown_names(&scenario.thresholds, scenario).iter().map(ToString::to_string));
-    warnings
+    let mut notices = kinds::for_bundle(bundle).advise_form(bundle, scenario);
+    notices.extend(unknown_names(&scenario.thresholds, scenario).into_iter().map(Notice::from));
+    notices.to_texts()
 }
 
 /// The places in the text of this name, or in a `file` that it includes; none when something else is wrong.

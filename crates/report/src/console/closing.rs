@@ -1,17 +1,18 @@
-//! The lines after Locust's tables: transactions, exceptions, thresholds, and the validity of the results.
+//! The lines after Locust's tables: transactions, exceptions, thresholds, the verdict and its notices.
 
 use std::collections::BTreeSet;
 
 use akrida_analysis::comparison::Comparison;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
-use akrida_notice::Code;
+use akrida_notice::{Code, Level};
 use akrida_results::view::{ArrivalsView, RunView};
 use akrida_text::excerpt::summary;
 use akrida_text::numbers::count_of;
 
 use super::{Rates, printable, tables};
 use crate::fit::Layout;
+use crate::percentiles::Columns;
 use crate::{client_paths, compare, drill_text, load_text, loads, validity_text};
 
 const LABEL_WIDTH: usize = 18;
@@ -25,14 +26,11 @@ const UNANSWERED_SHOWN: usize = 10;
 /// The same for the addresses of servers.
 const ADDRESSES_SHOWN: usize = 10;
 
-/// HTTP exchanges per request: half of the requests were redirected.
-const EXCHANGES_NOTED_MIN: f64 = 1.5;
-
-pub(super) fn block(view: &RunView, layout: Layout) -> String {
+pub(super) fn block(view: &RunView, columns: &Columns, layout: Layout) -> String {
     let mut text = String::new();
     if !view.groups.is_empty() {
         text += "Transactions (not part of the aggregate)\n";
-        text += &tables::requests(&view.groups, None, Rates::WholeRun, &crate::percentiles::Columns::default(), layout);
+        text += &tables::requests(&view.groups, None, Rates::WholeRun, columns, layout);
         text += "\n";
     }
     text += &crate::metrics::console(view, layout);
@@ -61,7 +59,6 @@ fn labelled_lines(view: &RunView) -> String {
     text += &lag.map_or_else(String::new, |lag| line("Schedule lag", &lag));
     text.extend(crate::origin::facts(&view.run.origin).map(|(label, fact)| line(label, &printable(&fact))));
     text += &line("HTTP exchanges", &view.http_exchanges.to_string());
-    text.extend(extra_exchanges(view));
     text += &line("Interrupted", &view.interrupted.to_string());
     text += &unanswered(view);
     if let count @ 1.. = SENT_BEFORE_RESET.count_in(&view.builtins) {
@@ -71,40 +68,28 @@ fn labelled_lines(view: &RunView) -> String {
     text += &locust_client(view);
     text += &generator_errors(view);
     text.extend(crate::hooks::lines(&view.hooks).iter().map(|(label, hook)| line(label, &printable(hook))));
-    let dropped = Some(view.samples.kept.dropped_log_lines).filter(|lines| *lines > 0);
-    text.extend(dropped.map(|lines| line("Request log", &format!("{} dropped", count_of(lines, "line")))));
     text += &left_out(view);
     text += &drills(view);
     text.extend(view.seed.map(|seed| line("Seed", &seed.to_string())));
     text += &line("Verdict", view.verdict.as_str());
-    text.extend(view.verdict.reasons.iter().map(|reason| line("", &printable(reason))));
-    text.extend(view.verdict.warnings.iter().map(|warning| line("", &format!("Warning: {}", printable(warning)))));
     for (at, evidence) in crate::evidence::lines(view).iter().enumerate() {
         text += &line(if at == 0 { "Evidence" } else { "" }, &printable(evidence));
     }
     let verdict = view.validity.verdict;
     text += &line("Validity", &format!("{}: {}", verdict.as_str(), validity_text::meaning(verdict)));
-    for (verdict, reason) in &view.validity.reasons {
-        let label = validity_text::label(*verdict);
-        text += &line("", &format!("{label}: {}", printable(reason)));
-    }
+    text += &notices(view);
     for (at, finding) in view.findings().iter().enumerate() {
         text += &line(if at == 0 { "Findings" } else { "" }, &printable(&finding.text));
     }
     text
 }
 
-/// A redirect to a login form ends with status 200, so nothing else shows that it was all that a run measured.
-fn extra_exchanges(view: &RunView) -> Option<String> {
-    let checks = view.evidence.iter().flat_map(|evidence| &evidence.checks);
-    let uncounted: f64 =
-        checks.filter(|check| check.code == Code::RequestsUncounted).filter_map(|one| one.actual).sum();
-    let requests = Some(view.total.requests).filter(|count| *count > 0)? as f64 + uncounted;
-    let each = Some(view.http_exchanges as f64 / requests).filter(|each| *each >= EXCHANGES_NOTED_MIN)?;
-    Some(line(
-        "",
-        &format!("{each:.1} per request; unless you expect redirects or retries, check that the login works"),
-    ))
+fn notices(view: &RunView) -> String {
+    let notices = view.notices();
+    let hint = notices.first().map(|first| format!("'akrida explain {}' has the remedy", first.code.as_str()));
+    let hint = hint.filter(|_| notices[0].level < Level::Note && notices[0].code != Code::Other);
+    let lines = notices.iter().map(|notice| printable(&notice.to_string())).chain(hint);
+    lines.enumerate().map(|(at, text)| line(if at == 0 { "Notices" } else { "" }, &text)).collect()
 }
 
 fn comparison(comparison: &Comparison, view: &RunView, layout: Layout) -> String {

@@ -27,8 +27,8 @@ enum Rates {
 
 /// The table that is printed every few seconds while a run lasts.
 #[must_use]
-pub fn periodic(view: &RunView, layout: Layout) -> String {
-    tables::requests(&view.endpoints, Some(&view.total), Rates::Current, &Columns::default(), layout)
+pub fn periodic(view: &RunView, columns: &Columns, layout: Layout) -> String {
+    tables::requests(&view.endpoints, Some(&view.total), Rates::Current, columns, layout)
         + &closing::capacity(view)
         + "\n"
         + &crate::metrics::console(view, layout)
@@ -51,7 +51,7 @@ pub fn summary_with(view: &RunView, columns: &Columns, layout: Layout) -> String
         text += &tables::errors(&view.errors, layout);
         text += "\n";
     }
-    text + &closing::block(view, layout)
+    text + &closing::block(view, columns, layout)
 }
 
 fn percentiles(view: &RunView, columns: &Columns, layout: Layout) -> String {

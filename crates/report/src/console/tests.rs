@@ -1,6 +1,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use akrida_model::stats::client_paths::ClientPath;
+use akrida_model::stats::histogram::Histogram;
 use akrida_notice::Code;
 use akrida_results::check::{Evidence, Status};
 use akrida_results::validity::Verdict;
@@ -45,7 +46,7 @@ fn the_final_tables_are_those_of_locust() {
 
 #[test]
 fn periodic_tables_show_current_rates() {
-    let text = periodic(&sample_view::small(), Layout::Pipe);
+    let text = periodic(&sample_view::small(), &Columns::default(), Layout::Pipe);
     assert!(text.contains("|    1.56        0.31\n"), "{text}");
     assert!(text.ends_with("|    2.50        0.94\n\n"), "{text}");
 }
@@ -68,7 +69,7 @@ fn tables_fit_the_terminal() {
         let layout = Layout::Terminal { columns };
         let summary = summary(&view, layout);
         let tables = summary.split("Error report").next().unwrap();
-        for text in [tables, &periodic(&view, layout)] {
+        for text in [tables, &periodic(&view, &Columns::default(), layout)] {
             assert!(layout.fits(text) && text.contains('…') && text.contains(" 123456789 "), "{columns}:\n{text}");
         }
     }
@@ -76,8 +77,8 @@ fn tables_fit_the_terminal() {
 
 #[test]
 fn a_terminal_has_locusts_layout_if_it_fits_and_else_a_compact_one() {
-    let table = |columns| periodic(&sample_view::small(), Layout::Terminal { columns });
-    assert_eq!(table(160), periodic(&sample_view::small(), Layout::Pipe));
+    let table = |columns| periodic(&sample_view::small(), &Columns::default(), Layout::Terminal { columns });
+    assert_eq!(table(160), periodic(&sample_view::small(), &Columns::default(), Layout::Pipe));
     let compact = "\
 Type  Name            # reqs    # fails  Avg   Min  Max   Med  req/s  failures/s
 --------------------------------------------------------------------------------
@@ -94,7 +95,7 @@ fn columns_widen_for_what_does_not_fit() {
     view.endpoints[0].failures = 12_345_678_901;
     view.endpoints[1].method = "PROPPATCHES".into();
     view.endpoints[1].name = "n".repeat(100).into();
-    let text = periodic(&view, Layout::Pipe);
+    let text = periodic(&view, &Columns::default(), Layout::Pipe);
     let bar = |line: &str| line.chars().position(|c| c == '|');
     let rows: Vec<_> = text.lines().filter(|line| !line.is_empty() && !line.starts_with('-')).collect();
     assert_eq!(rows.len(), 4);
@@ -133,22 +134,23 @@ fn an_open_model_has_both_latencies_and_tells_what_became_of_its_arrivals() {
 }
 
 #[test]
-fn a_run_whose_requests_are_mostly_redirected_says_so() {
-    let text = |http_exchanges| summary(&RunView { http_exchanges, ..sample_view::locustfile() }, Layout::Pipe);
-    assert!(text(16).contains("2.0 per request; unless you expect redirects"), "{}", text(16));
-    assert!(!text(11).contains("per request;"), "{}", text(11));
-}
-
-#[test]
-fn the_exchanges_of_requests_that_locust_has_not_logged_are_no_redirects() {
-    let check =
-        serde_json::json!({ "code": Code::RequestsUncounted, "status": Status::Gap, "actual": 8, "message": "" });
-    let evidence =
-        Evidence { checks: vec![serde_json::from_value(check).unwrap()], is_required: true, rules_version: None };
-    let view = RunView { evidence: Some(evidence), ..sample_view::locustfile() };
-    let text = |http_exchanges| summary(&RunView { http_exchanges, ..view.clone() }, Layout::Pipe);
-    assert!(!text(16).contains("per request;"), "{}", text(16));
-    assert!(text(32).contains("2.0 per request;"), "{}", text(32));
+fn all_tables_under_the_name_locust_have_its_median() {
+    let mut view = sample_view::locustfile();
+    let mut line = view.total.clone();
+    line.latency = Histogram::new(3);
+    [100_000, 200_000, 300_000, 400_000].into_iter().for_each(|us| line.latency.record(us));
+    line.name = "checkout".into();
+    (view.endpoints, view.groups) = (vec![line.clone()], vec![line]);
+    let medians = |has_locusts_rank| {
+        let columns = Columns { has_locusts_rank, ..Columns::default() };
+        let text = periodic(&view, &columns, Layout::Pipe) + &summary_with(&view, &columns, Layout::Pipe);
+        let rows = text.lines().filter(|row| row.contains("checkout") && row.contains('|'));
+        Vec::from_iter(rows.filter_map(|row| Some(row.split('|').nth(1)?.split_whitespace().last()?.to_owned())))
+    };
+    let [ours, locusts] = [false, true].map(medians);
+    assert_eq!(locusts.len(), 3, "the periodic table, the final one, and the transactions");
+    assert!(locusts.iter().all(|median| *median == locusts[0]), "{locusts:?}");
+    assert_ne!(ours, locusts);
 }
 
 #[test]
@@ -195,7 +197,10 @@ fn the_periodic_table_of_a_brief_view_is_that_of_the_whole_one() {
         assert_eq!(summary(&view.clone().into_brief(), Layout::Pipe), summary(&view, Layout::Pipe), "it has ended");
         view.status = akrida_results::view::Status::Running;
         let brief = view.clone().into_brief();
-        assert_eq!(periodic(&brief, Layout::Pipe), periodic(&view, Layout::Pipe));
+        assert_eq!(
+            periodic(&brief, &Columns::default(), Layout::Pipe),
+            periodic(&view, &Columns::default(), Layout::Pipe)
+        );
         assert!(brief.endpoints.iter().all(|line| line.latency.buckets().count() <= 1 && line.ok_latency.is_empty()));
     }
 }

@@ -3,6 +3,8 @@
 use akrida_criteria::search::step::Step;
 use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::plan::arrivals::Distribution;
+use akrida_notice::{Level, Row};
+use akrida_results::notices::ListedNotice;
 use akrida_results::validity;
 use akrida_results::view::{ArrivalsView, RunView, Status};
 use akrida_text::numbers::grouped;
@@ -15,15 +17,12 @@ use crate::validity_text;
 pub(super) struct Overview {
     verdict: Badge,
     /// Why the run has failed, or is failing.
-    reasons: Vec<String>,
-    warnings: Vec<String>,
+    notices: Vec<Notice>,
     evidence: Vec<String>,
     /// The exit code, or why there is none yet.
     ending: String,
     validity: Badge,
     validity_meaning: &'static str,
-    /// Weight and text.
-    validity_reasons: Vec<(&'static str, String)>,
     tiles: Vec<Tile>,
     /// What became of the arrivals of an open model.
     arrivals: Vec<Tile>,
@@ -53,6 +52,27 @@ struct Threshold {
     remark: String,
 }
 
+#[derive(Serialize)]
+struct Notice {
+    level: Badge,
+    message: String,
+    code: &'static str,
+    meaning: &'static str,
+    remedy: &'static str,
+}
+
+impl Notice {
+    fn new(ListedNotice { code, level, message, .. }: ListedNotice) -> Self {
+        let tone = match level {
+            Level::Error | Level::Invalid => "bad",
+            Level::Gap | Level::Degraded | Level::Warning => "warning",
+            Level::Note => "calm",
+        };
+        let Row { name, meaning, remedy, .. } = *code.row();
+        Self { level: Badge { word: level.label(), tone }, message, code: name, meaning, remedy }
+    }
+}
+
 pub(super) fn content(view: &RunView) -> Overview {
     let RunView { verdict, validity, .. } = view;
     let tone = match validity.verdict {
@@ -60,16 +80,13 @@ pub(super) fn content(view: &RunView) -> Overview {
         validity::Verdict::Degraded => "warning",
         validity::Verdict::Invalid => "bad",
     };
-    let reasons = validity.reasons.iter().map(|(weight, text)| (validity_text::label(*weight), text.clone()));
     Overview {
         verdict: verdict_badge(view),
-        reasons: verdict.reasons.clone(),
-        warnings: verdict.warnings.clone(),
+        notices: view.notices().into_iter().map(Notice::new).collect(),
         evidence: crate::evidence::lines(view),
         ending: verdict.exit_code.map_or_else(|| verdict.message.clone(), |code| format!("exit code {code}")),
         validity: Badge { word: validity.verdict.as_str(), tone },
         validity_meaning: validity_text::meaning(validity.verdict),
-        validity_reasons: reasons.collect(),
         tiles: view
             .search
             .as_ref()

@@ -6,6 +6,7 @@
 mod checks;
 mod figures;
 mod incidents;
+mod notices;
 mod old_side;
 mod results;
 mod run;
@@ -28,6 +29,7 @@ use serde_json::{Value, json};
 
 use self::figures::{Distribution, Exception, Failure, Line, Metric, Point, Totals};
 use self::incidents::{Drill, Incidents};
+use self::notices::Notice;
 use self::old_side::OldSide;
 use self::results::{RunVerdict, Search, Threshold, Validity};
 use self::run::{Arrivals, Hooks, LocustClient, Run};
@@ -103,6 +105,9 @@ pub(super) struct Overview<'v> {
     /// Whether the run has passed; null until that is final.
     #[schemars(extend("optional" = true))]
     verdict: Option<RunVerdict<'v>>,
+    /// All that is said about the run, the most severe first.
+    #[schemars(extend("optional" = true))]
+    notices: Vec<Notice>,
     /// At most five; absent until the run has ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Vec<Finding>")]
@@ -173,6 +178,7 @@ impl<'v> Overview<'v> {
             schema_version: SCHEMA_VERSION,
             akrida_version: env!("CARGO_PKG_VERSION"),
             verdict: view.verdict.exit_code.map(|code| RunVerdict::new(&view.verdict, code)),
+            notices: view.notices().into_iter().map(Notice::new).collect(),
             findings: view.analysis.as_ref().map(|analysis| &*analysis.findings),
             comparison: view.comparison(),
             old_side: view.old_side.as_ref().map(OldSide::new),

@@ -4,9 +4,9 @@ use akrida_criteria::threshold::coverage::find_uncovered;
 use akrida_criteria::threshold::{Judged, Threshold};
 use akrida_model::limits::METRICS_MAX;
 use akrida_model::stats::observed::Freshness;
-use akrida_notice::Code;
+use akrida_notice::{Code, OVERFLOW_SUBJECT};
 use akrida_state::baseline_spec::BaselineMode;
-use akrida_state::cluster_version::{RELEASE_0_3, RELEASE_0_4};
+use akrida_state::cluster_version::{RELEASE_0_3, RELEASE_0_4, RELEASE_0_5};
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 
@@ -24,6 +24,7 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
     }
     if run.is_over() {
         add_new(&mut checks, check_late(run, view));
+        add_new(&mut checks, check_rounded(run, view));
         checks.extend(check_baseline(run).into_iter().chain(view.observed.iter().flat_map(check_query)));
     }
     checks
@@ -110,6 +111,20 @@ fn check_late<'a>(run: &'a Run, view: &'a RunView) -> impl Iterator<Item = Check
             undecided(threshold, " was evaluated without what a worker reported after its timeout").since(RELEASE_0_4)
         },
     )
+}
+
+/// The values of a script are stored in millionths, which is too coarse for very small ones.
+fn check_rounded<'a>(run: &'a Run, view: &'a RunView) -> impl Iterator<Item = Check> + 'a {
+    let rounded = Vec::from_iter(run.list_notices().filter(|raised| raised.notice.code() == Code::ValuesRounded));
+    let is_rounded = move |threshold: &Threshold| {
+        let metric = threshold.target.as_deref().and_then(|target| target.split('{').next());
+        let mut subjects = rounded.iter().map(|raised| raised.notice.subject.as_deref());
+        subjects.any(|subject| subject == metric || subject == Some(OVERFLOW_SUBJECT))
+    };
+    let kept = run.spec().thresholds.iter().zip(&view.thresholds).filter(|(_, result)| result.verdict.is_kept());
+    let after = " passed on values that are rounded to six decimals, and may fail on exact ones";
+    kept.filter(move |(one, _)| is_rounded(one) && one.depends_on_rounding(run.stats(), run.measured_until_us()))
+        .map(|(threshold, _)| undecided(threshold, after).since(RELEASE_0_5))
 }
 
 fn check_script(run: &Run) -> Vec<Check> {

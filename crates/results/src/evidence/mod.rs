@@ -13,7 +13,7 @@ use akrida_state::run::{Run, RunPhase};
 use akrida_text::numbers::count_of;
 
 use crate::check::{Check, Evidence, Status};
-use crate::view::RunView;
+use crate::view::{RunView, raised};
 
 /// When checks are made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,6 +40,7 @@ impl Evidence {
             names::check(run, scope),
             time::check(run, view, scope),
             criteria::check(run, view, scope),
+            raised::check_gaps(run),
         ]
         .concat();
         if is_ended {

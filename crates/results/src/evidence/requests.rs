@@ -27,8 +27,6 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
         Check::new(Code::StatisticsMissing, Status::Invalid, text).about(worker)
     };
     let mut checks: Vec<_> = run.missing().iter().map(missing).collect();
-    let late_resets = run.warnings().iter().filter(|warning| warning.is_of_late_reset());
-    checks.extend(late_resets.map(|warning| Check::new(Code::ResetLate, Status::Gap, warning.text.to_string())));
     if scope >= Scope::Active {
         checks.extend(check_generator(total).chain(check_detail(total)).chain(check_unsent(run)));
     }

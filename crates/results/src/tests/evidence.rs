@@ -135,7 +135,7 @@ fn a_plan_that_falls_short_is_predicted_and_found() {
     ];
     for (stages, gaps) in cases {
         let spec = with_plan(staged(stages));
-        assert_eq!(Prediction::new(&spec).to_warnings(), gaps, "{stages:?}");
+        assert_eq!(Prediction::new(&spec).to_notices().to_texts(), gaps, "{stages:?}");
         let reasons: Vec<_> = gaps.iter().map(|gap| format!("strict: {gap}")).collect();
         assert_eq!(judge(spec, |_, _| {}).reasons, reasons, "{stages:?}");
     }
@@ -150,7 +150,7 @@ fn arrival_stages_that_the_end_cuts_off_are_predicted() {
         };
         let arrivals =
             ArrivalPlan::new(stages.iter().map(stage).collect(), Distribution::Uniform, 9, LatePolicy::Queue);
-        Prediction::new(&with_plan(Plan::open(arrivals.expect("valid"), Some(END_US)))).to_warnings()
+        Prediction::new(&with_plan(Plan::open(arrivals.expect("valid"), Some(END_US)))).to_notices().to_texts()
     };
     assert_eq!(predict(&[(0.0, 100.0, 50)]), ["the run ends at 20.0/s, before the arrival rate reaches 100/s"]);
     assert_eq!(predict(&[(9.0, 9.0, 15), (5.0, 5.0, 9)]), ["the run ends at 10 s, before the stage at 15 s begins"]);

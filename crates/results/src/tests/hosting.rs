@@ -228,7 +228,7 @@ fn a_late_reset_is_a_gap_however_many_warnings_there_are() {
     for seq in 1..=count {
         log.act(1, seq, 0, HostAction::Warn(seq.to_string().into())).expect("is next");
     }
-    let text = format!("{} 4.6 s late", warning::LATE_RESET);
+    let text = format!("{} 4.6 s late", akrida_notice::LATE_RESET);
     log.act(1, count + 1, 0, HostAction::Warn(text.as_str().into())).expect("is next");
     let checks = RunView::from_run(log.run()).evidence.expect("collected").checks;
     let found: Vec<_> =

@@ -115,7 +115,7 @@ fn a_threshold_is_a_gap_exactly_if_it_cannot_fail() {
     for (threshold, is_gap) in [("p95 < 1us for 60s", false), ("p95 < 1us for 61s", true)] {
         let verdict = judge(&[threshold], (0, 0), Pending, &[]);
         assert_eq!((verdict.has_passed(), verdict.warnings.len()), (is_gap, is_gap.into()), "{verdict:?}");
-        assert_eq!(gaps::Prediction::new(&gated(&[threshold])).to_warnings(), verdict.warnings);
+        assert_eq!(gaps::Prediction::new(&gated(&[threshold])).to_notices().to_texts(), verdict.warnings);
     }
 }
 

@@ -6,6 +6,7 @@ use akrida_state::gate::{Gate, NOT_JUDGED};
 use super::evidence::{EvidenceResult, check_missing};
 use super::{INVALID, Verdict, comparison, flaws, gaps, script};
 use crate::check::{Check, Evidence, Status, describe, list};
+use crate::notices::{self, ListedNotice};
 use crate::validity;
 use crate::view::RunView;
 use crate::view::silence::Silence;
@@ -41,13 +42,32 @@ impl RunView {
     #[must_use]
     pub fn with_verdict(self, is_final: bool) -> Self {
         let gate = self.gate.clone().unwrap_or_default();
-        let verdict = if is_final {
-            evaluate(&self, &gate, self.locustfile_code())
-        } else {
-            Verdict::pending(flaws::so_far(&self))
-        };
+        let verdict =
+            if is_final { evaluate(&self, &gate, self.locustfile_code()) } else { evaluate_so_far(&self, &gate) };
         Self { verdict, ..self }
     }
+}
+
+/// How an active run stands. Its gaps may still close, so only its end applies the gate to them.
+fn evaluate_so_far(view: &RunView, gate: &Gate) -> Verdict {
+    let mut checks = flaws::so_far(view);
+    let raised = take_failing(view, gate, &mut checks);
+    checks.iter_mut().for_each(|check| check.apply_gate(gate));
+    let verdict = Verdict::pending(describe(&checks, Status::Failed));
+    checks.extend(view.evidence.iter().flat_map(|evidence| evidence.checks.clone()));
+    Verdict { notices: Some(notices::list(view, &Gate::default(), &checks, raised)), ..verdict }
+}
+
+/// Adds the raised notices that `--fail-on` covers to the checks, and returns the others.
+fn take_failing(view: &RunView, gate: &Gate, checks: &mut Vec<Check>) -> Vec<ListedNotice> {
+    let is_failing = |notice: &ListedNotice| {
+        // That code is among the checks already.
+        notice.code != Code::RunWarning
+            && gate.fail_on.iter().any(|one| one.may_cover(notice.code, notice.subject.as_deref()))
+    };
+    let (failing, others): (Vec<_>, _) = view.raised_notices.iter().cloned().partition(is_failing);
+    checks.extend(failing.iter().map(|notice| notice.to_check(Status::Warning)));
+    others
 }
 
 /// Judges a run that has ended.
@@ -64,12 +84,14 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
         checks.extend(gaps::in_view(view, gate));
     }
     checks.retain(|check| check.is_in_rules(rules_version));
+    let mut raised = view.raised_notices.clone();
     let verdict = if let Some(message) = fatal_failure {
         checks.push(Check::new(Code::RunAborted, Status::Failed, &message));
         let exit_code = Some(script::find_process_code(view).unwrap_or(1));
         Verdict { exit_code, reasons: vec![message.clone()], message, ..Verdict::default() }
     } else {
-        checks.iter_mut().for_each(|check| check.accept(&gate.accept_gaps));
+        raised = take_failing(view, gate, &mut checks);
+        checks.iter_mut().for_each(|check| check.apply_gate(gate));
         checks.sort_by_key(|check| check.code);
         decide(view, gate, locustfile_code, &mut checks)
     };
@@ -78,7 +100,8 @@ pub fn evaluate(view: &RunView, gate: &Gate, locustfile_code: Option<u8>) -> Ver
     let evidence = kinds.map(|kind| EvidenceResult::new(kind, &checks)).collect();
     let alike = checks.chunk_by(|one, next| (one.code, one.status) == (next.code, next.status));
     let listed = alike.flat_map(|alike| alike.iter().take(CHECKS_PER_CODE_MAX).cloned());
-    Verdict { evidence, checks: listed.collect(), ..verdict }
+    let notices = Some(notices::list(view, gate, &checks, raised));
+    Verdict { evidence, notices, checks: listed.collect(), ..verdict }
 }
 
 /// Applies the gate to all checks, and adds that of the locustfile's own exit code.

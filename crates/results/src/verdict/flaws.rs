@@ -12,7 +12,7 @@ use akrida_text::excerpt::summary;
 use akrida_text::numbers::grouped;
 
 use super::{is_of_listener, script};
-use crate::check::{Check, Status, describe};
+use crate::check::{Check, Status};
 use crate::view::RunView;
 use crate::view::search::{Outcome, SearchView};
 
@@ -38,9 +38,9 @@ pub(super) fn at_the_end(view: &RunView, gate: &Gate, is_judged_by_code: bool) -
 }
 
 /// Why an active run is failing. A threshold without data and an unfinished search count only at the end.
-pub(crate) fn so_far(view: &RunView) -> Vec<String> {
+pub(crate) fn so_far(view: &RunView) -> Vec<Check> {
     if let Some(reason) = fatal_failure(view) {
-        return vec![reason];
+        return vec![Check::new(Code::RunAborted, Status::Failed, reason)];
     }
     if view.search.is_some() {
         return Vec::new();
@@ -48,12 +48,14 @@ pub(crate) fn so_far(view: &RunView) -> Vec<String> {
     let has_failed = view.thresholds.iter().any(|result| !result.verdict.is_kept() && result.observed.is_some());
     let mut checks: Vec<_> = script::find_flaws(view).chain(thresholds(view).filter(|_| has_failed)).collect();
     if view.script.is_some() {
-        return describe(&checks, Status::Failed);
+        return checks;
     }
     checks.extend(failures(view).into_iter().chain(exceptions(view)));
     let of_evidence = view.evidence.iter().flat_map(|evidence| &evidence.checks);
-    let unsent = of_evidence.filter(|check| check.code == Code::RequestsUnsent);
-    describe(checks.iter().chain(unsent), Status::Failed).into_iter().chain(listeners(view)).collect()
+    let is_unsent = |check: &&Check| (check.code, check.status) == (Code::RequestsUnsent, Status::Failed);
+    checks.extend(of_evidence.filter(is_unsent).cloned());
+    checks.extend(listeners(view).map(|text| Check::new(Code::LocustfileExitCode, Status::Failed, text)));
+    checks
 }
 
 /// Why a run could not start or continue, regardless of its statistics, and whether its teardown then failed.

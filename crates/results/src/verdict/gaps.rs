@@ -1,15 +1,16 @@
 //! The gaps that a run's specification, or its view and its gate, show. Each is a warning, and fails a strict run.
 
 use akrida_model::stop_reason::StopReason;
-use akrida_notice::Code;
+use akrida_notice::{Code, Notice, Notices};
 use akrida_state::command::RunSpec;
 use akrida_state::gate::Gate;
 use akrida_text::numbers::grouped;
 
 use super::{flaws, script};
-use crate::check::{Check, Status, describe};
+use crate::check::{Check, Status, describe, join};
 use crate::evidence::criteria::check_too_long;
 use crate::evidence::load::planned;
+use crate::notices::ListedNotice;
 use crate::view::RunView;
 use crate::view::loads::IterationsView;
 
@@ -23,15 +24,18 @@ impl Prediction {
         let gate = spec.gate.clone().unwrap_or_default();
         let end_us = spec.plan.ends_at_us().filter(|_| spec.search.is_none()).unwrap_or(u64::MAX);
         let too_long = check_too_long(&spec.thresholds, spec.warm_up_ms * 1_000, end_us);
-        let mut checks: Vec<_> = check_scenario(&gate).chain(too_long).chain(planned::predict(spec, end_us)).collect();
-        checks.iter_mut().for_each(|check| check.accept(&gate.accept_gaps));
+        let unchecked = spec.notices.find(Code::PartUnchecked);
+        let unchecked = unchecked.map(|notice| ListedNotice::from(notice).to_check(Status::Gap));
+        let mut checks: Vec<_> = unchecked.chain(too_long).chain(planned::predict(spec, end_us)).collect();
+        let gate = Gate { fail_on: Vec::new(), ..gate };
+        checks.iter_mut().for_each(|check| check.apply_gate(&gate));
         checks.retain(|check| check.status == Status::Gap);
         Self(checks)
     }
 
     #[must_use]
-    pub fn to_warnings(&self) -> Vec<String> {
-        describe(&self.0, Status::Gap)
+    pub fn to_notices(&self) -> Notices {
+        join(&self.0).into_iter().map(|(alike, text)| Notice::new(alike[0].code, text)).collect()
     }
 
     /// Why a strict run is rejected, if it is.
@@ -39,7 +43,7 @@ impl Prediction {
     pub fn to_rejection(&self) -> Option<String> {
         let mut codes: Vec<_> = self.0.iter().map(|check| check.code.as_str()).collect();
         codes.dedup();
-        let (gaps, codes) = (self.to_warnings().join("; "), codes.join(" --accept-gap "));
+        let (gaps, codes) = (describe(&self.0, Status::Gap).join("; "), codes.join(" --accept-gap "));
         (!self.0.is_empty())
             .then(|| format!("a strict run would fail: {gaps} (if that is intended: --accept-gap {codes})"))
     }
@@ -54,6 +58,7 @@ pub(super) fn in_view(view: &RunView, gate: &Gate) -> Vec<Check> {
     check_scenario(gate).chain(of_run).chain(outages).collect()
 }
 
+/// Those of a run before cluster version 8. A later one has them as notices.
 fn check_scenario(gate: &Gate) -> impl Iterator<Item = Check> {
     gate.scenario_gaps.iter().map(|gap| Check::new(Code::PartUnchecked, Status::Gap, &**gap))
 }

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 pub use self::evaluate::evaluate;
 use self::evidence::EvidenceResult;
 use crate::check::{Check, Evidence, Status, describe};
+use crate::notices::ListedNotice;
 
 /// How the traceback of an exception ends that a listener of a locustfile has raised: `listeners.py` has the same.
 pub const OF_LISTENER: &str = "raised by a listener of the locustfile";
@@ -34,7 +35,7 @@ pub struct Defects {
 impl Defects {
     pub(crate) fn new(evidence: &Evidence, gate: Option<&Gate>) -> Self {
         let mut checks = evidence.checks.clone();
-        checks.iter_mut().for_each(|check| check.accept(gate.map_or(&[], |gate| &gate.accept_gaps)));
+        gate.into_iter().for_each(|gate| checks.iter_mut().for_each(|check| check.apply_gate(gate)));
         Self { stalls: describe(&checks, Status::Failed), gaps: describe(&checks, Status::Gap) }
     }
 }
@@ -56,6 +57,9 @@ pub struct Verdict {
     /// None for a run from before cluster version 7.
     #[serde(default, rename = "accounts")]
     pub evidence: Vec<EvidenceResult>,
+    /// What [`RunView::notices`](crate::view::RunView::notices) returns; `None` from masters before 0.5.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub notices: Option<Vec<ListedNotice>>,
 }
 
 impl Verdict {

@@ -81,6 +81,7 @@ impl RunView {
             replay: None,
             old_side: None,
             evidence: None,
+            raised_notices: Vec::new(),
             defects: None,
             verdict: crate::verdict::Verdict::pending(Vec::new()),
         }

@@ -118,7 +118,8 @@ impl RunView {
         let evidence = Evidence::collect(run, &view);
         let (validity, defects) =
             (Validity::from_checks(&evidence.checks), Defects::new(&evidence, view.gate.as_ref()));
-        Self { validity, defects: Some(defects), evidence: Some(evidence), ..view }
+        let raised_notices = super::raised::list_harmless(run, &evidence.checks);
+        Self { validity, raised_notices, defects: Some(defects), evidence: Some(evidence), ..view }
     }
 }
 

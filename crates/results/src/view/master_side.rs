@@ -1,4 +1,4 @@
-//! The master side and the warnings of a run, as users see them.
+//! The master side of a run, as users see it.
 
 use std::sync::Arc;
 
@@ -6,7 +6,6 @@ use akrida_notice::Code;
 use akrida_state::limits;
 use akrida_state::master_side::{Finished, HostFailure, HostId, HostKind, HostLoss, MasterSide};
 use akrida_state::run::Run;
-use akrida_state::warning::Warning;
 use serde::{Deserialize, Serialize};
 
 use crate::check::{Check, Status};
@@ -57,7 +56,7 @@ pub(crate) fn lost_hosts(run: &Run) -> Vec<LostHostView> {
     run.master_side().iter().flat_map(|side| &side.losses).filter_map(view).collect()
 }
 
-/// What happened to its hosts, and the warnings of the run.
+/// What happened to its hosts, and the notices of the run.
 pub(crate) fn check(run: &Run) -> Vec<Check> {
     let mut checks = Vec::new();
     if let Some(side) = run.master_side() {
@@ -66,17 +65,8 @@ pub(crate) fn check(run: &Run) -> Vec<Check> {
         );
         checks.extend(side.losses.iter().map(check_loss));
     }
-    let is_full = run.warnings().len() >= limits::WARNINGS_MAX;
-    let stored = run.spec().storage_warning.iter().map(ToString::to_string);
-    let warnings = stored.chain(run.warnings().iter().filter(|one| !one.is_of_late_reset()).map(warning_text));
-    let warnings =
-        warnings.chain(is_full.then(|| format!("only the first {} warnings are kept", limits::WARNINGS_MAX)));
-    checks.extend(warnings.map(|text| Check::new(Code::RunWarning, Status::Note, text)));
+    checks.extend(super::raised::check_as_released(run));
     checks
-}
-
-fn warning_text(Warning { worker, text }: &Warning) -> String {
-    worker.as_ref().map_or_else(|| text.to_string(), |worker| format!("worker {worker}: {text}"))
 }
 
 fn failure_text(failure: &HostFailure) -> String {

@@ -16,6 +16,7 @@ pub mod observed;
 pub mod old_side;
 pub mod origin;
 pub(crate) mod progress;
+pub(crate) mod raised;
 mod request_errors;
 pub mod samples;
 pub mod search;
@@ -48,6 +49,7 @@ use self::hooks::HooksView;
 use self::master_side::{LostHostView, MasterSideView};
 use self::shortfall::{LoadTotals, Shortfall};
 use crate::check::Evidence;
+use crate::notices::ListedNotice;
 use crate::validity::Validity;
 use crate::verdict::{Defects, Verdict};
 
@@ -141,7 +143,10 @@ pub struct RunView {
     /// The checks of its evidence; `None` from masters before 0.4.0.
     #[serde(default)]
     pub evidence: Option<Evidence>,
-    /// The same for clients of 0.3.0; `None` from masters before that.
+    /// The notices that are not among those checks. [`Self::notices`] lists all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub raised_notices: Vec<ListedNotice>,
+    /// The checks for clients of 0.3.0; `None` from masters before that.
     #[serde(default)]
     pub defects: Option<Defects>,
     /// Its estimates, findings and comparison, once it is over; `None` from masters before 0.3.0.

@@ -52,7 +52,7 @@ impl TestKind for ProgramKind {
         let name = &bundle.name;
         let all = outline_in(bundle)?.scenario(name, &|data| file_in(bundle, data, read_large))?;
         let selected = select(&all, &bundle.selection).with_context(|| name.to_string())?;
-        Ok(Arc::new(selected.scenario))
+        Ok(Arc::new(selected))
     }
 
     fn check_plain_worker(&self, Bundle { name, .. }: &Bundle) -> anyhow::Result<()> {
@@ -92,7 +92,7 @@ impl ProgramUsers {
     fn pack_selection(&self, name: &str, selection: BundleSelection) -> anyhow::Result<Packed> {
         let files = Files::default();
         let all = self.outline.scenario(name, &|data| files.read(Path::new(""), data))?;
-        let scenario = select(&all, &selection).with_context(|| name.to_owned())?.scenario;
+        let scenario = select(&all, &selection).with_context(|| name.to_owned())?;
         let bundle = Bundle {
             name: name.into(),
             kind: BundleKind::Program,

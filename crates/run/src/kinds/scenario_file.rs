@@ -102,7 +102,7 @@ impl Test for ScenarioTest {
         };
         let scenario = select_classes(&bundle, &all)?;
         let mut packed = files.packed_with(bundle, scenario);
-        packed.notes.listing.extend(log.iter().flat_map(|log| log.prepared.index.summary.clone()));
+        packed.listing.lines.extend(log.iter().flat_map(|log| log.prepared.index.summary.clone()));
         Ok(packed)
     }
 }
@@ -114,7 +114,7 @@ fn select_classes(bundle: &Bundle, scenario: &Scenario) -> anyhow::Result<Arc<Sc
         ensure!(["http", "https"].contains(&scheme.as_str()), "invalid host {host:?}: expected an HTTP base URL");
     }
     let selected = select(scenario, wanted).map_err(|error| anyhow!("{}: {error}", bundle.name))?;
-    Ok(Arc::new(selected.scenario))
+    Ok(Arc::new(selected))
 }
 
 /// Why there is no scenario.

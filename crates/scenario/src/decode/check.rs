@@ -1,6 +1,7 @@
 //! The value of `check`.
 
 use akrida_document::node::{Entry, NodeValue};
+use akrida_notice::Code;
 use akrida_template::Template;
 use akrida_text::excerpt::shown;
 use regex::Regex;
@@ -230,7 +231,7 @@ impl<'n> Decoder<'n> {
         if text.split(r"\\").any(|part| part.contains(r"\<") || part.contains(r"\>")) {
             let meaning =
                 r"`\<` and `\>` are word boundaries here; write `<` and `>` for brackets, or `\b{start}` and `\b{end}`";
-            self.warn(cursor, meaning.to_owned());
+            self.raise(Code::ValueAmbiguous, cursor, meaning.to_owned());
         }
         let earlier = self.patterns;
         let mut reason = "it is too large; a class such as [0-9A-Za-z_] is much smaller than \\w".to_owned();

@@ -34,6 +34,7 @@ pub(super) struct Document {
     pub(super) validity: ValidityLimits,
     pub(super) is_strict: bool,
     pub(super) accepted_gaps: Vec<Selector>,
+    pub(super) fail_on: Vec<Selector>,
     pub(super) observe: Observe,
 }
 
@@ -68,7 +69,9 @@ impl<'n> Decoder<'n> {
         self.check_search(&object, load.as_ref(), thresholds.as_ref());
         let validity = self.optional(&object, "validity", Self::validity);
         let is_strict = self.optional(&object, "strict", Self::switch);
-        let accepted_gaps = self.optional(&object, "accept_gaps", Self::accepted_gaps);
+        let accepted_gaps =
+            self.optional(&object, "accept_gaps", |decoder, at| decoder.selectors(at, Selector::parse_gap));
+        let fail_on = self.optional(&object, "fail_on", |decoder, at| decoder.selectors(at, Selector::parse));
         if let Some(sets) = object.get("task_sets") {
             self.task_sets(&sets);
         }
@@ -99,6 +102,7 @@ impl<'n> Decoder<'n> {
             validity: validity?.unwrap_or_default(),
             is_strict: is_strict?.unwrap_or_default(),
             accepted_gaps: accepted_gaps?.unwrap_or_default(),
+            fail_on: fail_on?.unwrap_or_default(),
             observe: observe?.unwrap_or_default(),
         })
     }
@@ -118,7 +122,9 @@ impl<'n> Decoder<'n> {
         self.check_search(&object, load.as_ref(), thresholds.as_ref());
         let validity = self.optional(&object, "validity", Self::validity);
         let is_strict = self.optional(&object, "strict", Self::switch);
-        let accepted_gaps = self.optional(&object, "accept_gaps", Self::accepted_gaps);
+        let accepted_gaps =
+            self.optional(&object, "accept_gaps", |decoder, at| decoder.selectors(at, Selector::parse_gap));
+        let fail_on = self.optional(&object, "fail_on", |decoder, at| decoder.selectors(at, Selector::parse));
         data?;
         Some(Settings {
             host: host?,
@@ -132,6 +138,7 @@ impl<'n> Decoder<'n> {
             validity: validity?.unwrap_or_default(),
             is_strict: is_strict?.unwrap_or_default(),
             accepted_gaps: accepted_gaps?.unwrap_or_default(),
+            fail_on: fail_on?.unwrap_or_default(),
             observe: observe?.unwrap_or_default(),
         })
     }

@@ -3,12 +3,13 @@
 pub(super) use akrida_document::cursor::{Cursor, Object};
 use akrida_document::node::Entry;
 use akrida_document::node::NodeValue;
+use akrida_notice::Code;
+use akrida_notice::limits::NOTICES_PER_CODE_MAX;
 use akrida_text::secret_names::is_secret_name;
 use akrida_text::secrets::Secrets;
 
 use super::Decoder;
 use super::keys::Keys;
-use crate::limits::WARNINGS_MAX;
 
 impl<'n> Decoder<'n> {
     /// Reports a problem of a node.
@@ -16,10 +17,10 @@ impl<'n> Decoder<'n> {
         self.problems.of_node(cursor, mask_credential(cursor, message.into()));
     }
 
-    /// Notes a warning about a node, once however often the node is decoded.
-    pub(super) fn warn(&mut self, cursor: &Cursor<'_>, message: String) {
-        if self.warnings.len() < WARNINGS_MAX {
-            self.warnings.insert(self.problems.locate(cursor.at(), &cursor.path, message));
+    /// Raises a notice about a node, once however often the node is decoded.
+    pub(super) fn raise(&mut self, code: Code, cursor: &Cursor<'_>, message: String) {
+        if self.notices.iter().filter(|(_, known)| *known == code).count() <= NOTICES_PER_CODE_MAX {
+            self.notices.insert((self.problems.locate(cursor.at(), &cursor.path, message), code));
         }
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_document::node::{Entry, NodeValue};
+use akrida_notice::Code;
 use akrida_text::excerpt::shown;
 use encoding_rs::Encoding;
 
@@ -160,7 +161,7 @@ impl<'n> Decoder<'n> {
         let table = self.read_table(file, options);
         let table = table.map_err(|reason| self.problem(cursor, reason)).ok().map(Arc::new);
         for warning in table.iter().flat_map(|table| table.warnings()) {
-            self.warn(cursor, format!("{file}: {warning}"));
+            self.raise(Code::DataRowSuspect, cursor, format!("{file}: {warning}"));
         }
         self.tables.push(((file, options), table.clone()));
         table

@@ -25,7 +25,7 @@ tables! {
     SCENARIO = "scenario" [
         "host" "users" "setup" "teardown" "task_sets" "variables" "headers" "auth" "timeout" "redirects"
         "on_start" "on_stop" "on_unauthorized" "connection" "load" "data" "metrics" "thresholds" "strict" "validity"
-        "observe" "include" "secret" "accept_gaps"
+        "observe" "include" "secret" "accept_gaps" "fail_on"
     ];
     /// The value of `setup` when it is more than steps.
     SETUP = "setup" ["steps" "timeout" "refresh"];
@@ -167,6 +167,7 @@ pub(crate) const SETTINGS: Keys = Keys {
         "observe",
         "users",
         "accept_gaps",
+        "fail_on",
     ],
 };
 

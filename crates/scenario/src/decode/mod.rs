@@ -44,6 +44,7 @@ use akrida_access_log::PreparedLog;
 use akrida_document::node::Node;
 use akrida_model::bundle::FileContent;
 use akrida_model::stats::metrics::MetricKinds;
+use akrida_notice::{Code, Notice};
 use akrida_template::Templates;
 use cursor::Cursor;
 use data::Tables;
@@ -62,7 +63,7 @@ use crate::{OpenLog, ReadFile};
 /// What decoding needs at hand.
 struct Decoder<'n> {
     problems: Problems,
-    warnings: BTreeSet<Problem>,
+    notices: BTreeSet<(Problem, Code)>,
     templates: Templates,
     /// The kinds of steps beside the built-in ones, and what their steps share.
     step_kinds: &'static [StepRegistration],
@@ -103,7 +104,7 @@ impl<'n> Decoder<'n> {
     fn new(document: &'n Node, outside: DecodeContext<'n>, problems: Problems) -> Self {
         Self {
             problems,
-            warnings: BTreeSet::new(),
+            notices: BTreeSet::new(),
             templates: outside.templates.with_hints(hints::collect(document)),
             step_kinds: outside.step_kinds,
             shared: SharedByType::default(),
@@ -162,8 +163,9 @@ pub(super) fn decode<'n>(
     let decoded = decoder.document(&cursor);
     decoder.check_names();
     let secrets = decoder.finish_secrets();
-    let Decoder { problems, warnings, templates, feeders, metrics, prepared, .. } = decoder;
-    let of_log = prepared.iter().flat_map(|prepared| prepared.index.warnings.clone());
+    let Decoder { problems, notices, templates, feeders, metrics, prepared, .. } = decoder;
+    let of_log = prepared.iter().flat_map(|prepared| &prepared.index.warnings);
+    let of_log = of_log.map(|text| Notice::new(Code::LogIrregular, text));
     let scenario = decoded.filter(|_| problems.is_empty()).map(|decoded| Scenario {
         name: file.into(),
         host: decoded.host,
@@ -173,10 +175,11 @@ pub(super) fn decode<'n>(
         validity: decoded.validity,
         is_strict: decoded.is_strict,
         accepted_gaps: decoded.accepted_gaps,
+        fail_on: decoded.fail_on,
         observe: decoded.observe,
         hooks: decoded.hooks,
         secrets,
-        remarks: warnings.iter().map(ToString::to_string).chain(of_log).collect(),
+        notices: notices.iter().map(|(place, code)| Notice::new(*code, place.to_string())).chain(of_log).collect(),
         feeders,
         metrics,
         templates: Arc::new(templates),

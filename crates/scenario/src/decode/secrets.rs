@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_document::node::NodeValue;
+use akrida_notice::Code;
 use akrida_template::{Parsed, Template};
 use akrida_text::excerpt::shown;
 use akrida_text::secret_names::{is_secret_field, is_secret_header, is_secret_name};
@@ -125,7 +126,8 @@ impl<'n> Decoder<'n> {
         // Before the environment is added: a value from there that is part of a name is rarely a credential.
         for (at, name) in names {
             if let Some(secret) = self.find_secret_in(&name, &rules) {
-                self.warn(
+                self.raise(
+                    Code::SecretInName,
                     &at,
                     format!("statistics names are not masked, and this one shows `{secret}`; set another `name`"),
                 );

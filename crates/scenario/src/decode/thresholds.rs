@@ -28,16 +28,20 @@ impl<'n> Decoder<'n> {
         self.all(items, |decoder, item| decoder.threshold(&item))
     }
 
-    /// The value of `accept_gaps`: one text or a list of them.
-    pub(super) fn accepted_gaps(&mut self, cursor: &Cursor<'n>) -> Option<Vec<Selector>> {
+    /// The value of `accept_gaps` or `fail_on`: one text or a list of them.
+    pub(super) fn selectors(
+        &mut self,
+        cursor: &Cursor<'n>,
+        parse: fn(&str) -> Result<Selector, String>,
+    ) -> Option<Vec<Selector>> {
         let items = cursor.items().unwrap_or_else(|| vec![cursor.clone()]);
         if items.len() > SELECTORS_MAX {
-            self.problem(cursor, format!("found {} gaps, at most {SELECTORS_MAX} are allowed", items.len()));
+            self.problem(cursor, format!("found {} codes, at most {SELECTORS_MAX} are allowed", items.len()));
             return None;
         }
         self.all(items, |decoder, item| {
             let text = decoder.text(&item, "a text such as `name_never_succeeded=/login`")?;
-            Selector::parse_gap(text).map_err(|reason| decoder.problem(&item, reason)).ok()
+            parse(text).map_err(|reason| decoder.problem(&item, reason)).ok()
         })
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use akrida_document::node::NodeValue;
+use akrida_notice::Code;
 use akrida_template::value::number;
 use akrida_template::{Parsed, Template, TemplateError};
 use akrida_text::environment::EnvironmentVariable;
@@ -93,7 +94,8 @@ impl<'n> Decoder<'n> {
         let value = number::parse_as_written(text).unwrap_or_else(|| Value::from(Serde(number)));
         if matches!(text.trim_start_matches('-').as_bytes(), [b'+', ..] | [b'0', b'0'..=b'9' | b'x' | b'o', ..]) {
             let (text, plain) = (shown(text), shown(&number::strip_spelling(&value).to_string()));
-            self.warn(
+            self.raise(
+                Code::ValueAmbiguous,
                 cursor,
                 format!("{text} is the number {plain}: put it in quotes if it is text, or write {plain}"),
             );

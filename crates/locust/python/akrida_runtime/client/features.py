@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import logging
 from typing import Any, Callable
 
 import geventhttpclient
@@ -12,6 +11,7 @@ import urllib3
 from locust.clients import HttpSession
 from locust.contrib.fasthttp import FastHttpSession
 
+from ..notices import notices
 from ..patching import wrap
 
 DIFFERS = "the installed libraries behave differently"
@@ -44,7 +44,7 @@ class Features:
 
         def construct(original: Callable[..., None], *arguments: Any, **keywords: Any) -> None:
             while self.warnings:
-                log_difference(*self.warnings.pop(0))
+                report_difference(*self.warnings.pop(0))
             original(*arguments, **keywords)
 
         wrap(self.session_class, "__init__", construct)
@@ -53,6 +53,6 @@ class Features:
 of_requests, of_fasthttp = Features("HttpUser", HttpSession), Features("FastHttpUser", FastHttpSession)
 
 
-def log_difference(consequence: str, difference: str) -> None:
+def report_difference(consequence: str, difference: str) -> None:
     versions = ", ".join(f"{one.__name__} {one.__version__}" for one in (locust, requests, urllib3, geventhttpclient))
-    logging.getLogger("akrida").warning(f"{consequence}, which costs CPU: {DIFFERS} ({difference}; {versions})")
+    notices.warn("fast_path_disabled", f"{consequence}, which costs CPU: {DIFFERS} ({difference}; {versions})")

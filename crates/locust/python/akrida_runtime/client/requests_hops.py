@@ -7,9 +7,7 @@ from __future__ import annotations
 
 import functools
 import io
-import logging
 import types
-from time import perf_counter
 from typing import Any, Callable
 
 import requests
@@ -55,8 +53,6 @@ WATCHED = (
 )
 PREPARATION_WATCHED = ("requests.PreparedRequest.*", "requests.models.requote_uri")
 FILE_TYPES = (io.BufferedReader, io.BytesIO)
-# An auth object that takes longer waits for something, such as a token.
-SLOW_AUTH_S = 0.05
 
 # What unpatched code has: `sending`, `preparation`.
 patches = types.SimpleNamespace()
@@ -92,10 +88,7 @@ def install() -> None:
         else:
             prepared.prepare_content_length(None)
         if request.auth is not None or session.auth is not None:
-            auth, began = sessions.merge_setting(request.auth, session.auth), perf_counter()
-            prepared.prepare_auth(auth, request.url)
-            if perf_counter() - began > SLOW_AUTH_S and callable(auth):
-                warn_of_slow_auth(getattr(auth, "__name__", type(auth).__name__))
+            prepared.prepare_auth(sessions.merge_setting(request.auth, session.auth), request.url)
         prepared.prepare_hooks(sessions.merge_hooks(request.hooks, session.hooks))
         return prepared
 
@@ -158,14 +151,6 @@ def send_as_bytes(request: Any, content: bytes, send_request: Callable[[], Any])
         raise
     finally:
         request.body = file
-
-
-@functools.lru_cache(maxsize=None)
-def warn_of_slow_auth(name: str) -> None:
-    logging.warning(
-        f"the auth object {name} took over {SLOW_AUTH_S * 1000:.0f} ms, which response times leave out; "
-        "with --locust-client stock they include it, as in Locust"
-    )
 
 
 def prepare_head(session: Any, request: Any) -> Any:

@@ -74,7 +74,7 @@ def has_logged(frame: FrameType) -> bool:
 
 
 def record_remaining() -> str | None:
-    """For the end of a run. Hands the counts to the report, and returns a warning if blocks were cut off."""
+    """For the end of a run. Hands the counts to the report, and returns the text of a notice if blocks were cut off."""
     if +unlogged:
         for response in [one for one in gc.get_objects() if issubclass(type(one), BLOCK_TYPES)]:
             if response.__dict__.get("_entered") and "akrida_has_exited" not in response.__dict__:

@@ -26,6 +26,7 @@ impl Fixture {
             owner: Some(host.clone()),
             applied: 0,
             has_begun_setup: false,
+            keeps_notices: true,
             finished: None,
             phase: RunPhase::Preparing,
             plan_us: None,
@@ -116,5 +117,7 @@ fn a_reset_that_had_to_wait_for_a_leader_is_warned_of() {
     fixture.run.reset(fixture.now);
     fixture.now += Duration::from_millis(2_500);
     fixture.change(|status| (status.applied, status.segment) = (1, 1));
-    assert!(matches!(fixture.action(), Some(HostAction::Warn(text)) if text.contains("2.5 s late")));
+    assert!(
+        matches!(fixture.action(), Some(HostAction::Notice(notice)) if notice.code() == Code::ResetLate && notice.text.contains("2.5 s late"))
+    );
 }

@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use akrida_kind::host::Ending;
+use akrida_notice::{Code, Notices};
 use akrida_state::master_side::{HostAction, HostKind};
 use tokio::sync::oneshot;
 
@@ -81,7 +82,7 @@ impl Task {
             match self.next_stage(waiter.stage, waiter.ending, is_late) {
                 Some(Stage::Done(code)) => {
                     (self.attached, self.old_side) = (None, None);
-                    self.warnings.clear();
+                    self.notices = Notices::default();
                     // The caller that asked may have been interrupted.
                     let _ = waiter.answer.send(code);
                 }
@@ -171,7 +172,7 @@ impl Task {
             tracing::error!("the process of the master-side code was lost ({status})");
             return self.replace_process().await;
         }
-        self.warn(format!("the Locust process has ended abruptly ({status})"));
+        self.raise(Code::LocustProcessFault, format!("the Locust process has ended abruptly ({status})"));
         self.process.exit = Some(code.or(Some(NOT_JUDGED)));
         self.reports.send_modify(|reports| reports.mark_stopped(false));
         self.owned_run().into_iter().for_each(|run| run.stop(StopCause::Quit));

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use akrida_kind::host::Load;
 use akrida_model::ids::RunId;
+use akrida_notice::Code;
 use tokio::sync::watch;
 
 use super::Task;
@@ -32,7 +33,12 @@ impl Task {
         let LoadedOldSide { controller, run, target, reports, capture, link } = loaded;
         let mut connection = match Connection::open(controller) {
             Ok(connection) => connection,
-            Err(error) => return self.warn(format!("the Locust process of the old side cannot be reached: {error}")),
+            Err(error) => {
+                return self.raise(
+                    Code::LocustProcessFault,
+                    format!("the Locust process of the old side cannot be reached: {error}"),
+                );
+            }
         };
         connection.command(&Command::Capture(capture));
         link.into_iter().for_each(|link| connection.command(&Command::Connect(link)));
@@ -103,7 +109,7 @@ impl Task {
                 format!("the Locust process has ended abruptly ({status})")
             }
         };
-        self.warn(format!("on the old side: {problem}"));
+        self.raise(Code::LocustProcessFault, format!("on the old side: {problem}"));
     }
 
     fn take_event_of_old_side(&mut self, event: Event) {
@@ -114,15 +120,16 @@ impl Task {
             Event::Ended => old.connection.command(&Command::Quit),
             Event::Exit(code) => {
                 if let Some(code @ 1..) = code {
-                    self.warn(format!(
-                        "on the old side, the locustfile chose exit code {code}; only the new side's counts"
-                    ));
+                    self.raise(
+                        Code::ExitCodeIgnored,
+                        format!("on the old side, the locustfile chose exit code {code}; only the new side's counts"),
+                    );
                 }
                 self.drop_old_side(true);
             }
             Event::Stop(_) => self.take_event(event),
-            // What both sides warn of is logged once.
-            Event::Warning(text) | Event::Error(text) => self.warn(text),
+            // What both sides raise is logged once.
+            Event::Notice(_) | Event::Error(_) => self.take_event(event),
             _ => {}
         }
     }

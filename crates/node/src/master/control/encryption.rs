@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use akrida_kind::bundle_file::Packed;
 use akrida_model::bundle::{Bundle, BundlePart};
+use akrida_notice::{Code, Notice};
 use akrida_run::secret_parts;
 use akrida_state::cluster_version::RELEASE_0_3;
 use akrida_state::command::Command;
@@ -27,15 +28,16 @@ impl Control {
         Ok(self.keys.encrypt_bundle(&bundle, &self.find_secret_parts(&bundle).await?))
     }
 
-    /// The run as it is stored. It warns of secrets that stay plain.
+    /// The run as it is stored. It has a notice of secrets that stay plain.
     pub(in crate::master) async fn encrypt_run(&self, mut spec: Box<RunSpec>) -> Result<Box<RunSpec>, ControlError> {
         let Some(bundle) = spec.bundle.clone() else { return Ok(spec) };
         if !self.keeps_data {
-            spec.storage_warning = None;
+            spec.notices.remove(Code::SecretsInPlainText);
         } else if self.keys.has_key() {
             spec.bundle = Some(self.encrypt(bundle).await?);
         } else if spec.hooks.setup_timeout_ms.is_some() || !self.find_secret_parts(&bundle).await?.is_empty() {
-            spec.storage_warning = Some(format!("{STORED_PLAINLY}; {SET_KEY}").into());
+            spec.notices.remove(Code::SecretsInPlainText);
+            spec.notices.add(Notice::new(Code::SecretsInPlainText, format!("{STORED_PLAINLY}; {SET_KEY}")));
         }
         Ok(spec)
     }

@@ -9,6 +9,7 @@ use akrida_cluster::peer_clocks::Agreement;
 use akrida_cluster::schedules::{Due, find_due};
 use akrida_model::ids::RunId;
 use akrida_os::wall_clock::now_unix_ms;
+use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::schedules::{ScheduleChange, ScheduleSpec};
 use akrida_text::one_line::one_line;
@@ -72,5 +73,9 @@ async fn prepare(schedule: &ScheduleSpec, build: BuildSpec, control: &Control) -
     let built = spawn_blocking(move || build(&start)).await.map_err(|_| ControlError::Unavailable)?;
     let mut spec = built.and_then(check_end).map_err(ControlError::Impossible)?;
     spec.provenance.iter_mut().for_each(|provenance| provenance.owner = Some(schedule.owner.clone()));
-    control.with_pinned_baseline(control.encrypt_run(Box::new(spec)).await?).await
+    let mut spec = control.with_pinned_baseline(control.encrypt_run(Box::new(spec)).await?).await?;
+    if control.inspect(|snapshot| snapshot.state.cluster_version()).await? < RELEASE_0_5 {
+        spec.downgrade_notices();
+    }
+    Ok(spec)
 }

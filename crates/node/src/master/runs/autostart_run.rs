@@ -8,6 +8,7 @@ use akrida_api::RunParams;
 use akrida_cluster::autostart::StartOutcome;
 use akrida_cluster::exit::Exit;
 use akrida_config::MasterConfig;
+use akrida_kind::Features;
 use akrida_kind::bundle_file::Packed;
 use akrida_kind::host::{Ending, Host, HostProcess, Load};
 use akrida_kind::options::{RunOptions, StartMode};
@@ -24,6 +25,7 @@ use akrida_run::local_run::display;
 use akrida_run::outputs::Outputs;
 use akrida_run::own_file::OwnFile;
 use akrida_run::run_group::RunGroup;
+use akrida_run::start_notices;
 use akrida_run::{hosting, kinds, locust_log, run_spec, secret_parts};
 use akrida_scenario::model::Scenario;
 use akrida_state::command::{RunSpec, WorkerPolicy};
@@ -69,7 +71,7 @@ struct AutostartRun {
     scenario: Arc<Scenario>,
     autostart: AutostartRequest,
     outputs: Outputs,
-    warnings: Vec<String>,
+    features: Features,
 }
 
 impl RunMode {
@@ -77,12 +79,19 @@ impl RunMode {
     /// starts.
     pub(crate) fn new(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Self> {
         let node_options = master_side::options_of(&role.config);
-        let Loaded { options, process } = test.load(&role.options, purpose(role), &node_options)?;
+        let Loaded { mut options, process } = test.load(&role.options, purpose(role), &node_options)?;
         let mut packed = (!options.scenario.as_os_str().is_empty()).then(|| test.pack(&options)).transpose()?;
         let has_key = role.config.encryption_key.is_some() || role.config.secret.is_some();
         let plain =
             packed.take_if(|one| has_key && secret_parts::find_unprotected(&one.bundle, &one.scenario).is_some());
         let packed = plain.as_ref().map(Packed::encrypt).transpose()?.or(packed);
+        if let Some(Packed { bundle, scenario, notices, .. }) = &packed {
+            let (kind, mut found) = (kinds::for_bundle(bundle), notices.clone());
+            if options.mode != StartMode::WebUi {
+                found.extend(kind.advise_run(bundle, scenario)?);
+            }
+            start_notices::add_of_process(&mut options, scenario, &kind.features(bundle), found);
+        }
         let own_file = process.as_ref().zip(packed.as_ref());
         let own_file = own_file.map(|(process, packed)| OwnFile::new(Arc::clone(&packed.bundle), process.is_local()));
         let own = match options.mode {
@@ -99,7 +108,8 @@ impl RunMode {
             _ => None,
         };
         let (is_alone, runs_users) = (role.config.is_alone(), role.runs_users);
-        let (host, own_file, start_requests) = (None, own_file.unwrap_or_default(), None);
+        let (host, mut own_file, start_requests) = (None, own_file.unwrap_or_default(), None);
+        own_file.notices = options.notices.clone();
         Ok(Self {
             options,
             is_alone,
@@ -171,8 +181,8 @@ impl RunMode {
                 actix_rt::spawn(master_side::init_on_first_leader(Arc::clone(host), Arc::clone(control)));
             }
         }
-        if let Some(Packed { bundle, large, notes, .. }) = self.packed.take() {
-            notes.log();
+        if let Some(Packed { bundle, large, listing, .. }) = self.packed.take() {
+            listing.log();
             let taken = control.files().take_in(large).await;
             taken.context(TransientError::new("the data files of the scenario cannot be kept"))?;
             actix_rt::spawn(offer::offer(bundle, self.plain.take(), self.is_alone, Arc::clone(control)));
@@ -224,7 +234,7 @@ impl RunMode {
             return Ok(Exit::from_code(code));
         };
         let _intent = Intent::keep(own.autostart.command, control);
-        own.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+        start_notices::log_of_test(&own.scenario, &own.features, &options.params);
         let begun = tokio::select! {
             begun = await_start(&own.autostart, control) => begun,
             () = signals.next() => return Ok(left_early()),
@@ -317,6 +327,7 @@ impl AutostartRun {
             let mut spec =
                 run_spec::for_cluster(&scenario, &options.params, Arc::clone(&packed.bundle), policy.clone())?;
             spec.provenance.iter_mut().for_each(|provenance| provenance.source = Source::Masters);
+            spec.notices.extend(options.notices.clone());
             Ok(spec)
         };
         let (spec, plain) = (create_spec(packed)?, plain.map(create_spec).transpose()?.zip(plain.cloned()));
@@ -329,8 +340,8 @@ impl AutostartRun {
             is_drop_in: options.locust.is_drop_in,
             max_wait: config.workers.expect_wait,
         };
-        let warnings = run_spec::warnings_for_cluster(&packed.bundle, &scenario, options)?;
-        Ok(Self { scenario, autostart, outputs: Outputs::open(test, options)?, warnings })
+        let features = kinds::features(&packed.bundle);
+        Ok(Self { scenario, autostart, outputs: Outputs::open(test, options)?, features })
     }
 
     fn prepare_conclusion<'a>(
@@ -395,12 +406,10 @@ impl AutostartRun {
 /// A hash that is equal on all masters that were given the same run.
 fn fingerprint(spec: &RunSpec) -> u64 {
     // Masters of earlier versions must get the same.
-    let spec = RunSpec {
-        provenance: None,
-        storage_warning: None,
-        gate: spec.gate.clone().filter(|gate| gate.is_strict),
-        ..spec.clone()
-    };
+    let mut spec = spec.clone();
+    spec.downgrade_notices();
+    let gate = spec.gate.filter(|gate| gate.is_strict || !gate.fail_on.is_empty());
+    let spec = RunSpec { provenance: None, storage_warning: None, gate, ..spec };
     let bytes = rmp_serde::to_vec(&spec).expect("writing to memory does not fail");
     let digest = Sha256::digest(bytes);
     u64::from_be_bytes(digest.first_chunk().copied().expect("a digest of 32 bytes"))

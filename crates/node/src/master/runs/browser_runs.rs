@@ -7,6 +7,7 @@ use akrida_cluster::exit::Exit;
 use akrida_coordinator::ViewReceiver;
 use akrida_kind::Test;
 use akrida_kind::host::Host;
+use akrida_kind::logging::log_notices;
 use akrida_kind::options::RunOptions;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::RunId;
@@ -47,7 +48,7 @@ impl BrowserRuns {
         earlier: Option<RunId>,
         host: Option<&dyn Host>,
     ) -> anyhow::Result<Exit> {
-        self.scenario.remarks.iter().for_each(|remark| tracing::warn!("{remark}"));
+        log_notices(&self.scenario.notices);
         let mut views = control.views();
         let mut known = earlier;
         let mut last = None;

@@ -1,0 +1,100 @@
+//! The notices that processes have raised about a run, and the few derived ones that no released key lists.
+
+use akrida_model::ids::WorkerId;
+use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
+use akrida_notice::{Code, Notice};
+use akrida_state::limits::WARNINGS_MAX;
+use akrida_state::notices::RaisedNotice;
+use akrida_state::run::Run;
+use akrida_text::excerpt::summary;
+use akrida_text::numbers::{count_of, grouped};
+
+use crate::check::{Check, Status, list};
+use crate::notices::ListedNotice;
+
+/// HTTP exchanges per request: half of the requests were redirected.
+const EXCHANGES_NOTED_MIN: f64 = 1.5;
+
+/// Those of a run that change no verdict by themselves.
+pub(super) fn list_harmless(run: &Run, checks: &[Check]) -> Vec<ListedNotice> {
+    let harmless = list_all(run).into_iter().filter(|raised| !raised.notice.code().row().level.can_fail_run());
+    let derived = [check_exchanges(run, checks), check_request_log(run)].into_iter().flatten();
+    let excluded = run.excluded().filter(|_| run.was_launched()).map(|(worker, reason)| {
+        let text = format!("worker {worker} is excluded from the run: {}", summary(reason));
+        let notice = Notice::new(Code::WorkerExcluded, text).about(&worker.0);
+        ListedNotice { workers: vec![worker.clone()], ..ListedNotice::from(&notice) }
+    });
+    let raised = harmless.map(|raised| describe(&raised, run.participants().len() > 1));
+    raised.chain(excluded).chain(derived.map(|notice| ListedNotice::from(&notice))).collect()
+}
+
+/// Those that can fail a run are gaps, like derived ones.
+pub(crate) fn check_gaps(run: &Run) -> Vec<Check> {
+    let gaps = list_all(run).into_iter().filter(|raised| raised.notice.code().row().level.can_fail_run());
+    gaps.map(|raised| ListedNotice::from(&raised.notice).to_check(Status::Gap)).collect()
+}
+
+/// The notes by which `validity.reasons` and `verdict.checks` have listed these since 0.2.0.
+pub(super) fn check_as_released(run: &Run) -> Vec<Check> {
+    let of_storage = list_earlier(run).filter(|notice| notice.code() == Code::SecretsInPlainText);
+    let harmless = run.list_notices().filter(|raised| !raised.notice.code().row().level.can_fail_run());
+    let texts = harmless.flat_map(|RaisedNotice { notice, counts_by_worker }| {
+        let own = (notice.count > 0).then(|| notice.text.to_string());
+        own.into_iter().chain(counts_by_worker.into_keys().map(move |id| format!("worker {id}: {}", notice.text)))
+    });
+    let mut texts = Vec::from_iter(texts);
+    if run.keeps_notices() && texts.len() > WARNINGS_MAX || run.warnings().len() >= WARNINGS_MAX {
+        texts.truncate(WARNINGS_MAX.max(run.warnings().len()));
+        texts.push(format!("only the first {WARNINGS_MAX} warnings are kept"));
+    }
+    let texts = of_storage.map(|notice| notice.text.to_string()).chain(texts);
+    texts.map(|text| Check::new(Code::RunWarning, Status::Note, text)).collect()
+}
+
+/// Those from before the run.
+fn list_earlier(run: &Run) -> impl Iterator<Item = Notice> {
+    let released = run.spec().storage_warning.iter().map(|text| Notice::new(Code::SecretsInPlainText, text));
+    run.spec().notices.iter().cloned().chain(released)
+}
+
+/// Each once. A worker may find what the client has found before.
+fn list_all(run: &Run) -> Vec<RaisedNotice> {
+    let mut all = Vec::from_iter(list_earlier(run).map(|notice| RaisedNotice::new(None, notice)));
+    let earlier = all.len();
+    for raised in run.list_notices() {
+        match all.iter().position(|known| known.notice.is_same(&raised.notice)) {
+            None => all.push(raised),
+            Some(at) if at >= earlier => all[at].counts_by_worker.extend(raised.counts_by_worker),
+            Some(_) => {}
+        }
+    }
+    all
+}
+
+/// "workers w1, w2: a greenlet raised KeyError (120 times)"
+fn describe(raised: &RaisedNotice, names_workers: bool) -> ListedNotice {
+    let (workers, count): (Vec<WorkerId>, _) = (raised.counts_by_worker.keys().cloned().collect(), raised.count());
+    let names = list(workers.iter().map(ToString::to_string)).filter(|_| names_workers);
+    let source = names.map(|names| format!("{} {names}: ", if workers.len() == 1 { "worker" } else { "workers" }));
+    let times = (count > workers.len().max(1) as u64).then(|| format!(" ({} times)", grouped(count)));
+    let message = format!("{}{}{}", source.unwrap_or_default(), raised.notice.text, times.unwrap_or_default());
+    ListedNotice { message, count, workers, ..ListedNotice::from(&raised.notice) }
+}
+
+/// A redirect to a login form ends with status 200, so nothing else shows that it was all that a run measured.
+fn check_exchanges(run: &Run, checks: &[Check]) -> Option<Notice> {
+    let total = &run.stats().total;
+    let uncounted: f64 =
+        checks.iter().filter(|check| check.code == Code::RequestsUncounted).filter_map(|one| one.actual).sum();
+    let requests = Some(total.requests()).filter(|count| *count > 0 && run.is_over())? as f64 + uncounted;
+    let each = Some(total.count(&HTTP_EXCHANGES) as f64 / requests).filter(|each| *each >= EXCHANGES_NOTED_MIN)?;
+    let text = format!(
+        "the HTTP exchanges were {each:.1} per request; unless you expect redirects or retries, check that the login works"
+    );
+    Some(Notice::new(Code::ExtraExchanges, text))
+}
+
+fn check_request_log(run: &Run) -> Option<Notice> {
+    let lines = Some(run.stats().total.samples.dropped_log_lines).filter(|lines| *lines > 0)?;
+    Some(Notice::new(Code::RequestLogIncomplete, format!("request log: {} dropped", count_of(lines, "line"))))
+}
