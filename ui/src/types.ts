@@ -30,6 +30,7 @@ export type Threshold = Summary["thresholds"][number];
 /** A custom metric, or a trend of a stream. A statistic that its type does not have is null. */
 export type Metric = NonNullable<Summary["metrics"]>[number];
 
+export type Notice = NonNullable<Summary["notices"]>[number];
 export type Validity = Summary["validity"];
 
 /** A point of any time series. */

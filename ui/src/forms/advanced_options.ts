@@ -58,6 +58,15 @@ const VERDICT: AdvancedOption[] = [
     filledBy: "standalone",
   },
   {
+    key: "fail_on",
+    flag: "--fail-on",
+    kind: "lines",
+    label: "Notices that fail the run, one per line",
+    placeholder: "worker_lost",
+    since: 8,
+    filledBy: "standalone",
+  },
+  {
     key: "exit_code_on_error",
     flag: "--exit-code-on-error",
     kind: "integer",

@@ -18,6 +18,7 @@ import { useAction } from "../parts/form";
 import { Notice, Waiting } from "../parts/notice";
 import { RunsChart } from "../parts/runs_chart";
 import { SpectrumChart } from "../parts/spectrum";
+import { Notices } from "../parts/notices";
 import { Badge, Thresholds, ValidityView, VerdictView } from "../parts/verdict";
 import { supportsScheduling, supportsSharing, useCluster } from "../sharing";
 import type { Comparison, Latencies, Summary } from "../types";
@@ -180,6 +181,7 @@ function RunCard({ run: summary, number, changed, deleted }: CardProps) {
       <Findings run={summary} />
       <BaselineLink run={summary} />
       <ValidityView validity={validity} />
+      <Notices notices={summary.notices ?? []} />
       <Thresholds thresholds={thresholds} isOver={run.status === "stopped"} />
       <p class="files">
         Download{" "}

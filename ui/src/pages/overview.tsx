@@ -8,7 +8,7 @@ import { Chart, settled } from "../parts/chart";
 import { BaselineLink } from "../parts/comparison_result";
 import { LATENCIES, latencyTitle, limitsOf, RATES } from "../parts/curves";
 import { Findings } from "../parts/findings";
-import { LongList } from "../parts/long_list";
+import { Notices } from "../parts/notices";
 import { PairedCharts } from "../parts/paired_charts";
 import { Tiles } from "../parts/tiles";
 import { Badge, Thresholds, ValidityBadge, VerdictBadge } from "../parts/verdict";
@@ -80,11 +80,8 @@ function Headline({ run: whole }: { run: Run }) {
   const { run, verdict, validity, search, failure_reasons: reasons = [] } = whole;
   const standing = standingOf(whole);
   const evidence = verdict?.accounts ?? [];
-  // Notes lower no validity, and a warning may repeat a reason.
-  const doubts = validity.reasons.filter(
-    ({ verdict: weight, reason }) =>
-      weight !== "VALID" && !verdict?.warnings.some((warning) => warning.includes(reason)),
-  );
+  // The heading has the errors, and the page Statistics has the notes.
+  const doubts = (whole.notices ?? []).filter(({ level }) => level !== "error" && level !== "note");
   const facts = [
     `Started ${dateTime(run.started_unix_ms)}${run.owner ? ` by ${run.owner}` : ""}`,
     run.version && `version ${shortVersion(run.version)}`,
@@ -99,10 +96,7 @@ function Headline({ run: whole }: { run: Run }) {
           {runTitle(run)}
           {summary && <span class={reasons.length > 0 ? "reason bad" : "reason"}>{summary}</span>}
         </h2>
-        {verdict?.warnings.map((warning) => (
-          <p key={warning}>Warning: {warning}</p>
-        ))}
-        <LongList kind="reasons" lines={doubts.map(({ reason }) => <li key={reason}>{reason}</li>)} />
+        <Notices notices={doubts} />
         <p class="muted">
           {facts.filter(Boolean).join(" · ")}
           {evidence.length > 0 && (

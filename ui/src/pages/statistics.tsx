@@ -10,6 +10,7 @@ import { Path } from "../parts/path";
 import { SearchSteps } from "../parts/search";
 import { type Column, NAMES, Table } from "../parts/table";
 import { UnansweredView } from "../parts/unanswered";
+import { Notices } from "../parts/notices";
 import { Badge, Thresholds, toneOf, ValidityBadge, ValidityView, VerdictView } from "../parts/verdict";
 import type { Line, Run } from "../types";
 
@@ -180,6 +181,12 @@ export function Statistics({ run }: { run: Run }) {
           <h2>Validity</h2>
           <ValidityView validity={run.validity} />
         </section>
+        {run.notices && run.notices.length > 0 && (
+          <section class="card">
+            <h2>Notices</h2>
+            <Notices notices={run.notices} />
+          </section>
+        )}
         <UnansweredView rows={run.unanswered ?? []} />
         <LoadView run={run} />
         <HooksView run={run} />

@@ -1,6 +1,5 @@
 import { observed } from "../format";
 import type { Comparison, Threshold, Validity, Verdict } from "../types";
-import { LongList } from "./long_list";
 
 const WORDS = { passed: "passed", failed: "failed", aborted: "aborted the run", no_data: "no data" };
 
@@ -40,13 +39,11 @@ const EVIDENCE = {
   failed: { word: "failed", tone: "bad" },
 } as const;
 
-/** Whether a run has passed, and why. */
+/** Whether a run has passed, and its evidence. */
 export function VerdictView({ verdict }: { verdict: Verdict }) {
-  const lines = [...verdict.reasons, ...verdict.warnings.map((warning) => `Warning: ${warning}`)];
   return (
     <div>
       <VerdictBadge verdict={verdict} /> <span class="muted">exit code {verdict.exit_code}</span>
-      <LongList kind="reasons" lines={lines.map((line) => <li key={line}>{line}</li>)} />
       {verdict.accounts && verdict.accounts.length > 0 && (
         <ul class="thresholds" aria-label="Evidence">
           {verdict.accounts.map(({ name, status, text }) => (
@@ -65,23 +62,11 @@ export function ValidityBadge({ verdict }: { verdict: string }) {
   return <Badge word={verdict} tone={tone} />;
 }
 
-/** Verdicts on the generator by what they weigh. */
-const WEIGHTS = ["INVALID", "DEGRADED", "VALID"];
-
-/** Whether the generator spoiled the run, and why; what weighs most comes first. */
+/** Whether the generator spoiled the run. Its notices say how. */
 export function ValidityView({ validity }: { validity: Validity }) {
-  const reasons = WEIGHTS.flatMap((weight) => validity.reasons.filter(({ verdict }) => verdict === weight));
   return (
     <div>
       <ValidityBadge verdict={validity.verdict} /> <span class="muted">{MEANINGS[validity.verdict]}</span>
-      <LongList
-        kind="reasons"
-        lines={reasons.map(({ verdict, reason }) => (
-          <li key={reason}>
-            {reason} <span class="muted">({verdict})</span>
-          </li>
-        ))}
-      />
     </div>
   );
 }
