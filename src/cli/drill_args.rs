@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use akrida_api::{Drill, MasterUrl, run_id};
 use akrida_drill::Goals;
+use akrida_drill_runner::local::shipped_balancer::BalancerKind;
+use akrida_drill_runner::{DrillCommand, DrillSite};
 use akrida_model::ids::RunId;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 
 use super::cluster_args::{MastersArgs, share};
 use super::{Environment, duration};
-use crate::drill::shipped_balancer::BalancerKind;
 
 /// What `akrida drill` takes beside the masters.
 #[derive(clap::Args, Clone, Debug, PartialEq)]
@@ -57,56 +58,6 @@ fn parse_run(text: &str) -> Result<RunId, String> {
 fn drills() -> impl TypedValueParser<Value = Drill> {
     let names = PossibleValuesParser::new(Drill::ALL.map(Drill::as_str));
     names.try_map(|name| name.parse::<Drill>())
-}
-
-/// What `akrida drill` was asked for.
-#[derive(Clone, Debug, PartialEq)]
-pub struct DrillCommand {
-    /// What to do, in this order; at least one.
-    pub drills: Vec<Drill>,
-    /// Where.
-    pub site: DrillSite,
-    /// The run to measure; the only active one if `None`.
-    pub run: Option<RunId>,
-    /// What the restore drill restores; a new backup if `None`.
-    pub backup: Option<PathBuf>,
-    /// Number of rounds.
-    pub rounds: u32,
-    /// Where the results go as JSON.
-    pub json: Option<PathBuf>,
-    /// Where the report goes.
-    pub html: Option<PathBuf>,
-    /// Where the results go as JUnit XML.
-    pub junit: Option<PathBuf>,
-    /// What passes.
-    pub goals: Goals,
-}
-
-/// The cluster that is drilled, and its load balancer.
-#[derive(Clone, Debug, PartialEq)]
-pub enum DrillSite {
-    /// Both are started on this machine.
-    Local(Option<BalancerKind>),
-    /// Both are run by others.
-    Cluster {
-        /// Each master's own address.
-        masters: Vec<MasterUrl>,
-        /// The address of the load balancer to measure through.
-        balancer: Option<MasterUrl>,
-    },
-}
-
-impl DrillCommand {
-    /// The drills that inject a fault, in their order through all rounds.
-    pub fn faults(&self) -> impl Iterator<Item = Drill> {
-        (0..self.rounds).flat_map(|_| &self.drills).copied().filter(|drill| *drill != Drill::Restore)
-    }
-
-    /// Whether any drill injects a fault.
-    #[must_use]
-    pub fn has_faults(&self) -> bool {
-        self.faults().next().is_some()
-    }
 }
 
 impl DrillArgs {

@@ -3,10 +3,11 @@
 use akrida_api::{AddMember, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy, limits};
 use akrida_cluster::exit::Exit;
+use akrida_node::master::backup;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::fit::Layout;
 
-use super::{ask, ask_any, backup, restore, status_text};
+use super::{ask, ask_any, restore, status_text};
 use crate::cli::ClusterCommand;
 
 /// Does what was asked of a cluster.

@@ -1,7 +1,6 @@
 //! Executes what the command line asks for, with a file for each subcommand.
 
 mod attend;
-mod backup;
 mod check;
 mod cluster;
 mod compare;
@@ -9,7 +8,6 @@ mod config;
 mod debug;
 mod demo;
 mod doctor;
-mod drill;
 mod dry_run;
 mod explain;
 mod follow;
@@ -68,7 +66,7 @@ pub(crate) fn execute(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::R
         Invocation::Cluster { masters, command } => return cluster::execute(masters, command),
         Invocation::Demo => return demo::run(),
         Invocation::Doctor(arguments) => return doctor::examine(&arguments),
-        Invocation::Drill(command) => return drill::run(command),
+        Invocation::Drill(command) => return akrida_drill_runner::run(command),
         Invocation::Init { file } => {
             init::write(&file).with_context(|| format!("{} was not written", file.display()))?;
             print_all(format!("{} is written; run it with 'akrida -f {0}'\n", file.display()))?;

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
-use akrida::drill::shipped_balancer::{BalancerKind, without_haproxy_user, write_nginx_main};
+use akrida_drill_runner::local::shipped_balancer::{BalancerKind, without_haproxy_user, write_nginx_main};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;

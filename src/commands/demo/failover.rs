@@ -5,10 +5,9 @@ use std::fmt;
 use std::rc::Rc;
 use std::time::Duration;
 
+use akrida_drill_runner::local::cluster::LocalCluster;
 use anyhow::Context;
 use tokio::time::{Instant, sleep};
-
-use crate::local_cluster::LocalCluster;
 
 /// How long the load goes on before the leader is killed.
 const KILL_AFTER: Duration = Duration::from_secs(8);

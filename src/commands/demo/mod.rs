@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
+use akrida_drill_runner::local::cluster::{Layout, LocalCluster, scenario_for};
 use akrida_kind::bundle_file::no_large_files;
 use akrida_kind::logging;
 use akrida_kind::options::RunOptions;
@@ -29,7 +30,6 @@ use self::failover::Failover;
 use self::pages::Pages;
 use super::run;
 use crate::cli::{self, Environment, Invocation};
-use crate::local_cluster::{Layout, LocalCluster, scenario_for};
 
 /// What the demo's users do; its host is the built-in target.
 const SCENARIO: &str = include_str!("scenario.yml");

@@ -2,10 +2,9 @@
 
 use std::io::{self, IsTerminal};
 
+use akrida_drill_runner::local::cluster::LocalCluster;
 use akrida_os::shutdown::Signals;
 use akrida_report::live::LiveView;
-
-use crate::local_cluster::LocalCluster;
 
 /// The web UI of a master that is not killed, and the signals that stop it.
 #[derive(Debug)]

@@ -1,6 +1,7 @@
 //! A master: the Raft group, the links, the coordinator and the web port, joined. For a run on one machine there is only
 //! one, and a worker in the same process.
 
+pub mod backup;
 mod control;
 mod coordinator_client;
 mod drills;

@@ -92,7 +92,7 @@ fn next_steps(config: &MasterConfig, new_cluster: &NewCluster) -> String {
 }
 
 /// Names the stored scenarios whose large files are not among the chunks of a backup.
-pub fn warn_of_missing_files(state: &ClusterState, saved: &BTreeSet<ChunkHash>) {
+pub(super) fn warn_of_missing_files(state: &ClusterState, saved: &BTreeSet<ChunkHash>) {
     let named = state.library().scenarios().map(|(name, named)| (&**name, &named.saved.bundle));
     let stored = named.chain(state.scenario().map(|bundle| ("the masters' scenario", bundle)));
     let incomplete = stored.filter(|(_, bundle)| !bundle.chunks().all(|chunk| saved.contains(&chunk)));

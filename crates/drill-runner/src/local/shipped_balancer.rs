@@ -27,9 +27,10 @@ impl BalancerKind {
     /// The shipped file.
     #[must_use]
     pub fn shipped(self) -> &'static str {
+        // These are links, so that the published crate has the files.
         match self {
-            Self::Nginx => include_str!("../../nginx/locust-lb.conf"),
-            Self::Haproxy => include_str!("../../haproxy/haproxy.cfg"),
+            Self::Nginx => include_str!("locust-lb.conf"),
+            Self::Haproxy => include_str!("haproxy.cfg"),
         }
     }
 

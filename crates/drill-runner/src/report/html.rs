@@ -8,7 +8,7 @@ use akrida_drill::verdict::format_seconds;
 use akrida_report::html;
 use serde_json::{Value, json};
 
-use super::report::{DrillReport, Outcome, format_time};
+use super::{DrillReport, Outcome, format_time};
 
 /// The time before the fault that a timeline shows.
 const LEAD_IN_S: f64 = 5.0;
@@ -17,7 +17,7 @@ const LEAD_IN_S: f64 = 5.0;
 ///
 /// # Errors
 /// The template cannot be rendered.
-pub fn render(report: &DrillReport) -> Result<String, html::RenderError> {
+pub(super) fn render(report: &DrillReport) -> Result<String, html::RenderError> {
     let section = |outcome: &Outcome| {
         json!({
             "title": outcome.title(),

@@ -10,7 +10,7 @@ use akrida_drill::{DrillOutcome, Goals, Load};
 use akrida_report::table::{self, Column};
 use akrida_text::one_line::one_line;
 
-use super::report::{DrillReport, Outcome, describe_balancer, describe_failures};
+use super::{DrillReport, Outcome, describe_balancer, describe_failures};
 
 /// Rows are printed as they come, so each column has room for its usual cells.
 const COLUMNS: [Column; 11] = [
@@ -28,8 +28,7 @@ const COLUMNS: [Column; 11] = [
 ];
 
 /// The heads of the columns, in two lines.
-#[must_use]
-pub fn head() -> String {
+pub(crate) fn head() -> String {
     let first = line(["", "", "WITHOUT", "WORKERS", "LOAD", "WORST", "LAG P99", "FEED", "", "", ""]);
     let second = line([
         "DRILL",
@@ -48,8 +47,7 @@ pub fn head() -> String {
 }
 
 /// The line of an outcome, and below it what was not good enough.
-#[must_use]
-pub fn row(outcome: &Outcome, goals: &Goals) -> String {
+pub(super) fn row(outcome: &Outcome, goals: &Goals) -> String {
     let reasons = outcome.reasons(goals);
     let verdict = if reasons.is_empty() { "passed" } else { "FAILED" };
     let (first, details): (_, Vec<_>) = match outcome {
@@ -90,8 +88,7 @@ fn fault_line(outcome: &DrillOutcome, verdict: &str) -> String {
 }
 
 /// What all rounds came to: a line for each drill that was done more than once, and the verdict.
-#[must_use]
-pub fn summary(report: &DrillReport) -> String {
+pub(crate) fn summary(report: &DrillReport) -> String {
     let mut text = String::from("\n");
     let mut by_drill: BTreeMap<Drill, Vec<&DrillOutcome>> = BTreeMap::new();
     for outcome in &report.outcomes {
@@ -133,7 +130,7 @@ pub(super) mod tests {
 
     use super::*;
 
-    pub(in crate::drill) fn outcome(drill: Drill) -> DrillOutcome {
+    pub(in crate::report) fn outcome(drill: Drill) -> DrillOutcome {
         DrillOutcome {
             leaderless: Duration::ZERO..Duration::from_millis(110),
             attached: Some(Duration::from_millis(152)),
@@ -151,7 +148,7 @@ pub(super) mod tests {
         }
     }
 
-    pub(in crate::drill) fn report(outcomes: Vec<DrillOutcome>) -> DrillReport {
+    pub(in crate::report) fn report(outcomes: Vec<DrillOutcome>) -> DrillReport {
         DrillReport {
             goals: GOALS,
             outcomes: outcomes.into_iter().map(Box::new).map(Outcome::Fault).collect(),

@@ -36,20 +36,20 @@ const LOG_LINES_SHOWN: usize = 5;
 
 /// What differs between clusters.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Layout {
-    pub(crate) masters: usize,
-    pub(crate) workers: usize,
+pub struct Layout {
+    pub masters: usize,
+    pub workers: usize,
     /// Whether the masters have an account, with a random password.
-    pub(crate) has_login: bool,
+    pub has_login: bool,
     /// More settings of the masters: lines of YAML below `master`.
-    pub(crate) master: &'static str,
+    pub master: &'static str,
     /// The same of the workers, below `worker`.
-    pub(crate) worker: &'static str,
+    pub worker: &'static str,
 }
 
 /// A cluster that ends when this is dropped.
 #[derive(Debug)]
-pub(crate) struct LocalCluster {
+pub struct LocalCluster {
     masters: Vec<Process>,
     workers: Vec<Process>,
     web_ports: Vec<u16>,
@@ -69,7 +69,7 @@ pub(crate) struct Process {
 }
 
 /// A scenario as it travels to a cluster, for users that load this target.
-pub(crate) fn scenario_for(name: &str, text: &str, target: &str) -> Bundle {
+pub fn scenario_for(name: &str, text: &str, target: &str) -> Bundle {
     let selection = BundleSelection { host: Some(target.to_owned()), ..BundleSelection::default() };
     Bundle {
         name: name.into(),
@@ -83,7 +83,7 @@ pub(crate) fn scenario_for(name: &str, text: &str, target: &str) -> Bundle {
 
 impl LocalCluster {
     /// Starts all of it, and waits until a leader knows the workers.
-    pub(crate) async fn start(layout: Layout) -> anyhow::Result<Self> {
+    pub async fn start(layout: Layout) -> anyhow::Result<Self> {
         Self::configure(layout)?.launch(layout).await
     }
 
@@ -128,13 +128,13 @@ impl LocalCluster {
     }
 
     /// The web ports of the masters.
-    pub(crate) fn masters(&self) -> Vec<MasterUrl> {
+    pub fn masters(&self) -> Vec<MasterUrl> {
         let login = self.login.as_ref().map(|login| format!("{login}@")).unwrap_or_default();
         self.web_ports.iter().filter_map(|port| format!("{login}127.0.0.1:{port}").parse().ok()).collect()
     }
 
     /// A master that leads, other than this one, if there is one now.
-    pub(crate) async fn leader(&self, other_than: Option<&str>) -> Option<String> {
+    pub async fn leader(&self, other_than: Option<&str>) -> Option<String> {
         let client = awc::Client::builder().timeout(Duration::from_millis(500)).finish();
         for (master, port) in
             self.masters.iter().zip(&self.web_ports).filter(|(one, _)| Some(one.name.as_str()) != other_than)
@@ -148,7 +148,7 @@ impl LocalCluster {
     }
 
     /// The address of the web pages of a master that does not lead, with its name.
-    pub(crate) async fn pages(&self) -> Option<(String, String)> {
+    pub async fn pages(&self) -> Option<(String, String)> {
         let leader = self.leader(None).await?;
         // The last in the list has the lowest priority: leadership is not given back to it meanwhile.
         let (follower, port) = self.masters.iter().zip(&self.web_ports).rfind(|(master, _)| master.name != leader)?;
@@ -156,7 +156,7 @@ impl LocalCluster {
     }
 
     /// Restarts each process that has exited, as a supervisor does, until the cluster is dropped.
-    pub(crate) fn supervise(self: &Rc<Self>) {
+    pub fn supervise(self: &Rc<Self>) {
         let cluster = Rc::downgrade(self);
         actix_rt::spawn(async move {
             while let Some(cluster) = cluster.upgrade() {
@@ -173,7 +173,7 @@ impl LocalCluster {
     }
 
     /// Kills a master at once.
-    pub(crate) fn kill(&self, name: &str) {
+    pub fn kill(&self, name: &str) {
         self.masters.iter().filter(|master| master.name == name).for_each(Process::kill);
     }
 

@@ -17,12 +17,12 @@ use akrida_storage::store::backup;
 use anyhow::{Context, ensure};
 use tokio::time::Instant;
 
-use crate::local_cluster::{Layout, LocalCluster, create_private_directory};
+use crate::local::cluster::{Layout, LocalCluster, create_private_directory};
 
 const SCRATCH: Layout = Layout { masters: 1, workers: 0, master: "", worker: "", has_login: true };
 
 /// Restores this file, or else a new backup of the source. Fails only if the source cannot be read.
-pub(super) async fn drill(
+pub(crate) async fn drill(
     file: Option<&Path>,
     source: Option<&ClusterClient>,
     round: u32,
@@ -34,7 +34,7 @@ pub(super) async fn drill(
     let directory = create_private_directory()?;
     let new_file = directory.path().join("cluster.backup");
     if let (None, Some(source)) = (file, source) {
-        crate::commands::backup::write(source, &new_file).await?;
+        akrida_node::master::backup::write(source, &new_file).await?;
     }
     let source = match source {
         Some(client) => Some((client.status().await?.cluster_id, fetch_inventory(client).await?)),

@@ -21,7 +21,7 @@ const SILENCE: Duration = Duration::from_secs(4);
 const RETRY: Duration = Duration::from_millis(100);
 
 /// Follows the live feed until it is dropped.
-pub(super) struct Listener {
+pub(crate) struct Listener {
     /// When there was news.
     heard: Rc<RefCell<Vec<Instant>>>,
     listening: JoinHandle<()>,
@@ -30,14 +30,14 @@ pub(super) struct Listener {
 impl Listener {
     /// Listens to these masters in turn, in a session if there is a cookie. Without a run there is no news, so heartbeats
     /// count.
-    pub(super) fn start(masters: Vec<MasterUrl>, cookie: Option<String>, has_run: bool) -> Self {
+    pub(crate) fn start(masters: Vec<MasterUrl>, cookie: Option<String>, has_run: bool) -> Self {
         let heard = Rc::new(RefCell::new(Vec::new()));
         let listening = actix_rt::spawn(listen(masters, cookie, has_run, Rc::clone(&heard)));
         Self { heard, listening }
     }
 
     /// The longest time without news from one instant to another.
-    pub(super) fn longest_gap(&self, from: Instant, to: Instant) -> Duration {
+    pub(crate) fn longest_gap(&self, from: Instant, to: Instant) -> Duration {
         let heard = self.heard.borrow();
         // The last update before `from` counts too: a gap may have begun with it.
         let before = heard.iter().rev().find(|at| **at <= from).copied().unwrap_or(from);

@@ -7,18 +7,18 @@ use anyhow::{Context, bail};
 
 /// Those whom a drill takes away, one after the other, and how.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Plan {
-    pub(super) nodes: Vec<String>,
+pub(crate) struct Plan {
+    pub(crate) nodes: Vec<String>,
     /// `None` for a leadership transfer.
-    pub(super) kind: Option<FaultKind>,
+    pub(crate) kind: Option<FaultKind>,
     /// Who is expected to lead afterwards.
-    pub(super) next_leader: String,
+    pub(crate) next_leader: String,
     /// The masters without which the drill cannot be measured.
-    pub(super) watched: Vec<String>,
+    pub(crate) watched: Vec<String>,
 }
 
 impl Plan {
-    pub(super) fn new(drill: Drill, status: &ClusterStatus, leader: &str, run: Option<RunId>) -> anyhow::Result<Self> {
+    pub(crate) fn new(drill: Drill, status: &ClusterStatus, leader: &str, run: Option<RunId>) -> anyhow::Result<Self> {
         let mut followers: Vec<&MemberStatus> = status.members.iter().filter(|member| member.name != leader).collect();
         followers.sort_by(|one, other| (other.priority, &one.name).cmp(&(one.priority, &other.name)));
         let follower =
@@ -63,7 +63,7 @@ impl Plan {
 }
 
 /// The run that drills measure: the named one, or the only active one.
-pub(super) fn choose_run(status: &ClusterStatus, named: Option<RunId>) -> anyhow::Result<Option<RunId>> {
+pub(crate) fn choose_run(status: &ClusterStatus, named: Option<RunId>) -> anyhow::Result<Option<RunId>> {
     // A master of 0.1.0 reports only one.
     let of_first_release = status.run.iter().filter(|run| run.ended_unix_ms.is_none() && status.active_runs.is_empty());
     let active: Vec<_> = status.active_runs.iter().chain(of_first_release).collect();
@@ -80,13 +80,13 @@ pub(super) fn choose_run(status: &ClusterStatus, named: Option<RunId>) -> anyhow
 }
 
 /// The part of a run's load that is lost for good with its worker, if it has one.
-pub(super) fn find_fixed_share(view: &RunView) -> Option<&'static str> {
+pub(crate) fn find_fixed_share(view: &RunView) -> Option<&'static str> {
     let counts_per_user = view.loads.iter().any(|load| load.iterations.is_some_and(|all| all.per_user.is_some()));
     let of_script = view.script.is_some().then_some("the share of a k6 script");
     of_script.or(counts_per_user.then_some("users with iterations_per_user"))
 }
 
 /// Whether another master leads after a drill.
-pub(super) fn deposes(drill: Drill) -> bool {
+pub(crate) fn deposes(drill: Drill) -> bool {
     !matches!(drill, Drill::KillFollower | Drill::KillWorker)
 }

@@ -7,14 +7,13 @@ use akrida_drill::DrillOutcome;
 use akrida_drill::restore::RestoreOutcome;
 use serde_json::{Value, json};
 
-use super::report::{DrillReport, Outcome};
+use super::{DrillReport, Outcome};
 
 /// The version of the form; it changes when a key changes its meaning or goes.
 const SCHEMA_VERSION: u32 = 1;
 
 /// All outcomes, and whether all of them were good enough.
-#[must_use]
-pub fn report(report: &DrillReport) -> Value {
+pub(super) fn report(report: &DrillReport) -> Value {
     let goals = &report.goals;
     let drill = |outcome: &Outcome| {
         let mut entry = match outcome {

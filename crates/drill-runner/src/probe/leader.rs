@@ -22,14 +22,14 @@ const WORKERS_EVERY: Duration = Duration::from_millis(100);
 const SILENT_AFTER: Duration = Duration::from_millis(300);
 
 /// Polls the masters until it is dropped.
-pub(super) struct LeaderProbe {
+pub(crate) struct LeaderProbe {
     seen: Rc<RefCell<Vec<Probe>>>,
     looking: Vec<JoinHandle<()>>,
 }
 
 /// The result of polling one master once.
 #[derive(Clone, Debug)]
-pub(super) struct Probe {
+pub(crate) struct Probe {
     /// When the answer was there, or was given up.
     at: Instant,
     /// Its place in the list of masters.
@@ -61,22 +61,22 @@ struct Lead {
 
 /// The workers of a leader.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Workers {
+pub(crate) struct Workers {
     /// Workers that are present and have contacted this leader.
-    pub(super) attached: usize,
+    pub(crate) attached: usize,
     /// How often any of them was lost so far.
-    pub(super) losses: u32,
+    pub(crate) losses: u32,
 }
 
 impl Workers {
-    pub(super) fn from_status(status: &ClusterStatus) -> Self {
+    pub(crate) fn from_status(status: &ClusterStatus) -> Self {
         let attached = status.workers.iter().filter(|worker| worker.is_attached()).count();
         Self { attached, losses: status.workers.iter().map(|worker| worker.losses).sum() }
     }
 }
 
 impl LeaderProbe {
-    pub(super) fn start(masters: &[MasterUrl]) -> Self {
+    pub(crate) fn start(masters: &[MasterUrl]) -> Self {
         let seen = Rc::new(RefCell::new(Vec::new()));
         let look =
             |(place, master): (usize, &MasterUrl)| actix_rt::spawn(probe(place, master.clone(), Rc::clone(&seen)));
@@ -84,7 +84,7 @@ impl LeaderProbe {
     }
 
     /// The longest interval between two polls that found a leader, counted from `since`.
-    pub(super) fn leaderless_since(&self, since: Instant) -> Range<Duration> {
+    pub(crate) fn leaderless_since(&self, since: Instant) -> Range<Duration> {
         let led_at = self.leaders_since(since).into_iter().map(|lead| lead.at - since);
         let instants: Vec<_> =
             [Duration::ZERO].into_iter().chain(led_at).chain([since.elapsed().saturating_sub(SILENT_AFTER)]).collect();
@@ -94,7 +94,7 @@ impl LeaderProbe {
 
     /// When at least these workers were attached to a leader, and stayed with it, after an instant; `None` while some lack.
     /// Leaders before `from_term` count only if no other came: one that is taken away has them all until then.
-    pub(super) fn attached_since(&self, since: Instant, least: Workers, from_term: u64) -> Option<Duration> {
+    pub(crate) fn attached_since(&self, since: Instant, least: Workers, from_term: u64) -> Option<Duration> {
         // A killed worker may be back before the leader reports it missing, so the loss count is checked too.
         let is_enough = |workers: Workers| workers.attached >= least.attached && workers.losses >= least.losses;
         let has_all = |lead: &&Lead| lead.workers.is_some_and(is_enough);
@@ -124,7 +124,7 @@ impl LeaderProbe {
     }
 
     /// Whether a master was silent after an instant, and answers again.
-    pub(super) fn is_back_since(&self, since: Instant, place: usize) -> bool {
+    pub(crate) fn is_back_since(&self, since: Instant, place: usize) -> bool {
         let seen = self.seen.borrow();
         let mut of_it = seen.iter().filter(|look| look.place == place && look.at >= since);
         of_it.any(|look| matches!(look.snapshot, Observation::Silent))
@@ -132,7 +132,7 @@ impl LeaderProbe {
     }
 
     /// The master that was seen leading last.
-    pub(super) fn leader(&self) -> Option<String> {
+    pub(crate) fn leader(&self) -> Option<String> {
         self.seen.borrow().iter().rev().find_map(|look| match &look.snapshot {
             Observation::Leads { name, .. } => Some(name.clone()),
             _ => None,

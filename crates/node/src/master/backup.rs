@@ -5,15 +5,19 @@ use std::io;
 use std::path::Path;
 
 use akrida_client::ClusterClient;
-use akrida_node::master::restore::warn_of_missing_files;
 use akrida_os::stdio::print_to_stderr;
 use akrida_state::ClusterState;
 use akrida_storage::store::backup;
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 
+use super::restore::warn_of_missing_files;
+
 /// Writes a backup. Chunks pass through memory one at a time.
-pub(super) async fn write(client: &ClusterClient, file: &Path) -> anyhow::Result<()> {
+///
+/// # Errors
+/// The cluster cannot be read, or the file cannot be written.
+pub async fn write(client: &ClusterClient, file: &Path) -> anyhow::Result<()> {
     let bytes = client.snapshot().await?;
     let (snapshot, origin) = backup::of_bytes(file, bytes.clone())?;
     let (index, master) = (snapshot.index, origin.master.clone());

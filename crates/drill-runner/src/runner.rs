@@ -14,11 +14,11 @@ use akrida_os::wall_clock::now_unix_ms;
 use anyhow::{Context, anyhow, bail};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::balancer_probe::{Balancer, BalancerProbe};
-use super::leader_probe::{LeaderProbe, Workers};
-use super::listener::Listener;
-use super::plan::{Plan, choose_run, deposes, find_fixed_share};
-use super::roster::Roster;
+use crate::plan::{Plan, choose_run, deposes, find_fixed_share};
+use crate::probe::balancer::{Balancer, BalancerProbe};
+use crate::probe::feed::Listener;
+use crate::probe::leader::{LeaderProbe, Workers};
+use crate::roster::Roster;
 
 /// How long the cluster is observed before the fault.
 const CONTROL: Duration = Duration::from_secs(5);
@@ -54,7 +54,7 @@ const BEHIND_MAX: u64 = 50;
 const ONCE: RetryPolicy = RetryPolicy { total: Duration::ZERO, pause_min: Duration::ZERO, pause_max: Duration::ZERO };
 
 /// Where drills are done.
-pub(super) struct DrillRunner {
+pub(crate) struct DrillRunner {
     client: Rc<ClusterClient>,
     masters: Vec<MasterUrl>,
     roster: Roster,
@@ -75,7 +75,7 @@ struct Began {
 
 impl DrillRunner {
     /// Identifies the masters, and checks these drills in their order as far as that takes no fault.
-    pub(super) async fn prepare(
+    pub(crate) async fn prepare(
         client: Rc<ClusterClient>,
         masters: Vec<MasterUrl>,
         balancer: Option<MasterUrl>,
@@ -113,7 +113,7 @@ impl DrillRunner {
     }
 
     /// Leaves the cluster as it was, also after an interrupt. Pauses and partitions end by themselves.
-    pub(super) async fn clean_up(&self) -> anyhow::Result<()> {
+    pub(crate) async fn clean_up(&self) -> anyhow::Result<()> {
         if let Some(balancer) = &self.balancer {
             balancer.sign_out().await;
         }
@@ -128,7 +128,7 @@ impl DrillRunner {
     }
 
     /// Does a drill and measures it; `run` is what goes on meanwhile.
-    pub(super) async fn drill(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<DrillOutcome> {
+    pub(crate) async fn drill(&self, drill: Drill, round: u32, run: Option<RunId>) -> anyhow::Result<DrillOutcome> {
         // Leadership may return to a preferred master at any time, but not twice in a row.
         for _ in 0..2 {
             if let Some(outcome) = self.attempt(drill, round, run).await? {

@@ -6,11 +6,11 @@ use anyhow::bail;
 use serde_json::Value;
 
 /// For each address, in order: the name of its master, or why it has none.
-pub(super) struct Roster(Vec<Result<String, String>>);
+pub(crate) struct Roster(Vec<Result<String, String>>);
 
 impl Roster {
     /// Asks the masters of the client, which are those given. Fails if one belongs to another cluster.
-    pub(super) async fn identify(
+    pub(crate) async fn identify(
         client: &ClusterClient,
         masters: &[MasterUrl],
         cluster: &ClusterStatus,
@@ -31,12 +31,12 @@ impl Roster {
     }
 
     /// Where a master stands in the list of addresses.
-    pub(super) fn place_of(&self, name: &str) -> Option<usize> {
+    pub(crate) fn place_of(&self, name: &str) -> Option<usize> {
         self.0.iter().position(|known| known.as_deref() == Ok(name))
     }
 
     /// Fails unless each of these masters has an address.
-    pub(super) fn require<'a>(&self, names: impl IntoIterator<Item = &'a String>) -> anyhow::Result<()> {
+    pub(crate) fn require<'a>(&self, names: impl IntoIterator<Item = &'a String>) -> anyhow::Result<()> {
         let missing: Vec<&str> =
             names.into_iter().map(String::as_str).filter(|name| self.place_of(name).is_none()).collect();
         if missing.is_empty() {

@@ -1,27 +1,33 @@
 //! The drills of one command with their verdicts, from which every output is made.
 
+pub(crate) mod files;
+mod html;
+mod json;
+pub(crate) mod table;
+
 use std::time::Duration;
 
 use akrida_api::Drill;
 use akrida_drill::restore::RestoreOutcome;
 use akrida_drill::verdict::format_seconds;
 use akrida_drill::{DrillOutcome, Goals};
+use akrida_os::stdio::print_all;
 use akrida_report::{junit, utc};
 
 /// All drills that were finished.
 #[derive(Clone, Debug, PartialEq)]
-pub struct DrillReport {
+pub(crate) struct DrillReport {
     /// What passes.
-    pub goals: Goals,
+    pub(crate) goals: Goals,
     /// In the order in which they ran.
-    pub outcomes: Vec<Outcome>,
+    pub(crate) outcomes: Vec<Outcome>,
     /// Why the drills after them were not done.
-    pub error: Option<String>,
+    pub(crate) error: Option<String>,
 }
 
 /// One finished drill.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Outcome {
+pub(crate) enum Outcome {
     /// Of a drill that injects a fault.
     Fault(Box<DrillOutcome>),
     /// Of the restore drill.
@@ -30,8 +36,7 @@ pub enum Outcome {
 
 impl Outcome {
     /// Why it has failed; nothing if it has passed.
-    #[must_use]
-    pub fn reasons(&self, goals: &Goals) -> Vec<String> {
+    fn reasons(&self, goals: &Goals) -> Vec<String> {
         match self {
             Self::Fault(outcome) => goals.missed_by(outcome),
             Self::Restore(outcome) => outcome.reasons.clone(),
@@ -39,7 +44,7 @@ impl Outcome {
     }
 
     /// Its drill and its round. Test reports follow a test by this name, so it leaves out the node.
-    pub(super) fn title(&self) -> String {
+    fn title(&self) -> String {
         let (drill, round) = match self {
             Self::Fault(outcome) => (outcome.drill, outcome.round),
             Self::Restore(outcome) => (Drill::Restore, outcome.round),
@@ -47,7 +52,7 @@ impl Outcome {
         format!("{drill}, round {round}")
     }
 
-    pub(super) fn began_unix_ms(&self) -> u64 {
+    fn began_unix_ms(&self) -> u64 {
         match self {
             Self::Fault(outcome) => outcome.began_unix_ms,
             Self::Restore(outcome) => outcome.began_unix_ms,
@@ -62,7 +67,7 @@ impl Outcome {
     }
 
     /// What was measured, with a label for each figure.
-    pub(super) fn facts(&self) -> Vec<(&'static str, String)> {
+    fn facts(&self) -> Vec<(&'static str, String)> {
         match self {
             Self::Fault(outcome) => list_fault_facts(outcome),
             Self::Restore(outcome) => list_restore_facts(outcome),
@@ -71,15 +76,20 @@ impl Outcome {
 }
 
 impl DrillReport {
+    /// Keeps a finished drill, whatever becomes of the later ones, and prints its line.
+    pub(crate) fn record(&mut self, outcome: Outcome) -> anyhow::Result<()> {
+        let row = table::row(&outcome, &self.goals);
+        self.outcomes.push(outcome);
+        print_all(row)
+    }
+
     /// Whether all drills were done, and have passed.
-    #[must_use]
-    pub fn has_passed(&self) -> bool {
+    pub(crate) fn has_passed(&self) -> bool {
         self.error.is_none() && self.count_passed() == self.outcomes.len()
     }
 
     /// The verdict in one line.
-    #[must_use]
-    pub fn headline(&self) -> String {
+    fn headline(&self) -> String {
         let verdict = if self.has_passed() { "PASSED" } else { "FAILED" };
         format!("{verdict}: {} of {} drills passed", self.count_passed(), self.outcomes.len())
     }
@@ -89,8 +99,7 @@ impl DrillReport {
     }
 
     /// A test case for each drill, and one that fails if any was not done.
-    #[must_use]
-    pub fn to_junit(&self) -> String {
+    fn to_junit(&self) -> String {
         let case = |outcome: &Outcome| {
             let failure = Some(outcome.reasons(&self.goals).join("; ")).filter(|reasons| !reasons.is_empty());
             junit::Case { name: outcome.title(), seconds: outcome.duration().as_secs_f64(), failure }
@@ -105,11 +114,11 @@ impl DrillReport {
     }
 }
 
-pub(super) fn format_time(unix_ms: u64) -> String {
+fn format_time(unix_ms: u64) -> String {
     format!("{} UTC", utc::for_people(unix_ms))
 }
 
-pub(super) fn describe_balancer(outcome: &DrillOutcome) -> Option<String> {
+fn describe_balancer(outcome: &DrillOutcome) -> Option<String> {
     let balancer = outcome.balancer.as_ref()?;
     Some(format!(
         "{} of {} requests failed, longest wait {}, feed gap {}, login {}",
@@ -122,7 +131,7 @@ pub(super) fn describe_balancer(outcome: &DrillOutcome) -> Option<String> {
 }
 
 /// A failed request is load too, so it changes no verdict of a drill.
-pub(super) fn describe_failures(outcome: &DrillOutcome) -> Option<String> {
+fn describe_failures(outcome: &DrillOutcome) -> Option<String> {
     let counts = outcome.load.as_ref().map(|load| load.counts).filter(|counts| counts.failures > 0)?;
     Some(format!("{} of {} requests to the target failed", counts.failures, counts.requests))
 }

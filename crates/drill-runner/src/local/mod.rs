@@ -1,5 +1,9 @@
 //! Drills on a cluster of its own: masters, workers and a target that counts, as processes and threads of this machine.
 
+mod balancer;
+pub mod cluster;
+pub mod shipped_balancer;
+
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,14 +19,13 @@ use akrida_target_server::{Target, TargetOptions, start};
 use anyhow::{Context, bail};
 use tokio::time::{Instant, sleep};
 
-use super::local_balancer::{LocalBalancer, find_program};
-use super::runner::DrillRunner;
-use super::{record, restore, turns};
-use crate::cli::DrillCommand;
-use crate::drill::report::{DrillReport, Outcome};
-use crate::drill::shipped_balancer::BalancerKind;
-use crate::drill::table;
-use crate::local_cluster::{Layout, LocalCluster, scenario_for};
+use self::balancer::{LocalBalancer, find_program};
+use self::cluster::{Layout, LocalCluster, scenario_for};
+use self::shipped_balancer::BalancerKind;
+use crate::command::DrillCommand;
+use crate::report::{DrillReport, Outcome, table};
+use crate::restore;
+use crate::runner::DrillRunner;
 
 /// An even load, so that every request that is missing shows.
 const SCENARIO: &str = include_str!("scenario.yml");
@@ -47,7 +50,7 @@ const RUN_WAIT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Does the drills, each with a run of its own, whose result is held against the count of the target.
-pub(super) async fn drill(
+pub(crate) async fn drill(
     command: &DrillCommand,
     balancer: Option<BalancerKind>,
     report: &mut DrillReport,
@@ -61,7 +64,7 @@ pub(super) async fn drill(
     if command.has_faults() {
         print_all(table::head())?;
     }
-    for (round, drill) in turns(command) {
+    for (round, drill) in command.turns() {
         let outcome = match &site {
             Some(site) if drill != Drill::Restore => {
                 site.drill(drill, round, &report.goals).await.map(Box::new).map(Outcome::Fault)
@@ -70,7 +73,7 @@ pub(super) async fn drill(
             _ => restore::drill(command.backup.as_deref(), None, round).await.map(Outcome::Restore),
         };
         let logs = || site.as_ref().map(|site| site.cluster.read_log_tails()).unwrap_or_default();
-        record(outcome.with_context(|| format!("{drill}, round {round}\n{}", logs()))?, report)?;
+        report.record(outcome.with_context(|| format!("{drill}, round {round}\n{}", logs()))?)?;
     }
     Ok(())
 }

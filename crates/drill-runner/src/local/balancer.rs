@@ -12,8 +12,8 @@ use akrida_tls::master_client;
 use anyhow::{Context, anyhow, bail, ensure};
 use tokio::time::{Instant, sleep};
 
-use crate::drill::shipped_balancer::{BalancerKind, without_haproxy_user, write_nginx_main};
-use crate::local_cluster::{LocalCluster, Process, free_ports};
+use super::cluster::{LocalCluster, Process, free_ports};
+use super::shipped_balancer::{BalancerKind, without_haproxy_user, write_nginx_main};
 
 const START_WAIT: Duration = Duration::from_secs(10);
 

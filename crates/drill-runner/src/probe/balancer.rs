@@ -16,7 +16,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
-use super::listener::Listener;
+use super::feed::Listener;
 
 /// The web UI gives a request up after this time.
 const ANSWER_WAIT: Duration = Duration::from_secs(8);
@@ -25,14 +25,14 @@ const ANSWER_WAIT: Duration = Duration::from_secs(8);
 const REQUEST_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A load balancer, and a browser's session there.
-pub(super) struct Balancer {
+pub(crate) struct Balancer {
     url: MasterUrl,
     cookie: Option<String>,
     has_accounts: bool,
 }
 
 /// Measures through a balancer from its start until [`Self::finish`].
-pub(super) struct BalancerProbe<'a> {
+pub(crate) struct BalancerProbe<'a> {
     balancer: &'a Balancer,
     listener: Listener,
     responses: Rc<RefCell<Vec<Response>>>,
@@ -50,7 +50,7 @@ struct Response {
 
 impl Balancer {
     /// Checks that the balancer leads to this cluster, and signs in if the URL has a password.
-    pub(super) async fn connect(url: MasterUrl, cluster_id: &str) -> anyhow::Result<Self> {
+    pub(crate) async fn connect(url: MasterUrl, cluster_id: &str) -> anyhow::Result<Self> {
         let status = ClusterClient::new(vec![url.clone()], RetryPolicy::default()).status().await?;
         ensure!(status.cluster_id == cluster_id, "{url} leads to cluster {}, not to {cluster_id}", status.cluster_id);
         let client = http_client(url.trust(), url.authorization(), Some(ANSWER_WAIT));
@@ -72,13 +72,13 @@ impl Balancer {
     }
 
     /// Ends the session. One that is left expires by itself.
-    pub(super) async fn sign_out(&self) {
+    pub(crate) async fn sign_out(&self) {
         if self.cookie.is_some() {
             let _ = self.browse(awc::http::Method::POST, paths::LOGOUT, &self.new_browser()).send().await;
         }
     }
 
-    pub(super) fn start_probe(self: &Rc<Self>, has_run: bool) -> BalancerProbe<'_> {
+    pub(crate) fn start_probe(self: &Rc<Self>, has_run: bool) -> BalancerProbe<'_> {
         let (responses, (stop, stopped)) = (Rc::default(), oneshot::channel());
         let sending = actix_rt::spawn(send_requests(Rc::clone(self), Rc::clone(&responses), stopped));
         let listener = Listener::start(vec![self.url.clone()], self.cookie.clone(), has_run);
@@ -98,7 +98,7 @@ impl Balancer {
 
 impl BalancerProbe<'_> {
     /// Fails if a request has failed although there is no fault yet.
-    pub(super) fn check_control(&self) -> anyhow::Result<()> {
+    pub(crate) fn check_control(&self) -> anyhow::Result<()> {
         let responses = self.responses.borrow();
         match responses.iter().find_map(Response::find_failure) {
             Some(failure) => bail!("a request through {} failed before any fault: {failure}", self.balancer.url),
@@ -108,7 +108,7 @@ impl BalancerProbe<'_> {
     }
 
     /// Waits for the requests that are under way, and returns what was measured from the fault on.
-    pub(super) async fn finish(self, fault_at: Instant) -> BalancerOutcome {
+    pub(crate) async fn finish(self, fault_at: Instant) -> BalancerOutcome {
         let feed_gap = self.listener.longest_gap(fault_at, Instant::now());
         drop(self.stop);
         // The task does not panic, and nothing aborts it.
