@@ -1,5 +1,6 @@
 //! Opens connections: name, TCP, TLS, each timed.
 
+mod handshake;
 pub(crate) mod race;
 
 use std::cell::{Cell, OnceCell};
@@ -24,6 +25,7 @@ use rustls::client::Resumption;
 use rustls::{ClientConfig, HandshakeKind};
 use tokio::net::TcpSocket;
 
+use self::handshake::PendingHandshake;
 use self::race::{Dialer, Race};
 use crate::connection::MeteredStream;
 use crate::error::{GeneratorFault, HttpError};
@@ -99,11 +101,13 @@ impl UserConnector {
         };
         self.meter.on_connected(started.elapsed());
         self.meter.on_route(route.as_ref());
-        let stream = if self.meter.https() {
-            Stream::Tls(Box::new(self.handshake(bare, stream, self.rules.http2 && !websocket).await?))
-        } else {
-            Stream::Plain(stream)
-        };
+        if !self.meter.https() {
+            return Ok(Connected { stream: Stream::Plain(stream), route });
+        }
+        // With a proxy the route is the proxy's, which has no part in the handshake.
+        let direct = route.as_ref().filter(|_| self.rules.proxy.is_none());
+        // Boxed: otherwise it would decide the size of every future that may connect.
+        let stream = Box::pin(self.handshake_on(direct, bare, stream, self.rules.http2 && !websocket)).await?;
         Ok(Connected { stream, route })
     }
 
@@ -169,6 +173,21 @@ impl UserConnector {
         let of_family = || self.rules.sources.iter().copied().filter(|source| source.is_ipv4() == address.is_ipv4());
         let number = self.user.index.0 + u64::from(self.user.task().unwrap_or(0));
         of_family().nth(Dimension::Source.place(number, of_family().count()))
+    }
+
+    async fn handshake_on(
+        &self,
+        route: Option<&TakenRoute>,
+        host: &str,
+        stream: TcpStream,
+        http2: bool,
+    ) -> Result<Stream, HttpError> {
+        let pending = route.map(|route| PendingHandshake::begin(self, route));
+        let result = self.handshake(host, stream, http2).await.map(|stream| Stream::Tls(Box::new(stream)));
+        match pending {
+            Some(pending) => pending.finish(result),
+            None => result,
+        }
     }
 
     async fn handshake(

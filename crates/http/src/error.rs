@@ -65,7 +65,7 @@ pub enum HttpError {
     /// The request's own timeout passed.
     #[error("timed out after {0:?}")]
     TimedOut(Duration),
-    /// No address of a name that has several took the connection: why, and which of them failed so.
+    /// Connecting to a name with several addresses failed: why, and at which of them.
     #[error("{} at {}", .0.0, .0.1)]
     AtAddresses(Box<(Self, Box<str>)>),
     /// The TLS handshake failed.
@@ -263,6 +263,11 @@ impl HttpError {
             io::ErrorKind::UnexpectedEof => Self::EndedEarly,
             _ => Self::Io(text_of(error).into()),
         }
+    }
+
+    /// Why an address is left whose handshakes do not end.
+    pub(crate) fn stalled_handshake() -> Self {
+        Self::Tls("timed out".into())
     }
 
     /// From an error of a handshake, which may hold an error of TLS inside.

@@ -78,6 +78,9 @@ pub const ATTEMPTS_PENDING_MAX: usize = 4;
 /// How long an address is left after a failed connect.
 pub const ADDRESS_RETRY_AFTER: Duration = Duration::from_secs(10);
 
+/// Handshakes that fail in a row before their address is left. Sporadic failures are results of the test.
+pub const FAILED_HANDSHAKES_MAX: u64 = 3;
+
 /// How often an address is recorded as left while it is.
 pub const LEFT_REPEATED_AFTER: Duration = Duration::from_millis(100);
 

@@ -19,7 +19,7 @@ use crate::limits::LEFT_REPEATED_AFTER;
 use crate::observe::Observer;
 use crate::pinned_addresses::PinnedAddresses;
 use crate::route_table::RouteTable;
-use crate::routes::Server;
+use crate::routes::{Routes, Server};
 use crate::{HttpOptions, counts};
 
 /// What the connections of an arbiter share.
@@ -91,6 +91,12 @@ impl Network {
     pub(super) fn note_failed_connect(&self, server: &Server, error: &HttpError) {
         server.note_failure(error, Instant::now());
         self.has_unrecorded.set(true);
+    }
+
+    pub(super) fn note_failed_handshake(&self, routes: &Routes, route: usize, error: &HttpError) {
+        if routes.note_failed_handshake(route, error, Instant::now()) {
+            self.has_unrecorded.set(true);
+        }
     }
 
     pub(super) fn note_destination(&self, host: &str, port: u16) {

@@ -15,7 +15,10 @@ use akrida_model::plan::spread::Dimension;
 use akrida_model::stats::servers::ServerId;
 
 use crate::error::HttpError;
-use crate::limits::{ADDRESS_RETRY_AFTER, ATTEMPT_DELAY_MAX, ATTEMPT_DELAY_MIN, BALANCED_ROUTES_MAX};
+use crate::limits::{
+    ADDRESS_RETRY_AFTER, ADDRESSES_NAMED_MAX, ATTEMPT_DELAY_MAX, ATTEMPT_DELAY_MIN, BALANCED_ROUTES_MAX,
+    FAILED_HANDSHAKES_MAX,
+};
 
 /// What an arbiter knows of one address and port.
 #[derive(Debug)]
@@ -35,8 +38,17 @@ pub(crate) struct Server {
 #[derive(Clone, Copy, Debug)]
 struct Failure {
     retry_at: Instant,
-    /// Finding that out again costs a delay, and not just a round trip.
-    is_silent: bool,
+    cause: Cause,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Cause {
+    /// Finding that out again costs a round trip.
+    Refusal,
+    /// It costs a delay.
+    Silence,
+    /// It costs a request.
+    Handshakes,
 }
 
 impl Server {
@@ -52,14 +64,29 @@ impl Server {
     }
 
     pub(crate) fn note_failure(&self, error: &HttpError, now: Instant) {
-        self.failure.set(Some(Failure { retry_at: now + ADDRESS_RETRY_AFTER, is_silent: error.is_timeout() }));
+        self.leave(if error.is_timeout() { Cause::Silence } else { Cause::Refusal }, 1, error, now);
+    }
+
+    fn leave(&self, cause: Cause, connects: u64, error: &HttpError, now: Instant) {
+        self.failure.set(Some(Failure { retry_at: now + ADDRESS_RETRY_AFTER, cause }));
         self.failed_connects
-            .replace_with(|earlier| Some((earlier.as_ref().map_or(0, |(count, _)| *count) + 1, error.clone())));
+            .replace_with(|earlier| Some((earlier.as_ref().map_or(0, |(count, _)| *count) + connects, error.clone())));
+    }
+
+    fn fails_handshakes(&self) -> bool {
+        self.failure.get().is_some_and(|failure| failure.cause == Cause::Handshakes)
+    }
+
+    /// An open TCP connection shows nothing about TLS.
+    fn note_connect(&self) {
+        if !self.fails_handshakes() {
+            self.failure.set(None);
+        }
     }
 
     /// It answers, although more slowly than another address.
     pub(crate) fn note_lone_connect(&self, took: Duration) {
-        self.failure.set(None);
+        self.note_connect();
         self.lone_connect.set(took);
     }
 
@@ -93,6 +120,8 @@ pub(crate) struct Routes {
     /// The routes of users that have left their own. If they chose again for each connection, they would gather on
     /// the server that closes fewest.
     moved: RefCell<BTreeMap<u64, usize>>,
+    /// The addresses whose last handshake has failed, and how many of those failures are not counted as failed connects.
+    failed_handshakes: RefCell<BTreeMap<SocketAddr, u64>>,
 }
 
 impl Routes {
@@ -123,6 +152,7 @@ impl Routes {
             is_outdated: Cell::new(false),
             last_connect: Cell::default(),
             moved: RefCell::default(),
+            failed_handshakes: RefCell::default(),
         }
     }
 
@@ -132,7 +162,8 @@ impl Routes {
         let find_failure = |at: usize| self.all[at].server.find_failure(now);
         // A server that refuses is asked anyway: it may just have restarted, and would lose its users for good.
         let own = Dimension::Address.place(user, self.all.len());
-        let takes_own = !self.is_balanced && tried.is_empty() && find_failure(own).is_none_or(|one| !one.is_silent);
+        let takes_own =
+            !self.is_balanced && tried.is_empty() && find_failure(own).is_none_or(|one| one.cause == Cause::Refusal);
         if left.iter().any(|at| find_failure(*at).is_none()) {
             left.retain(|at| find_failure(*at).is_none());
         }
@@ -170,8 +201,40 @@ impl Routes {
     }
 
     pub(crate) fn note_success(&self, route: usize, took: Duration) {
-        self.all[route].server.failure.set(None);
+        self.all[route].server.note_connect();
         self.last_connect.set(took);
+    }
+
+    pub(crate) fn note_handshake(&self, route: usize) {
+        let server = &self.all[route].server;
+        server.failure.set(None);
+        self.failed_handshakes.borrow_mut().remove(&server.address);
+    }
+
+    /// Returns whether the address is left for it. That takes another one whose last handshake has not failed: otherwise
+    /// the cause is the name's, such as its certificate, or the client's.
+    pub(crate) fn note_failed_handshake(&self, route: usize, error: &HttpError, now: Instant) -> bool {
+        let (server, mut failed) = (&self.all[route].server, self.failed_handshakes.borrow_mut());
+        let mut others = self.all.iter().map(|other| &other.server).filter(|other| other.address != server.address);
+        let has_alternative = others.any(|other| !other.is_left() && !failed.contains_key(&other.address));
+        let uncounted = failed.entry(server.address).or_default();
+        *uncounted += 1;
+        let is_left = server.fails_handshakes() || (has_alternative && *uncounted >= FAILED_HANDSHAKES_MAX);
+        if is_left {
+            server.leave(Cause::Handshakes, std::mem::take(uncounted), error, now);
+        }
+        is_left
+    }
+
+    /// An error with the addresses that have it, if the name has several.
+    pub(crate) fn name_addresses(&self, error: HttpError, mut addresses: Vec<SocketAddr>) -> HttpError {
+        if self.all.iter().all(|route| route.server.address == self.all[0].server.address) {
+            return error;
+        }
+        addresses.sort_unstable();
+        let names = addresses.iter().take(ADDRESSES_NAMED_MAX).map(|address| address.ip().to_string());
+        let more = (addresses.len() > ADDRESSES_NAMED_MAX).then(|| "and more".to_owned());
+        HttpError::AtAddresses(Box::new((error, Vec::from_iter(names.chain(more)).join(", ").into())))
     }
 
     /// How long an attempt on a route is alone before the next one begins (RFC 8305, section 5).
@@ -255,6 +318,28 @@ mod tests {
         assert_eq!(count_choices(&routes, 1_200, now + ADDRESS_RETRY_AFTER)[1], 1);
         routes.note_success(1, Duration::ZERO);
         assert_eq!(count_choices(&routes, 1_200, now), [300; 4]);
+    }
+
+    #[test]
+    fn an_address_whose_handshakes_keep_failing_is_left_until_one_succeeds() {
+        let (routes, now, error) = (Routes::by_user(servers(2)), Instant::now(), HttpError::Tls("expired".into()));
+        let fail = || routes.note_failed_handshake(1, &error, now);
+        assert_eq!([fail(), fail()], [false; 2]);
+        routes.note_handshake(1);
+        assert_eq!([fail(), fail(), fail(), fail()], [false, false, true, true]);
+        assert_eq!(*routes.all[1].server.failed_connects.borrow(), Some((4, error.clone())));
+        routes.note_success(1, Duration::ZERO);
+        assert_eq!(count_choices(&routes, 10, now), [10, 0], "TCP alone brings no users back");
+        assert_eq!(count_choices(&routes, 10, now + ADDRESS_RETRY_AFTER), [9, 1]);
+        routes.note_handshake(1);
+        assert_eq!(count_choices(&routes, 10, now), [5, 5]);
+    }
+
+    #[test]
+    fn no_address_is_left_if_handshakes_fail_at_all_of_them() {
+        let (routes, now) = (Routes::by_user(servers(2)), Instant::now());
+        assert!((0..10).all(|at| !routes.note_failed_handshake(at % 2, &HttpError::Tls("expired".into()), now)));
+        assert_eq!(count_choices(&routes, 10, now), [5, 5]);
     }
 
     #[test]

@@ -11,7 +11,7 @@ use futures_util::future::LocalBoxFuture;
 use tokio::time::timeout;
 
 use crate::error::HttpError;
-use crate::limits::{ADDRESSES_NAMED_MAX, ATTEMPTS_PENDING_MAX};
+use crate::limits::ATTEMPTS_PENDING_MAX;
 use crate::routes::{Routes, Server};
 
 /// What makes the attempts of a race, and learns of their failures.
@@ -120,17 +120,7 @@ impl<'a> Race<'a> {
         self.failed.sort_by_key(|(address, error)| (is_local(error), *address));
         let error = self.failed.first().map_or(HttpError::Unreachable, |(_, error)| error.clone());
         let addresses = self.failed.iter().filter(|(_, other)| *other == error).map(|(address, _)| *address);
-        self.name(error.clone(), addresses.collect())
-    }
-
-    fn name(&self, error: HttpError, mut addresses: Vec<SocketAddr>) -> HttpError {
-        if self.routes.all.iter().all(|route| route.server.address == self.routes.all[0].server.address) {
-            return error;
-        }
-        addresses.sort_unstable();
-        let names = addresses.iter().take(ADDRESSES_NAMED_MAX).map(|address| address.ip().to_string());
-        let more = (addresses.len() > ADDRESSES_NAMED_MAX).then(|| "and more".to_owned());
-        HttpError::AtAddresses(Box::new((error, Vec::from_iter(names.chain(more)).join(", ").into())))
+        self.routes.name_addresses(error.clone(), addresses.collect())
     }
 }
 
@@ -141,7 +131,9 @@ impl Drop for Race<'_> {
         }
         let pending = self.pending.iter().map(|attempt| self.routes.all[attempt.route].server.address);
         let given_up = self.failed.iter().filter(|(_, error)| error.is_timeout()).map(|(address, _)| *address);
-        self.dialer.note_interruption(self.name(HttpError::ConnectionTimedOut, pending.chain(given_up).collect()));
+        self.dialer.note_interruption(
+            self.routes.name_addresses(HttpError::ConnectionTimedOut, pending.chain(given_up).collect()),
+        );
         self.give_up_pending();
     }
 }

@@ -15,7 +15,7 @@ use crate::connect::race::{Dialer, Race};
 use crate::connect::{failure_to_reach, has_way_to};
 use crate::error::HttpError;
 use crate::pinned_addresses;
-use crate::routes::Server;
+use crate::routes::{Routes, Server};
 
 /// Connects. Addresses that the operator has pinned or has a policy for are used evenly; else the first is preferred, as
 /// by Python. `limit` is for each address.
@@ -23,7 +23,7 @@ pub(super) async fn dial(
     network: &RawNetwork,
     RawConnection { host, port, number, .. }: &RawConnection,
     limit: Option<Duration>,
-) -> Result<TcpStream, Fault> {
+) -> Result<(TcpStream, Option<SpreadRoute>), Fault> {
     let pinned = pinned_addresses::find(&network.pinned, host, *port);
     let is_spread = network.has_dns_policy || pinned.is_some();
     let mut addresses = match pinned {
@@ -31,7 +31,7 @@ pub(super) async fn dial(
         None => network.resolver.resolve(host, DnsPolicy::PerConnection).await.map_err(|_| Fault::Lookup)?.to_vec(),
     };
     if let [only] = *addresses {
-        return within(limit, TcpStream::connect(SocketAddr::new(only, *port))).await;
+        return Ok((within(limit, TcpStream::connect(SocketAddr::new(only, *port))).await?, None));
     }
     let has_equals = || addresses[1..].iter().any(|other| other.is_ipv4() == addresses[0].is_ipv4());
     if is_spread {
@@ -47,8 +47,37 @@ pub(super) async fn dial(
     let routes = network.routes.find_routes((host.clone(), *port, is_spread.then_some(0)), addresses, &[], true);
     let dialer =
         RawDialer { host, number: if is_spread { *number } else { 0 }, limit, fault: Cell::new(Fault::Timeout) };
-    let won = Race::new(&dialer, &routes).run().await;
-    won.map(|(stream, _)| stream).map_err(|_| dialer.fault.get())
+    let (stream, index) = Race::new(&dialer, &routes).run().await.map_err(|_| dialer.fault.get())?;
+    Ok((stream, is_spread.then_some(SpreadRoute { routes, index })))
+}
+
+/// The route of a connection to a name whose addresses are used evenly.
+pub(super) struct SpreadRoute {
+    routes: Rc<Routes>,
+    index: usize,
+}
+
+impl SpreadRoute {
+    /// Only a stall counts against the address. After any other failure, Python makes the connections to that server.
+    pub(super) fn note_handshake(&self, host: &str, fault: Option<&Fault>) {
+        match fault {
+            None => self.routes.note_handshake(self.index),
+            Some(Fault::Timeout) => {
+                let (server, error) = (&self.routes.all[self.index].server, HttpError::stalled_handshake());
+                let is_first = server.failed_connects.borrow().is_none();
+                if self.routes.note_failed_handshake(self.index, &error, Instant::now()) && is_first {
+                    warn_of_failure(server, host, &error);
+                }
+            }
+            Some(_) => {}
+        }
+    }
+}
+
+fn warn_of_failure(server: &Server, host: &str, error: &HttpError) {
+    if server.id.is_some() {
+        tracing::warn!("{} of {host}: {error}; connections try its other addresses", server.address);
+    }
 }
 
 struct RawDialer<'a> {
@@ -77,8 +106,8 @@ impl Dialer for RawDialer<'_> {
     fn note_failure(&self, server: &Rc<Server>, error: &HttpError) {
         // Many machines and local servers have no IPv6.
         let is_usual = server.address.is_ipv6() && !error.is_timeout();
-        if server.id.is_some() && server.failed_connects.borrow().is_none() && !is_usual {
-            tracing::warn!("{} of {}: {error}; connections try its other addresses", server.address, self.host);
+        if server.failed_connects.borrow().is_none() && !is_usual {
+            warn_of_failure(server, self.host, error);
         }
         server.note_failure(error, Instant::now());
     }

@@ -273,7 +273,7 @@ impl RawConnection {
             Security::Unusable => return Err(Fault::Handshake),
         };
         let began = Instant::now();
-        let tcp = dialing::dial(network, self, limit).await?;
+        let (tcp, route) = dialing::dial(network, self, limit).await?;
         // The kernel refuses this only for a dead connection, which the next step notices.
         let _ = tcp.set_nodelay(true);
         out.connect = Some(began.elapsed());
@@ -282,6 +282,9 @@ impl RawConnection {
             Some(tls) => {
                 let began = Instant::now();
                 let secured = within(limit, tls.call(Connection::new(ServerName(self.host.clone()), tcp))).await;
+                if let Some(route) = route {
+                    route.note_handshake(&self.host, secured.as_ref().err());
+                }
                 let secured = secured.map_err(|fault| {
                     if fault == Fault::Timeout { Fault::HandshakeTimeout } else { Fault::Handshake }
                 })?;

@@ -5,6 +5,7 @@ mod allowed_hosts;
 mod bodies;
 mod connection_rules;
 mod connections;
+mod handshakes;
 mod https;
 mod play;
 mod requests;
