@@ -10,7 +10,7 @@ use akrida_model::layout;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::Author;
-use crate::cluster_version::RELEASE_0_3;
+use crate::cluster_version::{RELEASE_0_3, RELEASE_0_5};
 use crate::command::Refusal;
 use crate::{ClusterState, limits};
 
@@ -224,10 +224,10 @@ impl Access {
             AccessChange::SetRelayKey(key) => {
                 self.relay_key.get_or_insert_with(|| key.clone());
             }
-            AccessChange::OpenSession { hash } => self.open(*hash, author, time_ms, None),
+            AccessChange::OpenSession { hash } => self.open(*hash, author, time_ms, None, version),
             AccessChange::OpenSsoSession { hash, grant, attempt } => {
                 self.finish(*attempt, time_ms)?;
-                self.open(*hash, author, time_ms, Some(*grant));
+                self.open(*hash, author, time_ms, Some(*grant), version);
             }
             AccessChange::UseSession { hash } => {
                 // One whose time is over stays until `Expire`, and must not begin again until then.
@@ -274,14 +274,16 @@ impl Access {
         Ok(())
     }
 
-    /// Evicts the least recently used session to make room, so that abandoned sessions lock no user out. Unless the
-    /// table is full, a user who opens too many loses one of their own.
-    fn open(&mut self, hash: SecretHash, author: &Author, time_ms: u64, sso: Option<SsoGrant>) {
+    /// Evicts the least recently used session to make room, so that abandoned sessions lock no user out. A user who
+    /// opens too many loses one of their own.
+    fn open(&mut self, hash: SecretHash, author: &Author, time_ms: u64, sso: Option<SsoGrant>, version: u32) {
         let (user, from) = (Arc::clone(&author.who), Arc::clone(&author.from));
         let own = self.sessions.values().filter(|session| session.user == user).count();
         let is_full = self.sessions.len() >= limits::SESSIONS_MAX;
-        if own >= limits::SESSIONS_OF_ONE_MAX || is_full {
-            let of_them = self.sessions.iter().filter(|(_, session)| is_full || session.user == user);
+        // Masters of earlier versions evict anybody's session from a full table.
+        let evicts_own = own >= limits::SESSIONS_OF_ONE_MAX && (version >= RELEASE_0_5 || !is_full);
+        if evicts_own || is_full {
+            let of_them = self.sessions.iter().filter(|(_, session)| !evicts_own || session.user == user);
             let oldest = of_them.min_by_key(|(_, session)| session.used_ms).map(|(hash, _)| *hash);
             oldest.and_then(|oldest| self.sessions.remove(&oldest));
         }

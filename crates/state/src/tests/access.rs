@@ -1,6 +1,7 @@
 use super::*;
 use crate::access::{AccessChange, RelayKey, Role, SSO_PREFIX, SecretHash, SsoGrant};
 use crate::audit::{Audited, Author};
+use crate::cluster_version::{RELEASE_0_4, RELEASE_0_5};
 use crate::limits::{AUDIT_KEPT_MAX, AUDIT_NOT_LET_IN_MAX, SESSION_IDLE_MAX, SESSIONS_MAX, SESSIONS_OF_ONE_MAX};
 
 fn author(who: &str, what: &str) -> Author {
@@ -90,6 +91,19 @@ fn one_who_opens_many_sessions_ends_own_ones() {
         log.open(&format!("user {number}"), number);
     }
     assert_eq!(log.state.access().sessions().count(), SESSIONS_MAX);
+}
+
+#[test]
+fn a_user_at_the_limit_ends_no_other_users_session_in_a_full_table_from_version_8_on() {
+    let first_own = (SESSIONS_MAX - SESSIONS_OF_ONE_MAX) as u16;
+    for (version, evicted) in [(RELEASE_0_4, 0), (RELEASE_0_5, first_own)] {
+        let mut log = Log { has_twin: false, ..Log::new() };
+        log.apply(Command::RaiseVersion(version)).expect("raises");
+        (0..first_own).for_each(|number| log.open(&format!("user {number}"), number));
+        (first_own..=SESSIONS_MAX as u16).for_each(|number| log.open("ann", number));
+        let closed = Vec::from_iter((0..=SESSIONS_MAX as u16).filter(|number| !log.is_open(*number)));
+        assert_eq!(closed, [evicted], "version {version}");
+    }
 }
 
 #[test]
