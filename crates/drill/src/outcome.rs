@@ -7,7 +7,7 @@ use akrida_api::Drill;
 use akrida_model::ids::RunId;
 use akrida_model::stop_reason::StopReason;
 use akrida_results::view::RunView;
-use akrida_state::drill::DrillNote;
+use akrida_state::drill::{DrillNote, hides_loss};
 
 use crate::balancer::BalancerOutcome;
 use crate::load::{Checkpoint, Load};
@@ -96,11 +96,10 @@ impl DrillOutcome {
         self.leaderless.end.saturating_sub(self.leaderless.start)
     }
 
-    /// The number of lost samples; `None` if it cannot be known. A killed worker's last count is lost with it, so only
-    /// a target that counts requests reveals the loss.
+    /// The number of lost samples; `None` if the drill hides it from the run, and no target has counted.
     #[must_use]
     pub fn lost(&self) -> Option<u64> {
-        let is_unknown = self.drill == Drill::KillWorker && self.run.is_some() && self.counted.received.is_none();
+        let is_unknown = hides_loss(self.drill.as_str()) && self.run.is_some() && self.counted.received.is_none();
         (!is_unknown).then_some(self.counted.lost)
     }
 
@@ -161,5 +160,15 @@ pub(crate) mod tests {
         let note = outcome(Drill::KillLeader).note(true);
         assert_eq!((note.load_permille, note.worst_second_permille), (Some(998), Some(960)));
         assert_eq!((note.feed_gap_ms, note.lag_p99_us), (Some(1_210), Some(2_020)));
+    }
+
+    #[test]
+    fn the_record_of_a_run_has_the_loss_that_the_drill_knows_while_the_run_is_active() {
+        for drill in Drill::ALL {
+            let measured =
+                DrillOutcome { counted: RequestCounts { lost: 7, doubled: 0, received: None }, ..outcome(drill) };
+            let expected = (drill != Drill::KillWorker).then_some(7);
+            assert_eq!([measured.lost(), measured.note(true).known_loss()], [expected; 2], "{drill}");
+        }
     }
 }

@@ -35,3 +35,17 @@ pub struct DrillNote {
     #[serde(default)]
     pub worst_second_permille: Option<u32>,
 }
+
+impl DrillNote {
+    /// `lost`, unless the drill hides it. A note is made while its run is active, so before any target's count is known.
+    #[must_use]
+    pub fn known_loss(&self) -> Option<u64> {
+        (!hides_loss(&self.name)).then_some(self.lost)
+    }
+}
+
+/// Whether a run cannot tell what the drill of this name has lost: a killed worker's last count dies with it.
+#[must_use]
+pub fn hides_loss(drill: &str) -> bool {
+    drill == "kill-worker"
+}

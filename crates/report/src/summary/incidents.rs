@@ -168,7 +168,7 @@ impl Drill {
             worst_second_permille: drill.worst_second_permille,
             schedule_lag_p99_us: drill.lag_p99_us,
             feed_gap_ms: drill.feed_gap_ms,
-            lost: crate::drill_text::find_lost(drill),
+            lost: drill.known_loss(),
             doubled: drill.doubled,
             passed: drill.passed,
         }
