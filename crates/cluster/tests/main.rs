@@ -17,6 +17,7 @@ mod metric_formats;
 mod paired_formats;
 mod queue_formats;
 mod replay_formats;
+mod reset_formats;
 mod resolution_formats;
 mod row_formats;
 mod run_formats;

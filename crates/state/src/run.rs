@@ -77,8 +77,7 @@ pub struct Run {
     pub(super) derived: DerivedSlot,
 }
 
-/// What later versions of the state add to a run. It is one field because only the last one can be left out, and a run
-/// that uses none of it must keep the bytes of version 1.
+/// What later versions add to a run, as one field: only the last one can be left out, to keep the bytes of version 1.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Extension {
@@ -135,6 +134,9 @@ pub(super) struct Extension {
     /// From version 8 on, in place of `warnings`.
     #[serde(default)]
     pub(super) notices: Vec<RaisedNotice>,
+    /// The first segment whose exceptions count, from version 8 on.
+    #[serde(default)]
+    pub(super) exceptions_since_segment: u32,
 }
 
 layout!(Extension {
@@ -146,7 +148,7 @@ layout!(Extension {
 } since 7 {
     keeps_accounts, has_older_worker, earlier_names, has_trend_record, old_side
 } since 8 {
-    rules_version, notices
+    rules_version, notices, exceptions_since_segment
 });
 
 impl Extension {

@@ -8,6 +8,7 @@ use akrida_model::settings::REPLAY;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_model::stop_reason::StopReason;
 
+use crate::cluster_version::RELEASE_0_5;
 use crate::command::Refusal;
 use crate::drill::DrillNote;
 use crate::packed_size::packed_size;
@@ -68,6 +69,10 @@ impl Run {
         let effects = self.reset(at_us, keep_series)?;
         if !is_automatic {
             self.stats.total.exceptions.clear();
+        }
+        if (keep_series || !is_automatic) && self.rules_version() >= RELEASE_0_5 {
+            // Exceptions from before may still be on their way.
+            self.extension.exceptions_since_segment = self.stats.segment;
         }
         Ok(effects)
     }
@@ -133,7 +138,9 @@ impl Run {
             let late = intervals.seconds.range(..(self.stats.segment, 0));
             late.for_each(|(_, interval)| self.extension.earlier_names.add(&interval.measurements));
             let before_reset = intervals.seconds.range(..(self.stats.series_since_segment, 0));
-            before_reset.for_each(|(_, interval)| self.stats.total.merge_exceptions(&interval.measurements));
+            let uncleared =
+                before_reset.filter(|((segment, _), _)| *segment >= self.extension.exceptions_since_segment);
+            uncleared.for_each(|(_, interval)| self.stats.total.merge_exceptions(&interval.measurements));
         }
         if self.spec.gate.is_some() && self.stats.segment == 0 {
             // Workers that launch late have missed the first arrivals, and have reset nothing.

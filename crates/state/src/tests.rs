@@ -2,6 +2,7 @@
 
 mod access;
 mod balance;
+mod exceptions;
 mod history;
 mod intended;
 mod library;
