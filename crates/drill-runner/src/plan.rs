@@ -1,9 +1,11 @@
 //! Decides whom a drill takes away, and which masters must be watched to measure it.
 
-use akrida_api::{ClusterStatus, Drill, FaultKind, MasterRole, MemberStatus, run_id};
+use std::cmp::Reverse;
+
+use akrida_api::{ClusterStatus, Drill, FaultKind, MasterRole, MemberStatus, RunListed, run_id};
 use akrida_model::ids::RunId;
 use akrida_results::view::RunView;
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 
 /// Those whom a drill takes away, one after the other, and how.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,8 +21,10 @@ pub(crate) struct Plan {
 
 impl Plan {
     pub(crate) fn new(drill: Drill, status: &ClusterStatus, leader: &str, run: Option<RunId>) -> anyhow::Result<Self> {
+        check_quorum(drill, status)?;
         let mut followers: Vec<&MemberStatus> = status.members.iter().filter(|member| member.name != leader).collect();
-        followers.sort_by(|one, other| (other.priority, &one.name).cmp(&(one.priority, &other.name)));
+        // A master without a vote cannot lead.
+        followers.sort_by_key(|member| (member.role == MasterRole::Waiting, Reverse(member.priority), &member.name));
         let follower =
             || followers.first().map(|member| member.name.clone()).context("the cluster has one master only");
         let (nodes, kind) = match drill {
@@ -62,14 +66,32 @@ impl Plan {
     }
 }
 
-/// The run that drills measure: the named one, or the only active one.
-pub(crate) fn choose_run(status: &ClusterStatus, named: Option<RunId>) -> anyhow::Result<Option<RunId>> {
+/// Fails if the drill would take the quorum away, and that is not its purpose.
+fn check_quorum(drill: Drill, status: &ClusterStatus) -> anyhow::Result<()> {
+    if matches!(drill, Drill::Transfer | Drill::KillWorker | Drill::QuorumLoss | Drill::Restore) {
+        return Ok(());
+    }
+    let quorum = status.quorum();
+    let (left, voters, needed) = (quorum.reachable.saturating_sub(1), quorum.voters, quorum.needed());
+    ensure!(left >= needed, "the quorum would be lost: {left} of {voters} masters would remain, {needed} needed");
+    Ok(())
+}
+
+fn list_active_runs(status: &ClusterStatus) -> Vec<&RunListed> {
     // A master of 0.1.0 reports only one.
     let of_first_release = status.run.iter().filter(|run| run.ended_unix_ms.is_none() && status.active_runs.is_empty());
-    let active: Vec<_> = status.active_runs.iter().chain(of_first_release).collect();
-    match (named, &active[..]) {
-        (Some(named), _) if active.iter().any(|run| run_id(&run.id) == Some(named)) => Ok(Some(named)),
-        (Some(named), _) => bail!("run {named} is not active"),
+    status.active_runs.iter().chain(of_first_release).collect()
+}
+
+pub(crate) fn check_active(status: &ClusterStatus, run: RunId) -> anyhow::Result<()> {
+    ensure!(list_active_runs(status).iter().any(|active| run_id(&active.id) == Some(run)), "run {run} is not active");
+    Ok(())
+}
+
+/// The run that drills measure: the named one, or the only active one.
+pub(crate) fn choose_run(status: &ClusterStatus, named: Option<RunId>) -> anyhow::Result<Option<RunId>> {
+    match (named, &list_active_runs(status)[..]) {
+        (Some(named), _) => check_active(status, named).map(|()| Some(named)),
         (None, []) => Ok(None),
         (None, [only]) => Ok(run_id(&only.id)),
         (None, several) => {
@@ -89,4 +111,49 @@ pub(crate) fn find_fixed_share(view: &RunView) -> Option<&'static str> {
 /// Whether another master leads after a drill.
 pub(crate) fn deposes(drill: Drill) -> bool {
     !matches!(drill, Drill::KillFollower | Drill::KillWorker)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const OF_ONE_MASTER: [Drill; 5] =
+        [Drill::KillLeader, Drill::PauseLeader, Drill::PartitionLeader, Drill::KillFollower, Drill::RollingRestart];
+
+    /// `m0` leads. The masters after the voters wait to be admitted, and have the highest priorities.
+    fn plan(drill: Drill, voters: usize, members: usize) -> Result<Plan, String> {
+        let member = |at: usize| MemberStatus {
+            name: format!("m{at}"),
+            raft_id: String::new(),
+            host: String::new(),
+            port: 1,
+            web_port: 2,
+            priority: at as _,
+            role: if at < voters { MasterRole::Follower } else { MasterRole::Waiting },
+            match_index: None,
+            lag: None,
+            is_reachable: Some(true),
+        };
+        let status = ClusterStatus { members: (0..members).map(member).collect(), ..ClusterStatus::default() };
+        Plan::new(drill, &status, "m0", None).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn a_drill_is_refused_unless_the_other_masters_keep_a_quorum() {
+        let refusal = Err("the quorum would be lost: 1 of 2 masters would remain, 2 needed".to_owned());
+        for drill in OF_ONE_MASTER {
+            assert_eq!(plan(drill, 2, 2), refusal, "{drill}");
+            assert_eq!(plan(drill, 2, 3), refusal, "{drill}, with a master that has no vote");
+            assert!(plan(drill, 3, 3).is_ok(), "{drill}");
+        }
+        assert_eq!(plan(Drill::Transfer, 2, 2).expect("takes no master away").nodes, ["m1"]);
+        assert_eq!(plan(Drill::QuorumLoss, 2, 2).expect("is meant to").nodes, ["m0"]);
+    }
+
+    #[test]
+    fn a_master_without_a_vote_is_not_expected_to_lead() {
+        for drill in [Drill::Transfer, Drill::KillLeader] {
+            assert_eq!(plan(drill, 3, 4).expect("keeps a quorum").next_leader, "m2", "{drill}");
+        }
+    }
 }

@@ -14,7 +14,7 @@ use akrida_os::wall_clock::now_unix_ms;
 use anyhow::{Context, anyhow, bail};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use crate::plan::{Plan, choose_run, deposes, find_fixed_share};
+use crate::plan::{Plan, check_active, deposes, find_fixed_share};
 use crate::probe::balancer::{Balancer, BalancerProbe};
 use crate::probe::feed::Listener;
 use crate::probe::leader::{LeaderProbe, Workers};
@@ -228,7 +228,7 @@ impl DrillRunner {
         loop {
             let status = self.client.status().await?;
             // An earlier drill may have outlasted the run.
-            choose_run(&status, Some(run))?;
+            check_active(&status, run)?;
             let joining = status.workers.iter().find(|worker| worker.run == id && worker.state == "preparing");
             let has_settled = self.take_checkpoint(Some(run)).await?.is_some_and(|at| at.has_settled());
             match joining {
