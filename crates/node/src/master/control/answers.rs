@@ -38,6 +38,7 @@ use super::{Control, STUCK_AFTER, Since};
 use crate::master::coordinator_client::{answered, control_error};
 use crate::master::duties::history::warn_of_retention;
 use crate::master::status;
+use crate::master::status::steady_clock::Steadiness;
 
 impl MasterControl for Control {
     fn leadership(&self) -> Leadership {
@@ -75,7 +76,7 @@ impl MasterControl for Control {
 
     fn has_clock_jumped(&self) -> bool {
         let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
-        clock.has_jumped_lately(Instant::now(), read_machine_unix_ms())
+        clock.observe(Instant::now(), read_machine_unix_ms()) == Steadiness::Jumped
     }
 
     fn views(&self) -> ViewReceiver {

@@ -43,7 +43,7 @@ use super::membership::members;
 use super::status::data_in_place::DataInPlace;
 use super::status::quorum::{self, QuorumWatch};
 use super::status::resource_usage::ResourceUsage;
-use super::status::steady_clock::SteadyClock;
+use super::status::steady_clock::{Steadiness, SteadyClock};
 use crate::master::status::certificates::Certificates;
 use crate::role::MasterRole;
 
@@ -250,10 +250,11 @@ impl Control {
         self.is_draining.store(true, Ordering::Relaxed);
     }
 
-    /// Whether the wall clock has been steady for some minutes, and agrees with a majority. To be asked often.
-    pub(crate) fn has_steady_clock(&self) -> bool {
-        let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
-        clock.is_steady(Instant::now(), read_machine_unix_ms()) && self.compare_clocks() == Agreement::Confirmed
+    /// Whether the wall clock is as steady as needed, and agrees with a majority. To be asked often.
+    pub(crate) fn trusts_clock(&self, needed: Steadiness) -> bool {
+        let found =
+            self.clock.lock().unwrap_or_else(PoisonError::into_inner).observe(Instant::now(), read_machine_unix_ms());
+        found >= needed && self.compare_clocks() == Agreement::Confirmed
     }
 
     /// Takes note of whether there is a leader.

@@ -16,6 +16,7 @@ use tokio::time::timeout;
 use super::event_log::EventLog;
 use super::{clocks, history, otlp, pod_marks, schedules};
 use crate::master::control::Control;
+use crate::master::status::steady_clock::Steadiness;
 
 /// How often the reconciler runs when nothing changes.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -72,7 +73,7 @@ async fn reconcile(control: Arc<Control>, own: watch::Sender<PeerHello>) {
         control.reconcile_members().await;
         control.note_own_term().await;
         let now_ms = now_unix_ms();
-        control.reconcile_access(now_ms, control.has_steady_clock()).await;
+        control.reconcile_access(now_ms, control.trusts_clock(Steadiness::Proven)).await;
         // It is enough to reconcile on each change, and periodically.
         if let Ok(Err(_)) = timeout(POLL_INTERVAL, status.changed()).await {
             return;

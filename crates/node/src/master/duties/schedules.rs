@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use actix_rt::task::spawn_blocking;
 use akrida_api::schedules::{check_end, start_of};
-use akrida_cluster::peer_clocks::Agreement;
 use akrida_cluster::schedules::{Due, find_due};
 use akrida_model::ids::RunId;
 use akrida_os::wall_clock::now_unix_ms;
@@ -13,21 +12,19 @@ use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::schedules::{ScheduleChange, ScheduleSpec};
 use akrida_text::one_line::one_line;
-use akrida_web::{BuildSpec, ControlError, LibraryControl, MasterControl};
+use akrida_web::{BuildSpec, ControlError, LibraryControl};
 use tokio::time::sleep;
 
 use crate::master::control::Control;
+use crate::master::status::steady_clock::Steadiness;
 
 const POLL: Duration = Duration::from_millis(500);
 
 pub(super) async fn follow(build: BuildSpec, control: Arc<Control>) {
     loop {
         sleep(POLL).await;
-        // A clock that has jumped may jump back.
-        if !control.raft_status().borrow().leads()
-            || control.has_clock_jumped()
-            || control.compare_clocks() != Agreement::Confirmed
-        {
+        // A master that has just started must not miss occurrences.
+        if !control.raft_status().borrow().leads() || !control.trusts_clock(Steadiness::Unproven) {
             continue;
         }
         let schedules = control.inspect(|snapshot| snapshot.core.map(|_| snapshot.state.schedules().clone())).await;

@@ -8,6 +8,15 @@ const STEADY_FOR: Duration = Duration::from_secs(5 * 60);
 /// How far both may drift apart meanwhile.
 const DRIFT_MS_MAX: u64 = 10_000;
 
+/// How a clock has gone in the last minutes, from worst to best.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Steadiness {
+    Jumped,
+    /// It has not jumped, but this process has only just started.
+    Unproven,
+    Proven,
+}
+
 /// What is known of the wall clock of this machine.
 #[derive(Debug)]
 pub(crate) struct SteadyClock {
@@ -23,18 +32,19 @@ impl SteadyClock {
         Self { started: now, start_unix_ms: unix_ms, since: now }
     }
 
-    /// Whether it has gone steadily for some minutes until now. To be asked often.
-    pub(crate) fn is_steady(&mut self, now: Instant, unix_ms: u64) -> bool {
+    /// Call it often: jumps are detected only when the clock is read.
+    pub(crate) fn observe(&mut self, now: Instant, unix_ms: u64) -> Steadiness {
         let start_unix_ms = unix_ms.saturating_sub((now - self.started).as_millis() as u64);
         if start_unix_ms.abs_diff(self.start_unix_ms) > DRIFT_MS_MAX {
             (self.start_unix_ms, self.since) = (start_unix_ms, now);
         }
-        now - self.since >= STEADY_FOR
-    }
-
-    /// Whether the clock has jumped in the last minutes. Call it often: jumps are detected only when the clock is read.
-    pub(crate) fn has_jumped_lately(&mut self, now: Instant, unix_ms: u64) -> bool {
-        !self.is_steady(now, unix_ms) && self.since != self.started
+        if now - self.since >= STEADY_FOR {
+            Steadiness::Proven
+        } else if self.since == self.started {
+            Steadiness::Unproven
+        } else {
+            Steadiness::Jumped
+        }
     }
 }
 
@@ -48,7 +58,7 @@ mod tests {
         let mut clock = SteadyClock::new(start, start_ms);
         let mut is_steady = |second: u64, ahead_s: u64| {
             let unix_ms = start_ms + (second + ahead_s) * 1_000;
-            clock.is_steady(start + Duration::from_secs(second), unix_ms)
+            clock.observe(start + Duration::from_secs(second), unix_ms) == Steadiness::Proven
         };
         assert_eq!([is_steady(299, 0), is_steady(300, 0), is_steady(301, 2)], [false, true, true]);
         let year_s = 365 * 86_400;
@@ -62,7 +72,7 @@ mod tests {
         let mut clock = SteadyClock::new(start, start_ms);
         let mut has_jumped = |second: u64, ahead_s: u64| {
             let unix_ms = start_ms + (second + ahead_s) * 1_000;
-            clock.has_jumped_lately(start + Duration::from_secs(second), unix_ms)
+            clock.observe(start + Duration::from_secs(second), unix_ms) == Steadiness::Jumped
         };
         assert_eq!([has_jumped(0, 0), has_jumped(1, 0), has_jumped(2, 60)], [false, false, true]);
         assert_eq!([has_jumped(301, 60), has_jumped(302, 60)], [true, false]);
