@@ -1,19 +1,21 @@
-//! Decides which cluster a client uses when the masters that it was given belong to several.
+//! Groups masters by their cluster, and decides which one a client uses if they belong to several.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::ClusterStatus;
+
 /// What a master reports of its cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Membership {
-    pub(super) cluster_id: String,
-    pub(super) members: usize,
+pub struct Membership {
+    pub cluster_id: String,
+    pub members: usize,
     /// Its name. Several addresses may be of one master.
-    pub(super) master: String,
+    pub master: String,
 }
 
 /// The masters that have reported their cluster, by its id.
 #[derive(Debug)]
-pub(super) struct Clusters {
+pub struct Clusters {
     by_id: BTreeMap<String, Cluster>,
     /// All masters of the client, also those that have not answered.
     given: usize,
@@ -28,7 +30,8 @@ struct Cluster {
 }
 
 impl Clusters {
-    pub(super) fn new(addresses: impl IntoIterator<Item = String>, memberships: &[Option<Membership>]) -> Self {
+    #[must_use]
+    pub fn new(addresses: impl IntoIterator<Item = String>, memberships: &[Option<Membership>]) -> Self {
         let mut clusters = Self { by_id: BTreeMap::new(), given: memberships.len() };
         for (address, membership) in addresses.into_iter().zip(memberships) {
             let Some(Membership { cluster_id, members, master }) = membership else { continue };
@@ -40,21 +43,51 @@ impl Clusters {
         clusters
     }
 
+    /// From each address and the status that its master has by itself. A forwarded status would be the leader's.
+    #[must_use]
+    pub fn from_statuses<'a>(answers: impl IntoIterator<Item = (String, Option<&'a ClusterStatus>)>) -> Self {
+        let to_membership = |status: &ClusterStatus| Membership {
+            cluster_id: status.cluster_id.clone(),
+            members: status.members.len(),
+            master: status.name.clone(),
+        };
+        let (addresses, memberships): (Vec<_>, Vec<_>) = answers
+            .into_iter()
+            .map(|(address, status)| (address, status.filter(|one| !one.cluster_id.is_empty()).map(to_membership)))
+            .unzip();
+        Self::new(addresses, &memberships)
+    }
+
+    /// The masters that were asked, with those that have not answered.
+    #[must_use]
+    pub fn count_given(&self) -> usize {
+        self.given
+    }
+
+    /// The masters that have reported this cluster.
+    #[must_use]
+    pub fn count_masters(&self, cluster_id: &str) -> usize {
+        self.by_id.get(cluster_id).map_or(0, |cluster| cluster.masters.len())
+    }
+
     /// Whether more than half of the given masters are of one cluster, so that no further answer changes the choice.
-    pub(super) fn is_decided(&self) -> bool {
+    #[must_use]
+    pub fn is_decided(&self) -> bool {
         self.by_id.values().any(|cluster| 2 * cluster.masters.len() > self.given)
     }
 
     /// The only cluster, or that of most answers. Those must also be a majority of the given masters or of that cluster:
     /// a few masters of a lost cluster must not win while those of the current one are down.
-    pub(super) fn choose(&self) -> Option<&str> {
+    #[must_use]
+    pub fn choose(&self) -> Option<&str> {
         let answers: usize = self.by_id.values().map(|cluster| cluster.masters.len()).sum();
         let is_chosen = |count: usize, size: usize| count == answers || 2 * count > answers.max(size.min(self.given));
         self.by_id.iter().find(|(_, cluster)| is_chosen(cluster.masters.len(), cluster.size)).map(|(id, _)| &**id)
     }
 
     /// Which is which, if there are several.
-    pub(super) fn describe_conflict(&self) -> Option<String> {
+    #[must_use]
+    pub fn describe_conflict(&self) -> Option<String> {
         let each = self.by_id.iter().map(|(id, cluster)| format!("{id}: {}", cluster.addresses.join(", ")));
         let each = Vec::from_iter(each);
         (each.len() > 1).then(|| format!("the masters belong to {} clusters ({})", each.len(), each.join("; ")))

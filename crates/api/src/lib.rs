@@ -9,6 +9,7 @@
 pub mod access;
 mod class_config;
 pub mod cluster;
+pub mod cluster_choice;
 pub mod drills;
 pub mod error;
 pub mod limits;

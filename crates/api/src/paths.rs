@@ -194,3 +194,9 @@ pub fn of_chunk(hash: &str) -> String {
 pub fn of_run(path: &str, run: &str) -> String {
     path.replace("{id}", run)
 }
+
+/// [`CLUSTER`] as the asked master knows it.
+#[must_use]
+pub fn of_local_status() -> String {
+    format!("{CLUSTER}?local=true")
+}

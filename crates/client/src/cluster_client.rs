@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use akrida_api::cluster::HEARS_NO_LEADER;
+use akrida_api::cluster_choice::Clusters;
 use akrida_api::limits::WEB_ANSWER_BYTES_MAX;
 use akrida_api::{
     AddMember, ApiError, BYTES, Chunks, ClusterStatus, Done, EditRun, Fault, FaultBegins, JSON, KeepScenario, MSGPACK,
@@ -215,12 +216,13 @@ impl ClusterClient {
                 Err(error) => silent.push(error.reason),
             }
         }
-        let Some(best) = best_of(&statuses) else {
+        let each = Vec::from_iter(each.into_iter().map(|answer| parsed::<ClusterStatus>(&answer.ok()?).ok()));
+        let clusters = Clusters::from_statuses(self.masters.addresses().zip(each.iter().map(Option::as_ref)));
+        let Some(best) = best_of(&statuses, &clusters) else {
             return parsed(&self.masters.send(&get(paths::CLUSTER)).await?);
         };
         let mut best = statuses.swap_remove(best);
-        let each = each.into_iter().filter_map(|answer| parsed::<ClusterStatus>(&answer.ok()?).ok());
-        let told: Vec<_> = each.flat_map(|other| list_warnings(other, &best)).collect();
+        let told: Vec<_> = each.into_iter().flatten().flat_map(|other| list_warnings(other, &best)).collect();
         best.warnings.extend(told.into_iter().chain(silent));
         Ok(best)
     }
@@ -345,11 +347,10 @@ impl ClusterClient {
 
 /// Picks the status to show, from the cluster that most masters belong to: the leader's, or else that of the master
 /// with the latest term. A master with another cluster's disk may be the leader of that cluster, in any term.
-fn best_of(statuses: &[ClusterStatus]) -> Option<usize> {
-    let of_cluster = |id: &str| statuses.iter().filter(|other| !id.is_empty() && other.cluster_id == id).count();
+fn best_of(statuses: &[ClusterStatus], clusters: &Clusters) -> Option<usize> {
     (0..statuses.len()).max_by_key(|at| {
         let status = &statuses[*at];
-        (of_cluster(&status.cluster_id), status.ready, status.term, Reverse(*at))
+        (clusters.count_masters(&status.cluster_id), status.ready, status.term, Reverse(*at))
     })
 }
 
@@ -375,7 +376,7 @@ pub(super) fn get(path: &str) -> Request {
 
 /// What a master knows by itself, which it does not ask the leader for.
 pub(super) fn get_local_status() -> Request {
-    get(&format!("{}?local=true", paths::CLUSTER))
+    get(&paths::of_local_status())
 }
 
 pub(super) fn parsed<T: DeserializeOwned>(answer: &Answer) -> Result<T, ClientError> {
@@ -402,7 +403,11 @@ mod tests {
     }
 
     fn shown(statuses: &[ClusterStatus]) -> &str {
-        best_of(statuses).map(|best| statuses[best].name.as_str()).expect("there are some")
+        // Each came through a master of its own, which may have passed on the leader's.
+        let own = statuses.iter().zip(1..).map(|(one, at)| ClusterStatus { name: format!("m{at}"), ..one.clone() });
+        let own = Vec::from_iter(own);
+        let clusters = Clusters::from_statuses(own.iter().map(|status| (status.name.clone(), Some(status))));
+        best_of(statuses, &clusters).map(|best| statuses[best].name.as_str()).expect("there are some")
     }
 
     #[test]

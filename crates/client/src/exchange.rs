@@ -3,6 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
+use akrida_api::cluster_choice::{Clusters, Membership};
 use akrida_api::{ApiError, IDEMPOTENCY_KEY, INSECURE, MasterUrl};
 use awc::http::Method;
 use awc::http::header::{AUTHORIZATION, CONTENT_TYPE};
@@ -13,7 +14,6 @@ use futures_util::stream::FuturesUnordered;
 use serde_json::Value;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use crate::cluster_choice::{Clusters, Membership};
 use crate::cluster_client::get_local_status;
 use crate::error::ClientError;
 use crate::fault::Fault;

@@ -5,7 +5,6 @@
 //! A request is made of one master after the other until one answers it (`exchange`); its key makes that harmless. So
 //! neither a master that is gone nor an election is an error, as long as it ends within the client's timeout.
 
-mod cluster_choice;
 mod cluster_client;
 pub mod error;
 mod exchange;

@@ -44,7 +44,7 @@ async fn find(
     let (mut faults, mut behind_proxy) = (Vec::new(), None);
     let mut untried = vec![balancer, direct];
     while let Some(endpoint) = untried.pop() {
-        let fault = match probe(http, &master.url_at(endpoint, &format!("{}?local=true", paths::CLUSTER))).await {
+        let fault = match probe(http, &master.url_at(endpoint, &paths::of_local_status())).await {
             Ok(Service::Akrida) => return Ok(endpoint),
             Ok(Service::RedirectToHttps) => {
                 if endpoint == balancer && !endpoint.is_https && master.trust().is_some() {

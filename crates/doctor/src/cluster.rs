@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use akrida_api::cluster_choice::Clusters;
 use akrida_api::{ApiError, ClusterStatus, INSECURE, MasterRole, NOT_LET_IN};
 
 use super::Finding;
@@ -26,11 +27,14 @@ pub fn check(heard: &[MasterReport], leader: Option<&ClusterStatus>) -> Vec<Find
     if said.is_empty() {
         return findings;
     }
-    findings.extend(strays(heard));
+    let clusters = Clusters::from_statuses(
+        heard.iter().map(|one| (one.address.clone(), one.said.as_ref().ok().map(|(status, _)| status))),
+    );
+    findings.extend(strays(&clusters));
     let statuses: Vec<&ClusterStatus> = said.iter().map(|(status, _)| status).chain(leader).collect();
-    findings.extend([quorum(&statuses), clocks(&said), versions(&statuses)]);
+    findings.extend([quorum(&statuses, &clusters), clocks(&said), versions(&statuses)]);
     findings.extend(compare_access(&statuses));
-    findings.extend(check_coverage(heard.len(), &statuses));
+    findings.extend(check_coverage(clusters.count_given(), &statuses));
     findings.extend(warnings(&statuses));
     findings
 }
@@ -77,38 +81,24 @@ fn answers(heard: &MasterReport) -> Finding {
 }
 
 /// Whether those that answer belong to more than one cluster.
-fn strays(heard: &[MasterReport]) -> Option<Finding> {
-    let mut by_cluster: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for MasterReport { address, said } in heard {
-        if let Ok((status, _)) = said
-            && !status.cluster_id.is_empty()
-        {
-            by_cluster.entry(&status.cluster_id).or_default().push(address);
-        }
-    }
-    if by_cluster.len() <= 1 {
-        return None;
-    }
-    let shown: Vec<String> =
-        by_cluster.iter().map(|(cluster, addresses)| format!("{cluster}: {}", addresses.join(", "))).collect();
-    let found = format!("these masters belong to {} clusters: {}", shown.len(), shown.join("; "));
+fn strays(clusters: &Clusters) -> Option<Finding> {
+    let found = clusters.describe_conflict()?;
     let advice = "name the masters of one cluster; one that has the data directory of another has to start with an empty one, \
          and be added with 'akrida cluster replace NAME'";
     Some(Finding::fail("cluster", found, advice))
 }
 
 /// Whether there is a leader, and how many masters may be lost: of the cluster that most of them belong to.
-fn quorum(statuses: &[&ClusterStatus]) -> Finding {
+fn quorum(statuses: &[&ClusterStatus], clusters: &Clusters) -> Finding {
     let leaders: Vec<_> = statuses.iter().filter(|status| status.role == MasterRole::Leader && status.ready).collect();
-    let of_cluster = |id: &str| statuses.iter().filter(|other| other.cluster_id == id).count();
-    let Some(leader) = leaders.iter().max_by_key(|status| (of_cluster(&status.cluster_id), status.term)) else {
+    let Some(leader) = leaders.iter().max_by_key(|status| (clusters.count_masters(&status.cluster_id), status.term))
+    else {
         let advice = "more than half of the masters must run and reach each other";
         return Finding::fail("quorum", "no leader", advice);
     };
-    let voters = leader.members.iter().filter(|member| member.role != MasterRole::Waiting);
-    let (all, up) = voters
-        .fold((0_usize, 0_usize), |(all, up), member| (all + 1, up + usize::from(member.is_reachable.unwrap_or(true))));
-    let spare = up.saturating_sub(all / 2 + 1);
+    let quorum = leader.quorum();
+    let (all, up) = (quorum.voters, quorum.reachable);
+    let spare = up.saturating_sub(quorum.needed());
     let found = format!("{} is the leader; {up} of {all} masters are up, {spare} more may be lost", leader.name);
     match (spare, all) {
         (0, 2..) => Finding::warn("quorum", found, "restore the other masters before you change this cluster"),
@@ -242,14 +232,24 @@ mod tests {
         assert_eq!(check(&[lost]).len(), 1);
     }
 
+    fn of(cluster: &str, term: u64, heard: MasterReport) -> MasterReport {
+        let said = heard
+            .said
+            .map(|(status, ahead_ms)| (ClusterStatus { cluster_id: cluster.to_owned(), term, ..status }, ahead_ms));
+        MasterReport { said, ..heard }
+    }
+
+    #[test]
+    fn a_master_with_several_addresses_counts_once() {
+        let (leader, follower) = (of("1", 3, heard("m0", true, 3, 0)), of("1", 3, heard("m1", false, 3, 0)));
+        let stray = of("2", 9, heard("m2", true, 1, 0));
+        let findings = check(&[leader.clone(), follower.clone(), stray.clone(), stray.clone(), stray]);
+        assert_eq!(verdict(&findings, "quorum"), Verdict::Ok, "that of most masters: {findings:?}");
+        assert_eq!(verdict(&check(&[leader.clone(), leader, follower]), "masters"), Verdict::Warn, "m2 was not asked");
+    }
+
     #[test]
     fn a_master_of_another_cluster_is_found_and_does_not_speak_for_this_one() {
-        let of = |cluster: &str, term: u64, heard: MasterReport| {
-            let said = heard
-                .said
-                .map(|(status, ahead_ms)| (ClusterStatus { cluster_id: cluster.to_owned(), term, ..status }, ahead_ms));
-            MasterReport { said, ..heard }
-        };
         let ours = [
             of("1", 3, heard("m0", true, 3, 0)),
             of("1", 3, heard("m1", false, 3, 0)),

@@ -138,6 +138,17 @@ async fn a_master_of_another_cluster_gets_no_request() {
 }
 
 #[actix_rt::test]
+async fn the_status_is_not_that_of_a_stray_master_with_more_addresses() {
+    let start_master = |(cluster, name, term): (&str, &str, u64)| {
+        let body = format!(r#"{{"cluster_id":"{cluster}","name":"{name}","role":"follower","term":{term}}}"#);
+        let answer = format!("HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+        scripted(vec![&*answer.leak(); 2].leak()).0
+    };
+    let masters = [("old", "a", 9), ("old", "a", 9), ("old", "a", 9), ("new", "a", 1), ("new", "b", 1)];
+    assert_eq!(client(&masters.map(start_master), 0).status().await.unwrap().cluster_id, "new");
+}
+
+#[actix_rt::test]
 async fn no_backup_is_taken_through_a_balancer_with_masters_of_two_clusters() {
     const OLD: &str =
         "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 31\r\n\r\n{\"cluster_id\":\"old\",\"name\":\"a\"}";

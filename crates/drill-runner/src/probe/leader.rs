@@ -186,7 +186,7 @@ async fn led_by(client: &awc::Client, master: &MasterUrl) -> Option<Result<(Stri
 }
 
 async fn workers_of(client: &awc::Client, master: &MasterUrl) -> Option<Workers> {
-    let mut answer = client.get(master.url(&format!("{}?local=true", paths::CLUSTER))).send().await.ok()?;
+    let mut answer = client.get(master.url(&paths::of_local_status())).send().await.ok()?;
     let status: ClusterStatus = serde_json::from_slice(&answer.body().await.ok()?).ok()?;
     Some(Workers::from_status(&status))
 }
