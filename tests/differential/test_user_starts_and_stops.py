@@ -323,3 +323,15 @@ class Failing(LoadTestShape):
 def test_a_ramp_that_the_file_ends_says_so(project, target, action, load):
     _, log, _ = visit(project, target, action, load=load)
     assert "of 20 users start before the locustfile ends the run" in log
+
+
+@pytest.mark.parametrize("more", ["", "--processes 1"])
+def test_a_user_that_cannot_be_created_is_reported_once(project, more):
+    code = """
+    def __init__(self, environment):
+        raise ValueError("no account")
+"""
+    exit_code, log = run(project, "akrida", code, f"-u 1 -t 2 --summary-json summary.json {more}")
+    exceptions = json.loads((project.directory / "summary.json").read_text())["exceptions"]
+    assert (exit_code, [one["count"] for one in exceptions]) == (2, [1]), log
+    assert "a greenlet raised" not in log

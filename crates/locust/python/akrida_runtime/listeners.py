@@ -64,15 +64,13 @@ def on_spawn_error(runner: Any, callback: Callable[[BaseException], None]) -> No
         try:
             return original(*arguments, **keywords)
         except Exception as error:
-            if not is_reported(error):
-                mark_reported(error)
-                callback(error)
+            # It goes on to end its greenlet, which would be warned of too.
+            mark_reported(error)
+            callback(error)
             raise
 
-    # On a worker the second calls the first, and can fail before that.
-    for method in ("spawn_users", "start_worker"):
-        if hasattr(runner, method):
-            wrap(runner, method, spawn)
+    # A worker's method can fail before it calls spawn_users.
+    wrap(runner, "start_worker" if hasattr(runner, "start_worker") else "spawn_users", spawn)
 
 
 def on_late_stop_timeout(environment: Any) -> None:
