@@ -33,6 +33,39 @@ class Rising(LoadTestShape):
     assert project.notes("count") == ["0", "4", "8", "12", "16", "20"]
 
 
+@BOTH
+@pytest.mark.extended
+def test_a_shape_sees_no_users_that_have_not_started(project, program):
+    code = """
+import gevent
+
+class OnlyOneStarts(User):
+    created = []
+
+    def __init__(self, environment):
+        super().__init__(environment)
+        self.created.append(self)
+        gevent.sleep(0 if len(self.created) == 1 else 1000)
+
+    @task
+    def visit(self):
+        gevent.sleep(1000)
+
+del Visitor
+
+class Rising(LoadTestShape):
+    counts = []
+
+    def tick(self):
+        self.counts.append(self.get_current_user_count())
+        note("count", self.counts[-1])
+        return (10, 8) if len(self.counts) < 3 else None
+"""
+    run(project, program, code, "--processes 2")
+    counts = [int(count) for count in project.notes("count")]
+    assert len(counts) == 3 and max(counts) <= 2, counts
+
+
 @pytest.mark.parametrize(
     ("end", "warnings"), [("< time - 1", []), ("<= time", ["without a last call"]), ("< time + 5", ["before its load"])]
 )
