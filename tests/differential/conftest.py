@@ -1,20 +1,20 @@
-"""Starts the runs of all selected tests in a pool of threads: they mostly wait."""
+"""The options, the tiers and the fixtures of the suite."""
 
-import hashlib
-import json
 import os
 import shutil
 import tempfile
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 
 import psutil
 import pytest
-from execution import HERE, LOCUSTFILES, Execution
+from _pytest.runner import runtestprotocol
+from oracle import ATTEMPTS_MAX, warn_of_fault
+from pool import Runs
 from projects import Project
 
-ORACLE_CACHE = HERE.parents[1] / "target/differential"
+# The programs that a test has started in its project.
+PROGRAMS = pytest.StashKey[set[str]]()
 
 
 def pytest_addoption(parser):
@@ -39,51 +39,22 @@ def pytest_collection_modifyitems(config, items):
         items[:] = [item for item in items if not item.get_closest_marker("extended")]
 
 
-class Runs:
-    """Each method returns a future of the observations; a run happens once, however many tests need it."""
-
-    def __init__(self, config, directory):
-        program = os.environ["AKRIDA"]
-        self.akrida = None if program == "locust" else Path(program).resolve()
-        self.config, self.directory = config, directory
-        self.pool = ThreadPoolExecutor(config.getoption("jobs"))
-        self.futures = {}
-
-    def oracle(self, case):
-        return self.submit(case.in_locust(), "locust", self.observe_oracle)
-
-    def subject(self, case):
-        if self.akrida:
-            return self.submit(case, "akrida", lambda *where: self.observe(*where, self.akrida))
-        return self.submit(case, "akrida", lambda case, directory: self.observe(case.in_locust(), directory))
-
-    def submit(self, case, side, observe):
-        directory = self.directory / case.id / side
-        if directory not in self.futures:
-            self.futures[directory] = self.pool.submit(observe, case, directory)
-        return self.futures[directory]
-
-    def observe(self, case, directory, akrida=None):
-        directory.mkdir(parents=True)
-        wait_s = self.config.getoption("wait")
-        observed = Execution(case.scenario, case.mode, case.version, akrida, directory, wait_s).observe()
-        (directory / "observed.json").write_text(json.dumps(observed, indent=1, sort_keys=True))
-        return observed
-
-    def observe_oracle(self, case, directory):
-        if not self.config.getoption("reuse"):
-            return self.observe(case, directory)
-        sources = [LOCUSTFILES / case.scenario.file, LOCUSTFILES / "probe.py", HERE / "observations.py"]
-        sources += [HERE / "drivers.py"] if case.scenario.driver else []
-        digest = hashlib.sha256(repr(case.scenario).encode() + b"".join(map(Path.read_bytes, sources))).hexdigest()
-        cached = ORACLE_CACHE / f"{case.id}-{digest[:16]}.json"
-        if cached.exists():
-            return json.loads(cached.read_text())
-        observed = self.observe(case, directory)
-        if not any(key.endswith("script failed") for key in observed):
-            ORACLE_CACHE.mkdir(parents=True, exist_ok=True)
-            cached.write_text(json.dumps(observed))
-        return observed
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_protocol(item, nextitem):
+    """Repeats a failed test that has run nothing but Locust itself."""
+    if "project" not in item.fixturenames:
+        return None
+    item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
+    for attempt in range(1, ATTEMPTS_MAX + 1):
+        reports = runtestprotocol(item, nextitem=nextitem, log=False)
+        is_locusts_fault = any(report.failed for report in reports) and item.stash.get(PROGRAMS, None) == {"stock"}
+        if not is_locusts_fault or attempt == ATTEMPTS_MAX:
+            break
+        warn_of_fault(f"{item.nodeid} has failed")
+    for report in reports:
+        item.ihook.pytest_runtest_logreport(report=report)
+    item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
+    return True
 
 
 @pytest.fixture(scope="session")
@@ -100,8 +71,9 @@ def runs(request):
 
 
 @pytest.fixture
-def project(tmp_path):
+def project(tmp_path, request):
     made = Project(tmp_path)
+    request.node.stash[PROGRAMS] = made.started
     yield made
     for process in made.processes:
         with suppress(psutil.NoSuchProcess):

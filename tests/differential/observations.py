@@ -31,6 +31,12 @@ def observations_of(execution, exit_code):
     return json.loads(text)
 
 
+def check_finished(observed, directory):
+    failures = {key: value for key, value in observed.items() if key.endswith("script failed")}
+    assert not failures, f"the run has not finished: {failures}; commands, logs and journals: {directory}"
+    return observed
+
+
 def of_processes(entries):
     roles = {None: "driver"} | {entry["pid"]: entry["value"] for entry in entries if entry["kind"] == "role"}
     values = defaultdict(lambda: defaultdict(list))

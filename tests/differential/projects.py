@@ -47,7 +47,7 @@ class Project:
     """The programs are `stock`, `akrida`, and `locust`, which is Akrida under that name."""
 
     def __init__(self, directory):
-        self.directory, self.processes = directory, []
+        self.directory, self.processes, self.started = directory, [], set()
         akrida = Path(os.environ["AKRIDA"]).resolve()
         (directory / "locust").symlink_to(akrida)
         self.programs = {"stock": VIRTUAL_ENVIRONMENTS["newest"] / "bin/locust", "akrida": akrida, "locust": "./locust"}
@@ -64,6 +64,7 @@ class Project:
         if program == "stock":
             # With --processes it listens on its default port, which tests that run side by side cannot share.
             variables |= dict.fromkeys(["LOCUST_MASTER_BIND_PORT", "LOCUST_MASTER_NODE_PORT"], str(free_port()))
+        self.started.add(program)
         command = [self.programs[program], *line.split()]
         self.processes.append(
             psutil.Popen(command, cwd=self.directory, env=variables, stdin=subprocess.DEVNULL, **more)

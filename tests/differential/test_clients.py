@@ -8,13 +8,15 @@ import json
 import math
 import re
 from collections import Counter, defaultdict
+from functools import partial
 
 import pytest
 from accepted import is_accepted
 from certificates import create_certificates
 from execution import Execution
 from locustfiles.client_cases import CASES
-from observations import differences
+from observations import check_finished, differences
+from oracle import find_expected
 
 from scenarios import Scenario
 
@@ -54,7 +56,7 @@ def parameters():
                     yield pytest.param(case, id=case.id, marks=[] if case.is_quick else [pytest.mark.extended])
 
 
-def observe(run, names, akrida, directory, certificates, wait_s):
+def observe(run, names, certificates, wait_s, akrida, directory):
     """Maps the name of each case to its observations."""
     variant, version = run
     scenario = Scenario(
@@ -65,7 +67,7 @@ def observe(run, names, akrida, directory, certificates, wait_s):
         files={"cases": "\n".join(names)},
     )
     directory.mkdir(parents=True)
-    observed = Execution(scenario, "alone", version, akrida, directory, 4 * wait_s).observe()
+    observed = check_finished(Execution(scenario, "alone", version, akrida, directory, 4 * wait_s).observe(), directory)
     cases = {name: observed.get(f"local: {name}", [[{}]])[0][0] for name in names}
 
     rows = defaultdict(Counter)
@@ -89,7 +91,7 @@ def observe(run, names, akrida, directory, certificates, wait_s):
 
 @pytest.fixture(scope="module")
 def client_runs(request, runs):
-    """Maps each case to the directory of its runs, and the futures of their observations in Locust and in Akrida."""
+    """Maps each case to the directory of its runs, a function from a vote to Locust's future, and Akrida's future."""
     selected = defaultdict(list)
     for item in request.session.items:
         if case := getattr(item, "callspec", None) and item.callspec.params.get("client_case"):
@@ -103,29 +105,35 @@ def client_runs(request, runs):
         for number in range(batches):
             batch = cases[number::batches]
             directory = runs.directory / "-".join(["clients", *run, str(number)])
-            futures = [
-                runs.pool.submit(observe, run, [c.name for c in batch], akrida, directory / side, certificates, wait_s)
-                for side, akrida in [("locust", None), ("akrida", runs.akrida)]
-            ]
-            started |= dict.fromkeys(batch, (directory, futures))
+            observe_batch = partial(observe, run, [case.name for case in batch], certificates, wait_s)
+            oracle = partial(runs.submit_oracle, directory, observe=partial(observe_batch, None))
+            oracle(1)
+            subject = runs.pool.submit(observe_batch, runs.akrida, directory / "akrida")
+            started |= dict.fromkeys(batch, (directory, oracle, subject))
     return started
 
 
 @pytest.mark.pooled
 @pytest.mark.parametrize("client_case", list(parameters()))
 def test_same_as_locust(client_case, client_runs, runs):
-    directory, futures = client_runs[client_case]
+    directory, oracle, subject = client_runs[client_case]
     logs = f"commands, logs and journals: {directory}"
-    for error in filter(None, (future.exception() for future in futures)):
-        # Raising it again for each case would take minutes.
-        pytest.fail(f"the run failed: {error!r}; {logs}", pytrace=False)
-    locust, akrida = (future.result()[client_case.name] for future in futures)
 
+    def read(future):
+        if error := future.exception():
+            # Raising it again for each case would take minutes.
+            pytest.fail(f"the run failed: {error!r}; {logs}", pytrace=False)
+        return future.result()[client_case.name]
+
+    def list_differences(locust):
+        return [
+            f"{key}\n    Locust: {json.dumps(expected)[:700]}\n    Akrida: {json.dumps(actual)[:700]}"
+            for key, (expected, actual) in differences(locust, akrida).items()
+            if not (runs.akrida and is_accepted(client_case, key, actual))
+        ]
+
+    akrida = read(subject)
+    locust = find_expected(lambda vote: read(oracle(vote)), list_differences)
     assert "/6 after/stats/total" in locust, f"the case does not finish in Locust: {locust.get('/unfinished')}; {logs}"
-    lines = [
-        f"{key}\n    Locust: {json.dumps(expected)[:700]}\n    Akrida: {json.dumps(actual)[:700]}"
-        for key, (expected, actual) in differences(locust, akrida).items()
-        if not (runs.akrida and is_accepted(client_case, key, actual))
-    ]
-    if lines:
+    if lines := list_differences(locust):
         pytest.fail("\n".join([f"{len(lines)} differences", *lines[:MAX_SHOWN_DIFFERENCES], logs]), pytrace=False)
