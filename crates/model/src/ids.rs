@@ -27,6 +27,11 @@ impl fmt::Display for RunId {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct WorkerId(pub Arc<str>);
 
+impl WorkerId {
+    /// The name of the only worker of a headless run on one machine.
+    pub const STANDALONE: &str = "standalone";
+}
+
 impl fmt::Display for WorkerId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)

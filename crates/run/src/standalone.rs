@@ -31,7 +31,7 @@ impl Standalone {
         let (coordinator, published) = CoordinatorActor::new(settings, seed, open_log);
         let Published { views, mut workers, mut leads, .. } = published;
         let coordinator = CoordinatorActor::start_in_arbiter(&Arbiter::new().handle(), move |_| coordinator);
-        let id = WorkerId("standalone".into());
+        let id = WorkerId(WorkerId::STANDALONE.into());
         let worker_id = id.clone();
         let incarnation = Incarnation(fastrand::u64(..));
         let worker = WorkerActor::start_in_arbiter(&Arbiter::new().handle(), move |_| {

@@ -2,42 +2,13 @@
 //!
 //! A process reports how often it has raised a notice so far, so a repeated report changes nothing.
 
-use std::collections::BTreeMap;
-
 use akrida_model::ids::WorkerId;
 use akrida_notice::{Code, Notice};
-use serde::{Deserialize, Serialize};
 
 use crate::cluster_version::RELEASE_0_5;
 use crate::limits::NOTICE_SOURCES_MAX;
+use crate::raised_notice::RaisedNotice;
 use crate::run::Run;
-
-/// A notice, and who has raised it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RaisedNotice {
-    /// Its count is that of the master side, which may be 0.
-    pub notice: Notice,
-    pub counts_by_worker: BTreeMap<WorkerId, u64>,
-}
-
-impl RaisedNotice {
-    #[must_use]
-    pub fn new(worker: Option<&WorkerId>, notice: Notice) -> Self {
-        let counts_by_worker = worker.map(|worker| (worker.clone(), notice.count)).into_iter().collect();
-        let count = if worker.is_none() { notice.count } else { 0 };
-        Self { notice: notice.with_count(count), counts_by_worker }
-    }
-
-    fn count_of(&self, worker: Option<&WorkerId>) -> u64 {
-        worker.map_or(self.notice.count, |worker| self.counts_by_worker.get(worker).copied().unwrap_or(0))
-    }
-
-    /// How often all processes have raised it.
-    #[must_use]
-    pub fn count(&self) -> u64 {
-        self.counts_by_worker.values().copied().fold(self.notice.count, u64::saturating_add)
-    }
-}
 
 impl Run {
     /// Whether its notices have codes. An earlier run has only their texts.

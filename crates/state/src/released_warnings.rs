@@ -4,26 +4,11 @@ use std::sync::Arc;
 
 use akrida_model::ids::WorkerId;
 use akrida_notice::{Code, Notice};
-use serde::{Deserialize, Serialize};
 
 use crate::command::RunSpec;
 use crate::limits;
+use crate::raised_notice::Warning;
 use crate::run::Run;
-
-/// The text of a notice that was raised during a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Warning {
-    /// The worker that it comes from; `None` for the master side.
-    pub worker: Option<WorkerId>,
-    /// One line.
-    pub text: Arc<str>,
-}
-
-impl Warning {
-    pub(crate) fn to_notice(&self) -> Notice {
-        Notice::from_released_text(&self.text, self.worker.is_some())
-    }
-}
 
 impl RunSpec {
     /// Moves its notices to the fields that earlier masters know. Those without such a field are dropped.

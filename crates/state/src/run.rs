@@ -7,12 +7,10 @@ use akrida_criteria::threshold::Threshold;
 use akrida_criteria::threshold::evaluate::{Observations, ThresholdWatch};
 use akrida_criteria::threshold::result::{ThresholdResult, Verdict};
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
-use akrida_model::layout;
 use akrida_model::plan::Plan;
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::replay::Replay;
 use akrida_model::settings::REPLAY;
-use akrida_model::stats::breakdown::Breakdown;
 use akrida_model::stats::run::RunStats;
 use akrida_model::stop_reason::StopReason;
 use serde::{Deserialize, Serialize};
@@ -21,18 +19,14 @@ use crate::command::RunSpec;
 use crate::delivery::Delivery;
 use crate::derived::DerivedSlot;
 use crate::drill::DrillNote;
-use crate::earlier_names::EarlierNames;
-use crate::hooks::HookState;
 use crate::limits;
 use crate::loads::LoadState;
 use crate::master_side::MasterSide;
-use crate::notices::RaisedNotice;
 use crate::old_side::OldSide;
 use crate::participant::{Participant, ParticipantState, WorkerLoss};
 use crate::participants::Participants;
-use crate::released_warnings::Warning;
 use crate::rows::FeederRows;
-use crate::rows::sharing::RowSharing;
+use crate::run_extension::Extension;
 use crate::slots::Slots;
 
 /// A run: its plan, its workers, its statistics and where it stands.
@@ -75,86 +69,6 @@ pub struct Run {
     pub(super) extension: Extension,
     #[serde(skip)]
     pub(super) derived: DerivedSlot,
-}
-
-/// What later versions add to a run, as one field: only the last one can be left out, to keep the bytes of version 1.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Extension {
-    pub(super) master_side: Option<MasterSide>,
-    pub(super) warnings: Vec<Warning>,
-    /// From version 3 on.
-    #[serde(default)]
-    pub(super) delivery: Option<Delivery>,
-    /// From version 4 on.
-    #[serde(default)]
-    pub(super) search: Option<Search>,
-    /// From version 4 on.
-    #[serde(default)]
-    pub(super) hooks: Option<Box<HookState>>,
-    /// One for each load of the plan. From version 4 on.
-    #[serde(default)]
-    pub(super) loads: Vec<LoadState>,
-    /// Higher for a run that was archived later. From version 5 on.
-    #[serde(default)]
-    pub(super) archive_number: u64,
-    /// From version 5 on.
-    #[serde(default)]
-    pub(super) breakdown: Option<Arc<Breakdown>>,
-    /// From version 5 on.
-    #[serde(default)]
-    pub(super) is_baseline: bool,
-    /// From version 6 on, in a run with feeders.
-    #[serde(default)]
-    pub(super) row_sharing: Option<RowSharing>,
-    /// From version 6 on.
-    #[serde(default)]
-    pub(super) is_concurrent: bool,
-    /// How many workers it started with, if it has requirements.
-    #[serde(default)]
-    pub(super) placed_workers: u64,
-    /// From version 7 on: [`Run::keeps_evidence`], under its released name.
-    #[serde(default)]
-    pub(super) keeps_accounts: bool,
-    /// Whether it keeps evidence, and a worker of a release without that has reported.
-    #[serde(default)]
-    pub(super) has_older_worker: bool,
-    /// If it keeps evidence.
-    #[serde(default)]
-    pub(super) earlier_names: EarlierNames,
-    /// Whether it was added to the trend of its named scenario.
-    #[serde(default)]
-    pub(super) has_trend_record: bool,
-    /// In a paired run.
-    #[serde(default)]
-    pub(super) old_side: Option<Box<OldSide>>,
-    /// The cluster version at its start, from version 8 on.
-    #[serde(default)]
-    pub(super) rules_version: u32,
-    /// From version 8 on, in place of `warnings`.
-    #[serde(default)]
-    pub(super) notices: Vec<RaisedNotice>,
-    /// The first segment whose exceptions count, from version 8 on.
-    #[serde(default)]
-    pub(super) exceptions_since_segment: u32,
-}
-
-layout!(Extension {
-    master_side, warnings
-} optional {
-    delivery, search, hooks, loads, archive_number, breakdown, is_baseline
-} since 6 {
-    row_sharing, is_concurrent, placed_workers
-} since 7 {
-    keeps_accounts, has_older_worker, earlier_names, has_trend_record, old_side
-} since 8 {
-    rules_version, notices, exceptions_since_segment
-});
-
-impl Extension {
-    fn is_empty(&self) -> bool {
-        *self == Self::default()
-    }
 }
 
 fn no_notes() -> Arc<str> {

@@ -4,7 +4,7 @@ use akrida_model::ids::WorkerId;
 use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
 use akrida_notice::{Code, Notice};
 use akrida_state::limits::WARNINGS_MAX;
-use akrida_state::notices::RaisedNotice;
+use akrida_state::raised_notice::RaisedNotice;
 use akrida_state::run::Run;
 use akrida_text::excerpt::summary;
 use akrida_text::numbers::{count_of, grouped};
@@ -19,12 +19,13 @@ const EXCHANGES_NOTED_MIN: f64 = 1.5;
 pub(super) fn list_harmless(run: &Run, checks: &[Check]) -> Vec<ListedNotice> {
     let harmless = list_all(run).into_iter().filter(|raised| !raised.notice.code().row().level.can_fail_run());
     let derived = [check_exchanges(run, checks), check_request_log(run)].into_iter().flatten();
+    let derived = derived.chain(check_addresses(run));
     let excluded = run.excluded().filter(|_| run.was_launched()).map(|(worker, reason)| {
         let text = format!("worker {worker} is excluded from the run: {}", summary(reason));
         let notice = Notice::new(Code::WorkerExcluded, text).about(&worker.0);
         ListedNotice { workers: vec![worker.clone()], ..ListedNotice::from(&notice) }
     });
-    let raised = harmless.map(|raised| describe(&raised, run.participants().len() > 1));
+    let raised = harmless.map(|raised| describe(&raised));
     raised.chain(excluded).chain(derived.map(|notice| ListedNotice::from(&notice))).collect()
 }
 
@@ -72,9 +73,9 @@ fn list_all(run: &Run) -> Vec<RaisedNotice> {
 }
 
 /// "workers w1, w2: a greenlet raised KeyError (120 times)"
-fn describe(raised: &RaisedNotice, names_workers: bool) -> ListedNotice {
+fn describe(raised: &RaisedNotice) -> ListedNotice {
     let (workers, count): (Vec<WorkerId>, _) = (raised.counts_by_worker.keys().cloned().collect(), raised.count());
-    let names = list(workers.iter().map(ToString::to_string)).filter(|_| names_workers);
+    let names = list(workers.iter().map(ToString::to_string)).filter(|names| names != WorkerId::STANDALONE);
     let source = names.map(|names| format!("{} {names}: ", if workers.len() == 1 { "worker" } else { "workers" }));
     let times = (count > workers.len().max(1) as u64).then(|| format!(" ({} times)", grouped(count)));
     let message = format!("{}{}{}", source.unwrap_or_default(), raised.notice.text, times.unwrap_or_default());
@@ -92,6 +93,17 @@ fn check_exchanges(run: &Run, checks: &[Check]) -> Option<Notice> {
         "the HTTP exchanges were {each:.1} per request; unless you expect redirects or retries, check that the login works"
     );
     Some(Notice::new(Code::ExtraExchanges, text))
+}
+
+/// Users go on to another address, so a dead server may cost no request.
+fn check_addresses(run: &Run) -> impl Iterator<Item = Notice> {
+    let servers = &run.stats().total.servers.0;
+    let has_others = |address| servers.iter().any(|(other, counts)| other != address && counts.requests > 0);
+    let left = servers.iter().filter(move |(address, counts)| !counts.connect_error.is_empty() && has_others(*address));
+    left.map(|(address, counts)| {
+        let text = format!("users went on to other addresses, since {address} failed: {}", counts.connect_error);
+        Notice::new(Code::AddressFailed, text).about(address)
+    })
 }
 
 fn check_request_log(run: &Run) -> Option<Notice> {
