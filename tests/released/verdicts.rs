@@ -33,7 +33,7 @@ fn those_of_0_4_0_stay() {
     assert_release_kept("0.4.0");
 }
 
-/// With one master of 0.3.0, runs have no accounts, although their workers and hosts report what 0.4.0 checks.
+/// With one master of 0.3.0, runs have no evidence, although their workers and hosts report what 0.4.0 checks.
 #[test]
 fn those_of_the_upgrade_to_0_4_0_stay() {
     for part in list_parts("0.3.0-to-0.4.0") {
@@ -79,16 +79,16 @@ fn assert_kept(cluster: &Cluster, part: &Path, source: &str) {
         for (key, value) in current.as_object().expect("an object") {
             compare(key, &frozen[key], value);
         }
-        // The list of runs has a short form. In 0.4.0 its warnings lack `checks_uncovered`.
+        // The list of runs has a short form.
         compare("listed validity", &frozen["validity"]["verdict"], &run["validity"]);
-        for key in ["exit_code", "reasons"] {
+        for key in ["exit_code", "reasons", "warnings"] {
             compare(&format!("listed {key}"), &frozen[key], &run["verdict"][key]);
         }
     }
     assert!(changes.is_empty(), "the {source} of {} has other verdicts:\n{}", part.display(), changes.join("\n"));
 }
 
-/// What must never change. Objects may gain keys, and the text of an account may be reworded.
+/// What must never change. Objects may gain keys, and the text of evidence may be reworded.
 fn select(summary: &Value) -> Value {
     let (verdict, validity) = (&summary["verdict"], &summary["validity"]);
     let rows = |list: &Value, keys: &[&str]| -> Vec<Vec<Value>> {

@@ -89,7 +89,12 @@ impl RunView {
     pub(crate) fn outline(run: &Run) -> Self {
         let analysis =
             run.spec().baseline.as_ref().and_then(|_| Analysis::from_run(run, || Cow::Owned(Self::figures(run))));
-        Self { analysis, ..Self::basics(run) }.with_verdict(run.is_judged())
+        let mut view = Self { analysis, ..Self::basics(run) };
+        if view.script.is_some() {
+            // The checks of a k6 script are among them.
+            view.metrics = run.stats().total.metrics.with_declared(&run.spec().metrics);
+        }
+        view.with_verdict(run.is_judged())
     }
 
     fn basics(run: &Run) -> Self {
