@@ -163,6 +163,7 @@ default_steps() {
 
 full_steps() {
   check documentation env RUSTDOCFLAGS='-D warnings' cargo doc "${WORKSPACE[@]}" --profile ci --no-deps
+  check without-ui cargo clippy --locked --profile ci --no-default-features -- -D warnings
   check workflows target/tools/actionlint/bin/actionlint
   check dependencies cargo deny --locked check --hide-inclusion-graph bans licenses sources
   if [[ -d "${CARGO_HOME:-$HOME/.cargo}/advisory-dbs" ]] || "$has_names"; then

@@ -5,16 +5,16 @@ use std::path::Path;
 use actix_web::http::Method;
 use actix_web::web::{self, QueryConfig, ServiceConfig, resource as at};
 use actix_web::{HttpResponse, Resource, Route};
+use akrida_api::{openapi, paths};
 
 use crate::failure::Failure;
 use crate::schedules;
 use crate::security::{login, sso, tokens};
 #[cfg(feature = "ui")]
-use akrida_api::{openapi, paths};
-
+use crate::ui;
 use crate::{
     audit, chunks, cluster, custom_routes, documents, drills, feed, front_end, health, host_socket, latencies, library,
-    locust, past_runs, queue, runs, scenario, ui,
+    locust, past_runs, queue, runs, scenario,
 };
 
 /// Registers every path. With a front end of its own the web pages are not served.

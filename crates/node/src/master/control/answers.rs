@@ -150,7 +150,7 @@ impl MasterControl for Control {
                 OperatorCommand::Start(run, spec) => {
                     if !self.await_newest_version().await {
                         tracing::warn!(
-                            "not all masters are known to be upgraded: the run is judged as in version 0.2.0"
+                            "not all masters are known to be upgraded: the run is judged by the rules of the oldest"
                         );
                     }
                     OperatorCommand::Start(run, self.with_pinned_baseline(self.encrypt_run(spec).await?).await?)
