@@ -50,7 +50,7 @@ impl ExternalRunner for Preparing {
     fn prepare(
         &self,
         _: &Scenario,
-        assignment: &Assignment,
+        _: &Assignment,
         links: &RunLinks,
         _: EngineServices,
     ) -> LocalBoxFuture<'static, Result<Box<dyn UserPool>, Arc<str>>> {

@@ -14,7 +14,7 @@ pub struct RaiseNotice {
 }
 
 /// Where the users of one run raise notices.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoticeSender {
     pub run: RunId,
     pub to: Recipient<RaiseNotice>,

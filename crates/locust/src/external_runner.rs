@@ -174,6 +174,7 @@ impl ExternalRunner for LocustRunner {
                     let ProcessNumbers { first, total } =
                         numbers.unwrap_or(ProcessNumbers { first: position * count, total: workers * count });
                     run.options.insert("expect_workers".to_owned(), Value::from(total));
+                    launch.client.notices = Some(notices.clone());
                     let launch = Launch { first, is_hosted, stop_timeout_s, ..*launch };
                     (started(launch, count, capture).await?, count)
                 }

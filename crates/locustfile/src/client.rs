@@ -30,6 +30,7 @@ pub(crate) fn options_of(options: &RunOptions) -> ClientOptions {
         dns: options.network.dns,
         pinned: options.network.pinned_addresses.as_slice().into(),
         side: options.against.as_ref().map(|_| Side::New),
+        notices: None,
     }
 }
 

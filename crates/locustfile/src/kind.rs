@@ -14,7 +14,7 @@ use akrida_text::url_credentials::without_login;
 use anyhow::bail;
 use serde_json::{Value, json};
 
-use crate::{advice, bundled, custom_options, data, hosting, outline_in, shapes, with_feeders};
+use crate::{advice, bundled, complete, custom_options, data, hosting, outline_in, shapes};
 
 /// Python locustfiles.
 #[derive(Debug)]
@@ -22,12 +22,9 @@ pub struct LocustfileKind;
 
 impl TestKind for LocustfileKind {
     fn unpack(&self, bundle: &Bundle, read_large: &ReadLarge) -> anyhow::Result<Arc<Scenario>> {
-        let feeders = data::read_sent(&outline_in(bundle)?, bundle, read_large)?;
-        let mut scenario = with_feeders(Arc::unwrap_or_clone(bundled(bundle)?), feeders);
-        let options =
-            self.take_secrets(&mut bundle.clone()).into_iter().flat_map(|secrets| secrets.values.into_values());
-        scenario.secrets.values.extend(options.filter_map(|value| value.as_str().map(str::to_owned)));
-        Ok(Arc::new(scenario))
+        let outline = outline_in(bundle)?;
+        let feeders = data::read_sent(&outline, bundle, read_large)?;
+        Ok(Arc::new(complete(Arc::unwrap_or_clone(bundled(bundle)?), &outline, feeders)))
     }
 
     fn check_plain_worker(&self, Bundle { name, .. }: &Bundle) -> anyhow::Result<()> {

@@ -55,7 +55,10 @@ pub fn is_one(file: &Path) -> bool {
     is_locustfile(file, Path::new(""))
 }
 
-fn with_feeders(mut scenario: Scenario, feeders: Vec<Feeder>) -> Scenario {
+/// Adds what its users need to run: the rows of their data files, and the secrets to mask.
+fn complete(mut scenario: Scenario, outline: &Outline, feeders: Vec<Feeder>) -> Scenario {
+    let options = outline.find_secret_options().into_values();
+    scenario.secrets.values.extend(options.filter_map(|value| value.as_str().map(str::to_owned)));
     scenario.notices.extend(data::find_suspect_rows(&feeders));
     Scenario { feeders, ..scenario }
 }

@@ -21,8 +21,8 @@ use serde_json::Value;
 use crate::hosting::LoadedFile;
 use crate::kind::{LocustfileKind, find_features};
 use crate::{
-    advice, bundle, client, data, loading, option_changes, project, questions, select_classes, selection_of, settings,
-    with_feeders,
+    advice, bundle, client, complete, data, loading, option_changes, project, questions, select_classes, selection_of,
+    settings,
 };
 
 /// Caches Python's results, so that the file's code runs once.
@@ -122,7 +122,7 @@ impl Test for Locustfile {
         let outline = self.outline(options)?;
         let selected =
             select_classes(outline, &options.scenario.display().to_string(), &selection_of(outline, options))?;
-        Ok(with_feeders(selected, data::read(outline)?))
+        Ok(complete(selected, outline, data::read(outline)?))
     }
 
     fn features(&self, options: &RunOptions) -> anyhow::Result<Features> {

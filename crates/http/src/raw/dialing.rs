@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use actix_rt::net::TcpStream;
 use akrida_model::http::dns::DnsPolicy;
+use akrida_notice::{Code, Notice};
 use futures_util::future::LocalBoxFuture;
 
 use super::{Fault, RawConnection, RawNetwork, within};
@@ -37,12 +38,15 @@ pub(super) async fn dial(
     if is_spread {
         // Name servers rotate their answers.
         addresses.sort_unstable();
-    } else if has_equals() && !network.has_warned.replace(true) {
-        tracing::warn!(
+    } else if has_equals()
+        && let Some(watcher) = network.on_unused_addresses.take()
+    {
+        let text = format!(
             "{host} has {} addresses, and connections go to the first that the resolver gives, as in Locust; \
              --dns once spreads them evenly",
             addresses.len()
         );
+        let _ = watcher.send(Notice::new(Code::AddressesUnused, text));
     }
     let routes = network.routes.find_routes((host.clone(), *port, is_spread.then_some(0)), addresses, &[], true);
     let dialer =

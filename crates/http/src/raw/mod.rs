@@ -7,7 +7,7 @@ mod dialing;
 mod framer;
 mod large_body;
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::future::{Future, poll_fn};
 use std::io;
 use std::pin::Pin;
@@ -20,6 +20,7 @@ use actix_service::Service as _;
 use actix_tls::connect::Connection;
 use actix_tls::connect::rustls_0_23::TlsConnector;
 use akrida_model::http::dns::DnsPolicy;
+use akrida_notice::Notice;
 use bytes::Bytes;
 pub use framer::Regular;
 use framer::{Framer, Progress};
@@ -27,6 +28,7 @@ use futures_util::FutureExt as _;
 pub use large_body::LargeBody;
 use rustls::ClientConfig;
 use tokio::io::{AsyncRead as _, AsyncWriteExt as _, ReadBuf};
+use tokio::sync::oneshot;
 
 use crate::connect::ServerName;
 use crate::dns::{KnownAddresses, Resolver};
@@ -50,8 +52,8 @@ pub struct RawNetwork {
     pinned: Arc<[PinnedAddresses]>,
     has_dns_policy: bool,
     routes: RouteTable,
-    /// Of a name whose addresses are not used evenly.
-    has_warned: Cell<bool>,
+    /// Is told of the first name whose addresses are not used evenly.
+    on_unused_addresses: RefCell<Option<oneshot::Sender<Notice>>>,
     input: RefCell<Box<[u8]>>,
 }
 
@@ -60,9 +62,15 @@ impl RawNetwork {
     #[must_use]
     pub fn new(dns: Option<DnsPolicy>, pinned: Arc<[PinnedAddresses]>) -> Self {
         let resolver = Resolver::new(dns, KnownAddresses::default(), limits::RESOLVED_NAMES_MAX);
-        let (routes, has_warned, input) =
-            (RouteTable::default(), Cell::new(false), RefCell::new(vec![0; READ_BYTES].into()));
-        Self { resolver, pinned, has_dns_policy: dns.is_some(), routes, has_warned, input }
+        let (routes, input) = (RouteTable::default(), RefCell::new(vec![0; READ_BYTES].into()));
+        Self { resolver, pinned, has_dns_policy: dns.is_some(), routes, on_unused_addresses: RefCell::default(), input }
+    }
+
+    /// The notice for the first name whose addresses are not used evenly, once there is one.
+    pub fn watch_unused_addresses(&self) -> oneshot::Receiver<Notice> {
+        let (sender, receiver) = oneshot::channel();
+        self.on_unused_addresses.replace(Some(sender));
+        receiver
     }
 }
 

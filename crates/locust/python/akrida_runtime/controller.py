@@ -88,8 +88,8 @@ class Controller(ABC):
     def stop_test(self) -> None:
         """Calls the runner's own `stop` at the end of a run."""
 
-    @abstractmethod
-    def report_listener_error(self, event: str, error: BaseException) -> None: ...
+    def report_listener_error(self, error: BaseException) -> None:  # noqa: B027
+        """Where users run, it is also one of the run's exceptions."""
 
     def receive(self, position: int, body: bytes) -> None:  # noqa: B027
         """Takes a message of a worker. Only masters get any."""
@@ -143,10 +143,10 @@ class Controller(ABC):
     def on_listener_error(self, event: str | None, error: BaseException) -> None:
         if event == "init":
             self.init_error = f"a listener of init raised {listeners.summarize(error)}"
-        elif event is None:
-            notices.count("uncaught_exception", f"a message handler raised {listeners.summarize(error)}")
-        else:
-            self.report_listener_error(event, error)
+            return
+        listeners.count_listener_error(event, error)
+        if event:
+            self.report_listener_error(error)
 
     # Commands of the parent. They must not block.
 

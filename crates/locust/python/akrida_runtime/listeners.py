@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import logging
+import os
 import sys
 import traceback
 from typing import Any, Callable
@@ -20,6 +21,7 @@ OF_LISTENER = "raised by a listener of the locustfile"
 
 SLOW_LISTENER_S = 15
 LIFECYCLE_EVENTS = ("init", "test_start", "test_stopping", "test_stop", "quitting", "quit")
+_error_texts: dict[tuple[str, type, str, int | None], str] = {}
 
 
 def exception_message(error: BaseException, suffix: str = "") -> dict[str, str]:
@@ -31,6 +33,21 @@ def summarize(error: BaseException) -> str:
     place = traceback.extract_tb(error.__traceback__)[-1]
     text = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
     return f"{text} ({place.filename}, line {place.lineno})"
+
+
+def count_error(source: str, error: BaseException) -> None:
+    """Raises one notice for a type and a line, since messages often differ for each request."""
+    place = traceback.extract_tb(error.__traceback__)[-1]
+    key = (source, type(error), place.filename, place.lineno)
+    if key not in _error_texts:
+        # Each worker has the file in a directory of its own.
+        text = summarize(error).replace(f"({place.filename},", f"({os.path.basename(place.filename)},")
+        _error_texts[key] = f"{source} raised {text}"
+    notices.count("uncaught_exception", _error_texts[key])
+
+
+def count_listener_error(event: str | None, error: BaseException) -> None:
+    count_error(f"a listener of {event}" if event else "a message handler", error)
 
 
 def is_reported(error: BaseException) -> bool:

@@ -143,7 +143,7 @@ class LocalController(Controller):
     def report_exception(self, error: BaseException, suffix: str = "") -> None:
         self.send("exception", listeners.exception_message(error, suffix))
 
-    def report_listener_error(self, event: str, error: BaseException) -> None:
+    def report_listener_error(self, error: BaseException) -> None:
         self.report_exception(error, listeners.OF_LISTENER)
 
     def send(self, kind: str, data: dict[str, Any]) -> None:

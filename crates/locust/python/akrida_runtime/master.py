@@ -358,6 +358,3 @@ class MasterController(Controller):
         """Requests that master-side code logs count in the run, as in Locust. A worker reports them."""
         if self.recorder.samples and self.is_launched.is_set():
             self.server.send_to_bridge("stats", self.recorder.take_report())
-
-    def report_listener_error(self, event: str, error: BaseException) -> None:
-        notices.count("uncaught_exception", f"a listener of {event} raised {listeners.summarize(error)}")

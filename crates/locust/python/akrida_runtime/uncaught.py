@@ -10,7 +10,6 @@ import gevent
 
 from . import listeners
 from .forks import is_forked
-from .notices import notices
 from .patching import wrap
 
 # These end the process or the greenlet on purpose.
@@ -21,8 +20,6 @@ class UncaughtExceptions:
     def __init__(self, runner: Any, report: Callable[[dict[str, str]], None]) -> None:
         """`report` gets the data of Locust's message `exception` for each user that dies."""
         self.runner, self.report = runner, report
-        # Messages often differ for each request, so there is one notice for a type and a line.
-        self.texts: dict[tuple[type, str, int | None], str] = {}
         wrap(runner.environment.events.user_error, "fire", self.fire_user_error)
         wrap(gevent.get_hub(), "handle_error", self.handle_error)
         wrap(threading, "excepthook", self.handle_thread_error)
@@ -35,9 +32,9 @@ class UncaughtExceptions:
     def handle_error(self, handle: Callable[..., None], context: Any, kind: type, error: Any, *more: Any) -> None:
         if context is gevent.getcurrent() and is_news(error):
             if context not in self.runner.user_greenlets:
-                self.count("a greenlet", error)
+                listeners.count_error("a greenlet", error)
             elif any(frame.f_code.co_name == "on_stop" for frame, _ in traceback.walk_tb(error.__traceback__)):
-                self.count("on_stop", error)
+                listeners.count_error("on_stop", error)
             else:
                 text = f"a user ended with {listeners.summarize(error)}"
                 self.report({**listeners.exception_message(error), "msg": text})
@@ -45,13 +42,8 @@ class UncaughtExceptions:
 
     def handle_thread_error(self, handle: Callable[..., None], details: Any) -> None:
         if is_news(details.exc_value):
-            self.count("a thread", details.exc_value)
+            listeners.count_error("a thread", details.exc_value)
         handle(details)
-
-    def count(self, source: str, error: BaseException) -> None:
-        place = traceback.extract_tb(error.__traceback__)[-1]
-        text = f"{source} raised {listeners.summarize(error)}"
-        notices.count("uncaught_exception", self.texts.setdefault((type(error), place.filename, place.lineno), text))
 
 
 def is_news(error: object) -> bool:

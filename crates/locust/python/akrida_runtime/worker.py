@@ -256,11 +256,9 @@ class Worker:
         self.notify("exception", listeners.exception_message(error, suffix))
 
     def on_listener_error(self, event: str | None, error: BaseException) -> None:
-        if event is None:
-            notices.count("uncaught_exception", f"a message handler raised {listeners.summarize(error)}")
-        elif event in END_EVENTS:
-            notices.count("uncaught_exception", f"a listener of {event} raised {listeners.summarize(error)}")
-        elif event != "init":
+        if event != "init":
+            listeners.count_listener_error(event, error)
+        if event not in (None, "init", *END_EVENTS):
             self.report_exception(error, listeners.OF_LISTENER)
 
 

@@ -28,10 +28,16 @@ impl ClientThread {
         fcntl(&theirs, FcntlArg::F_SETFD(FdFlag::empty()))?;
         socket.set_nonblocking(true)?;
         let (served, dns, pinned) = (socket.try_clone()?, options.dns, options.pinned.clone());
+        let notices = options.notices.clone();
         thread::Builder::new().name(format!("client-{name}")).spawn(move || {
             let _closer = served.try_clone().map(|socket| Self { socket });
             let serve = async {
-                connections::serve(tokio::net::UnixStream::from_std(served)?, RawNetwork::new(dns, pinned)).await
+                let network = RawNetwork::new(dns, pinned);
+                if let Some(notices) = notices {
+                    let unused = network.watch_unused_addresses();
+                    actix::spawn(async move { unused.await.map(|notice| notices.raise(notice)) });
+                }
+                connections::serve(tokio::net::UnixStream::from_std(served)?, network).await
             };
             match actix::System::new().block_on(serve) {
                 Err(error) if !matches!(error.kind(), io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionReset) => {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use akrida_actors::worker::NoticeSender;
 use akrida_http::allowed_hosts::AllowedHost;
 use akrida_http::pinned_addresses::PinnedAddresses;
 use akrida_model::http::dns::DnsPolicy;
@@ -20,4 +21,6 @@ pub struct ClientOptions {
     pub pinned: Arc<[PinnedAddresses]>,
     /// Which side the process loads, if its runs are known to be paired.
     pub side: Option<Side>,
+    /// Those of its run, if it has one.
+    pub notices: Option<NoticeSender>,
 }
