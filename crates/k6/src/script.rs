@@ -215,13 +215,19 @@ impl Script {
             format!("--out applies on each worker, with its share of the samples; several workers add the tag {WORKER_TAG}, \
                  and overwrite a file if they share a directory")
         });
-        let of_process = variables::find_of_process(|name| env::var_os(name).is_some());
+        // Many machines set those of certificates, and a worker that needs them says so by its failures.
+        let find = |of_certificates| {
+            variables::find_of_process(|name| {
+                name.starts_with("SSL_") == of_certificates && env::var_os(name).is_some()
+            })
+        };
+        let (of_process, of_certificates) = (find(false), find(true));
         let of_vus = self.has_summary().then(|| {
             "with several workers, vus and vus_max in the summary are estimates that may lack the last second"
                 .to_owned()
         });
         let unsent = with_code(Code::VariableIgnored, unsent.into_iter().chain(of_process));
-        let further = with_code(Code::K6Difference, of_vus.into_iter().chain(of_outputs));
+        let further = with_code(Code::K6Difference, of_vus.into_iter().chain(of_outputs).chain(of_certificates));
         let all = [self.find_segment_caveats(), self.find_caveats(true), unsent, further];
         all.into_iter().flatten().chain(self.find_setup_data_caveat()).collect()
     }

@@ -138,13 +138,16 @@ pub fn find_ignored(given: &GivenOptions, mode: Mode, kinds: &[Kind]) -> Notices
     let has_masters_words = mode == Worker && kinds.contains(&Locustfile);
     let describe = |(key, is_typed)| {
         let first = find_rows(key).next().filter(|row| !row.is_shared || (is_typed && !has_masters_words))?;
+        let has_kind = |row: &Row| row.kinds.iter().any(|kind| kinds.contains(kind));
         let mut of_mode = find_rows(key).filter(|row| row.modes.contains(&mode));
-        let Some(row) = of_mode.clone().next() else {
-            let hint = if first.hint.is_empty() { String::new() } else { format!(": {}", first.hint) };
-            return Some(ignore(key, &format!("{}{hint}", describe_mode(key, mode))));
-        };
-        (!of_mode.any(|row| row.kinds.iter().any(|kind| kinds.contains(kind))))
-            .then(|| ignore(key, describe_kinds(row)))
+        if of_mode.clone().any(has_kind) {
+            return None;
+        }
+        Some(match of_mode.next().filter(|_| !find_rows(key).any(has_kind)) {
+            Some(row) => ignore(key, describe_kinds(row)),
+            None if first.hint.is_empty() => ignore(key, describe_mode(key, mode)),
+            None => ignore(key, &format!("{}: {}", describe_mode(key, mode), first.hint)),
+        })
     };
     given.iter().filter_map(describe).collect()
 }

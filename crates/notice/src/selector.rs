@@ -57,13 +57,14 @@ impl Selector {
         self.name.is_some()
     }
 
-    /// Whether it is this notice. The name of a request may leave out its method.
+    /// Whether it is this notice. The name of a request may leave out its method, and that of an option its dashes.
     #[must_use]
     pub fn covers(&self, code: Code, subject: Option<&str>) -> bool {
         let without_method = subject
             .and_then(|subject| subject.split_once(' '))
             .filter(|(method, _)| method.chars().all(|letter| letter.is_ascii_uppercase()));
-        let is_subject = |name: &str| subject == Some(name) || without_method.is_some_and(|(_, rest)| rest == name);
+        let short = without_method.map(|(_, rest)| rest).or(subject.and_then(|subject| subject.strip_prefix("--")));
+        let is_subject = |name: &str| [subject, short].contains(&Some(name));
         *self.code == *code.as_str() && self.name.as_deref().is_none_or(is_subject)
     }
 
@@ -88,6 +89,15 @@ impl fmt::Display for Selector {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_option_needs_no_dashes() {
+        let covers = |text: &str| Selector::parse(text).unwrap().covers(Code::OptionIgnored, Some("--env"));
+        assert_eq!(
+            ["option_ignored=env", "option_ignored=--env", "option_ignored=en"].map(covers),
+            [true, true, false]
+        );
+    }
 
     #[test]
     fn it_covers_one_code_and_at_most_one_name() {

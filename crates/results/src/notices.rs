@@ -89,7 +89,11 @@ pub(crate) fn list(view: &RunView, gate: &Gate, checks: &[Check], raised: Vec<Li
         let (first, (level, reason)) = (alike[0], weigh(alike[0], gate)?);
         let subject = first.subject.clone().filter(|_| alike.len() == 1);
         let notice = ListedNotice::new(first.code, level, format!("{reason}{message}"));
-        Some(ListedNotice { subject, count: alike.len() as u64, ..notice })
+        // One that `--fail-on` has made a check of.
+        let origin =
+            view.raised_notices.iter().find(|raised| raised.code == first.code && message.ends_with(&raised.message));
+        let (count, workers) = origin.map_or((alike.len() as u64, Vec::new()), |one| (one.count, one.workers.clone()));
+        Some(ListedNotice { subject, count, workers, ..notice })
     });
     sort_and_limit(of_checks.chain(raised).collect())
 }

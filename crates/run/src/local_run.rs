@@ -87,6 +87,8 @@ async fn run_scenario(
     if let Some(error) = prepared.old_side.as_ref().and_then(|old| old.unreachable.as_ref()) {
         bail!("{error}");
     }
+    logging::log_notices(&prepared.notices);
+    spec.notices.extend(prepared.notices);
     let engine = EngineOptions {
         http: prepared.http,
         external_runner: prepared.external_runner,
