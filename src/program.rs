@@ -6,7 +6,6 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use akrida_kind::options::RunOptions;
 use akrida_kind::runtime::RuntimeError;
 use akrida_kind::{Purpose, Test};
 use akrida_node::master;
@@ -49,16 +48,19 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
     }
 }
 
-/// The run of a user class, if the test that files and variables name has it. A file that cannot have it is not loaded.
+/// The run of user classes, if the test that files and variables name has them. A file that cannot have the first is not
+/// loaded.
 fn find_class(class: &str, as_run: Vec<OsString>, environment: &Environment) -> Option<(Invocation, Arc<dyn Test>)> {
     let file = cli::parse(as_run.clone(), environment).ok()?.options_mut()?.scenario.clone();
     let may_have_it = |text: String| text.contains(class) || text.contains("import *") || text.contains("include");
     fs::read_to_string(&file).map_or(true, may_have_it).then_some(())?;
     let (mut run, test) = parse_with_test(as_run.clone(), environment).ok()?;
-    let options = RunOptions { user_classes: Vec::new(), ..run.options_mut()?.clone() };
-    let has_it = test.read(&options).ok()?.classes.iter().any(|known| *known.name == *class);
+    let mut options = run.options_mut()?.clone();
+    let named = std::mem::take(&mut options.user_classes);
+    let outline = test.read(&options).ok()?;
+    let has_all = named.iter().all(|name| outline.classes.iter().any(|known| *known.name == **name));
     // With a new test, which has not been loaded for another purpose.
-    has_it.then(|| parse_with_test(as_run, environment).ok()).flatten()
+    has_all.then(|| parse_with_test(as_run, environment).ok()).flatten()
 }
 
 /// If an option may be Akrida's or the locustfile's, the file is loaded here, and not again.

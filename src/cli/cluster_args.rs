@@ -290,6 +290,7 @@ pub struct FollowArgs {
     /// Print only the summary
     #[arg(long)]
     pub only_summary: bool,
+    /// What decides whether the run passes
     #[command(flatten)]
     pub gate: super::GateFlags,
 }

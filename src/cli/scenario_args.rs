@@ -45,7 +45,7 @@ pub enum ScenariosCommand {
         changes: StartChanges,
         /// When it starts, and whether it is followed
         #[command(flatten)]
-        turn: TurnArgs,
+        turn: Box<TurnArgs>,
     },
     /// Delete a scenario; its runs stay
     Delete {
@@ -102,6 +102,7 @@ pub struct TurnArgs {
     /// Print only the summary
     #[arg(long)]
     pub only_summary: bool,
+    /// What decides whether the run passes
     #[command(flatten)]
     pub gate: super::GateFlags,
 }

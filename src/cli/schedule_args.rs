@@ -59,6 +59,7 @@ pub struct AddScheduleArgs {
     /// How long an occurrence may wait for workers [default: 1h]
     #[arg(long, value_name = "SPAN", value_parser = duration::parse)]
     pub wait_for_turn: Option<Duration>,
+    /// What decides whether the run passes
     #[command(flatten)]
     pub gate: super::GateFlags,
 }

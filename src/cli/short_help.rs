@@ -21,7 +21,8 @@ Common options:
       --html <FILE>        Write an HTML report
 
 Commands:
-  Write and try a test:  demo, init, import, replay, check, target, compare
+  Write and try a test:  demo, init, import, replay, check, target
+  Read a result:         explain, compare
   Use a cluster:         run, runs, scenarios, schedules
   Operate a cluster:     master, worker, bridge, cluster, doctor, drill
   Set up:                check-config, hash-password, schema, completions, man

@@ -7,6 +7,7 @@ use akrida_state::gate::Gate;
 use crate::cli::values;
 
 // Not a doc comment, which clap would show as the description of a command.
+#[allow(missing_docs)]
 #[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
 pub struct GateFlags {
     /// Exit code of a failed run; with 0, a missed threshold passes too [default: 1]

@@ -32,6 +32,7 @@ impl Effective {
         self.0.contains_key(key)
     }
 
+    /// Every option that was set.
     pub fn settings(&self) -> impl Iterator<Item = &Setting> {
         self.0.values()
     }
