@@ -261,7 +261,10 @@ export type RankedWorker = {
 };
 
 export type RepeatRun = {
+  "accept_gaps"?: Array<string>;
   "detach"?: boolean;
+  "exit_code_on_error"?: number | null;
+  "fail_on"?: Array<string>;
   "fail_on_invalid"?: boolean;
   "may_be_stopped"?: boolean;
   "strict"?: boolean;
@@ -313,6 +316,7 @@ export type SaveScenario = {
     "baseline"?: string | null;
     "baseline_estimates"?: string | null;
     "exit_code_on_error"?: number | null;
+    "fail_on"?: Array<string>;
     "fail_on_invalid"?: boolean;
     "higher_is_better"?: Array<string>;
     "ignore"?: Array<string>;
@@ -419,6 +423,7 @@ export type StartRun = {
   "classes"?: Array<ClassWish>;
   "detach"?: boolean;
   "exit_code_on_error"?: number | null;
+  "fail_on"?: Array<string>;
   "fail_on_invalid"?: boolean;
   "higher_is_better"?: Array<string>;
   "host"?: string | null;
@@ -428,6 +433,7 @@ export type StartRun = {
   "max_users"?: number | null;
   "may_be_stopped"?: boolean;
   "no_samples"?: boolean;
+  "notices"?: Array<object>;
   "observe"?: Array<string>;
   "observe_url"?: string | null;
   "on_loss"?: OnLoss | null;
@@ -464,6 +470,7 @@ export type StartScenario = {
   "classes"?: Array<ClassWish>;
   "detach"?: boolean;
   "exit_code_on_error"?: number | null;
+  "fail_on"?: Array<string>;
   "fail_on_invalid"?: boolean;
   "higher_is_better"?: Array<string>;
   "host"?: string | null;
@@ -474,6 +481,7 @@ export type StartScenario = {
   "may_be_stopped"?: boolean;
   "name": string;
   "no_samples"?: boolean;
+  "notices"?: Array<object>;
   "observe"?: Array<string>;
   "observe_url"?: string | null;
   "on_loss"?: OnLoss | null;
@@ -779,6 +787,16 @@ export type RunSummary = {
       "message": string;
     }>;
   } | null;
+  "notices"?: Array<{
+    "code": string;
+    "level": "error" | "invalid" | "gap" | "degraded" | "warning" | "note";
+    "subject": string | null;
+    "message": string;
+    "count": number;
+    "workers": Array<string>;
+    "meaning": string;
+    "remedy": string;
+  }>;
   "findings"?: Array<Finding>;
   "comparison"?: Comparison;
   "old_side"?: {

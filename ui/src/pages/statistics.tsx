@@ -6,11 +6,11 @@ import { Findings } from "../parts/findings";
 import { HooksView } from "../parts/hooks";
 import { LoadView } from "../parts/load";
 import { Metrics } from "../parts/metrics";
+import { Notices } from "../parts/notices";
 import { Path } from "../parts/path";
 import { SearchSteps } from "../parts/search";
 import { type Column, NAMES, Table } from "../parts/table";
 import { UnansweredView } from "../parts/unanswered";
-import { Notices } from "../parts/notices";
 import { Badge, Thresholds, toneOf, ValidityBadge, ValidityView, VerdictView } from "../parts/verdict";
 import type { Line, Run } from "../types";
 
