@@ -187,7 +187,9 @@ def copy_locust(directory, file, old, new):
 def test_another_locust_loses_only_what_it_does_differently(run, tmp_path, change):
     *edit, warning, fast = OTHER_LOCUSTS[change]
     done = run("native_client.plain", PYTHONPATH=copy_locust(tmp_path, *edit))
-    assert [warning in line for line in done.log.splitlines() if "costs CPU" in line] == [True] * bool(warning)
+    assert [warning in line for line in done.log.splitlines() if "[fast_path_disabled]" in line] == [True] * bool(
+        warning
+    )
     assert [done.paths["fast"], done.totals["requests"], done.received] == [fast, 82, 82]
 
 

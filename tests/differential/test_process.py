@@ -86,9 +86,10 @@ class Visitor(HttpUser):
         self.environment.stats.log_request("GET", "early", -5, 0)
 """
     _, log = run(project, "locust", code, "-u 2 -r 2 -t 2 --json-file out.json")
-    warnings = "".join(line for line in log.splitlines() if "WARN" in line)
-    for text in ("fixed counts ask for 3", "would write out.json.json", "fetch_token took", "negative response time"):
-        assert warnings.count(text) == 1
+    for code in ("fixed_counts_differ", "negative_time"):
+        assert log.count(f"[{code}]") == 1
+    assert log.count("would write out.json.json [locust_difference]") == 1
+    assert "waits in Python" in log
 
 
 @BOTH
@@ -129,9 +130,8 @@ def test_a_worker_that_cannot_start_its_users_fails_the_run(project):
 def test_changes_of_options_that_have_no_effect_are_named(project):
     code = "events.init.add_listener(lambda environment, **_: setattr(environment.parsed_options, 'json', True))"
     _, log = run(project, "akrida", DEFAULTS.format(more="web_port=9") + code, "")
-    first, second = (line for line in log.splitlines() if "WARN" in line and "has no effect" in line)
-    assert "--web-port" in first
-    assert "parsed_options.json" in second
+    lines = [line for line in log.splitlines() if "[setting_ignored]" in line]
+    assert sorted(("--web-port" in line, "parsed_options.json" in line) for line in lines) == [(0, 1), (1, 0)]
 
 
 @BOTH

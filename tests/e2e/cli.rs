@@ -4,10 +4,12 @@
 mod surroundings;
 
 mod clusters;
+mod codes;
 mod document;
 mod every_option;
 mod never_panics;
 mod of_locust;
+mod option_scope;
 mod precedence;
 mod problems;
 mod roles;

@@ -70,7 +70,8 @@ fn open_and_closed_loads_run_together_and_one_after_another() {
     let (ended, received) = run(MIXED, &["-u", "9"]);
     let summary = &ended.summary;
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-    assert!(ended.stderr.contains("--users ignored"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("[option_ignored]"), "{}", ended.stderr);
+    assert!(summary["notices"].as_array().expect("a list").iter().any(|notice| notice["subject"] == "--users"));
     let arrivals = |key: &str| summary["arrivals"][key].as_u64().expect("a number");
     // A busy machine may learn of the start of Browser after its first arrivals were due.
     assert_eq!((arrivals("due"), arrivals("started") + arrivals("missed")), (60, 60), "{}", ended.stderr);

@@ -19,7 +19,7 @@ fn the_final_export_is_retried_and_precedes_the_exit() {
     let collector = Receiver::start(|_, earlier| Some(if earlier < 2 { 503 } else { 200 }));
     let ended = run(&Target::start(&[]), &collector.url, &[("OTEL_EXPORTER_OTLP_COMPRESSION", "zstd")]);
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-    for line in ["OTEL_EXPORTER_OTLP_COMPRESSION=\"zstd\" is ignored", "exported the final metrics"] {
+    for line in ["code=variable_ignored", "[variable_ignored]", "exported the final metrics"] {
         assert_eq!(ended.stderr.matches(line).count(), 1, "{}", ended.stderr);
     }
     let posts = collector.posts("/v1/metrics");

@@ -38,6 +38,14 @@ fn runs_and_is_counted(example: &Path) {
     let ended = akrida.run(&["-f", file, "-H", &target.url(), "-u", "12", "-r", "100", "-t", "3s", "-s", "1s"]);
     assert_eq!(ended.code, Some(0), "{file}: {}", ended.stderr);
     assert!(ended.total("requests") > 0, "{file}: {}", ended.stderr);
+    // A busy machine may start work late.
+    let is_doubt = |notice: &&serde_json::Value| notice["level"] != "note" && notice["code"] != "schedule_lag";
+    let doubts = Vec::from_iter(ended.summary["notices"].as_array().expect("a list").iter().filter(is_doubt));
+    // Those of a test with its own load are about this command line.
+    assert!(
+        doubts.iter().all(|notice| notice["code"] == "option_ignored" || notice["level"] == "gap"),
+        "{file}: {doubts:?}"
+    );
     let counts = target.counts();
     // Only setups and teardowns ask for these, and their requests are in no report.
     let of_hooks: u64 = ["/token", "/fixtures"].iter().filter_map(|path| counts.by_path.get(*path)).sum();

@@ -14,6 +14,7 @@ from clusters import AKRIDA, ROOT, Cluster, is_ok, request, wait_for
 BLOCK = re.compile(r"(.*?)^```(\w+)\n(.*?)^```\n", re.DOTALL | re.MULTILINE)
 FILE = re.compile(r"(Save|Append)\s[^`]*`([\w.]+)`[^`]*\Z")
 PORT = re.compile(r"(?:(?<=127\.0\.0\.1:)|(?<=--port )|(?<=port: ))\d+")
+WARNING = re.compile(r"^.*(?:\bWARN\b|\bERROR\b|\bWarning: |\bGap: ).*", re.MULTILINE)
 Shown = collections.namedtuple("Shown", "text")
 Done = collections.namedtuple("Done", "code output")
 
@@ -66,14 +67,16 @@ class Reader(Cluster):
         print(f"$ {command}\n{done.output}")
         return done
 
-    def follow(self, expected, code=0):
-        """Types the next command, compares its output with the page's, and returns it."""
+    def follow(self, expected, code=0, *, is_healthy=True):
+        """Types the next command, and returns its output. That has the page's lines, and no other warning."""
         done = self.type(self.take(expected))
         assert done.code == code
-        if self.steps and isinstance(self.steps[0], Shown):
-            printed = iter(to_forms(done.output))
-            for line in to_forms(self.steps.popleft().text):
-                assert line in printed, "the page shows a line that the command does not print, or not in this order"
+        shown = self.steps.popleft().text if self.steps and isinstance(self.steps[0], Shown) else ""
+        printed = iter(to_forms(done.output))
+        for line in to_forms(shown):
+            assert line in printed, "the page shows a line that the command does not print, or not in this order"
+        if code == 0 and is_healthy:
+            assert set(to_forms("\n".join(WARNING.findall(done.output)))) <= set(to_forms(shown))
         return done.output
 
     def start_target(self, command=None, port=8000):

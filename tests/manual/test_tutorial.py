@@ -6,6 +6,7 @@ import re
 from xml.etree import ElementTree
 
 from clusters import is_ok, wait_for
+from conftest import WARNING
 
 DURATIONS = {
     "-t 15s": "-t 6s",
@@ -73,11 +74,12 @@ def kill_leader(reader):
     reader.follow("--detach")
     wait_for_load()
     assert re.search(r"Leader: m\d", reader.follow("cluster status"))
+    assert not [line for name in ("m1", "m2", "m3", "worker") for line in WARNING.findall(reader.log(name))]
     killed = wait_for("a leader", leader)
     assert reader.type(reader.take("kill -9").replace("m1", killed)).code == 0
     wait_for("another leader", lambda: leader() not in (None, killed))
     wait_for_load()
-    assert re.search(r"Leader: (m\d)", reader.follow("cluster status"))[1] != killed
+    assert re.search(r"Leader: (m\d)", reader.follow("cluster status", is_healthy=False))[1] != killed
     reader.follow("runs stop")
     output = reader.follow("runs follow")
     assert "PASSED" in output

@@ -16,7 +16,7 @@ from xml.etree import ElementTree
 AKRIDA = Path(os.environ["AKRIDA"]).resolve()
 TOOLS = Path(__file__).resolve().parents[2] / "target/tools"
 ENVIRONMENT = {"PATH": f"{TOOLS}/locust/bin:{TOOLS}/k6/bin:{os.environ['PATH']}"}
-REPORTS = ["--summary-json", "summary.json", "--junit", "junit.xml", "--html", "report.html"]
+REPORTS = ["--summary-json", "summary.json", "--junit", "junit.xml", "--html", "report.html", "--markdown", "report.md"]
 WAIT_S = 120
 
 
@@ -57,15 +57,21 @@ def assert_exit(verdict, code, output):
 
 
 def assert_reports(verdict, directory):
-    assert json.loads((directory / "summary.json").read_text())["verdict"] == verdict
+    summary = json.loads((directory / "summary.json").read_text())
+    assert summary["verdict"] == verdict
     junit = ElementTree.parse(directory / "junit.xml")
     assert (junit.find(".//testcase").find("failure") is None) == verdict["passed"]
     page = html.unescape((directory / "report.html").read_text().partition("<body")[2])
     assert re.search("Passed|Failed|VALID|DEGRADED", page)[0] == ("Passed" if verdict["passed"] else "Failed")
-    for text in (
-        verdict["reasons"] + verdict["warnings"] + [evidence["text"] for evidence in verdict.get("accounts", [])]
-    ):
+    messages = [notice["message"] for notice in summary["notices"]]
+    for text in messages + [evidence["text"] for evidence in verdict.get("accounts", [])]:
         assert text in page and text in "".join(junit.getroot().itertext())
+    markdown = (directory / "report.md").read_text()
+    assert all(f"[{notice['code']}]" in markdown for notice in summary["notices"])
+    # These two sum up several notices.
+    sums = ("the measurement is INVALID (", "no worker has reported evidence of")
+    for text in verdict["reasons"] + verdict["warnings"]:
+        assert any(text in message for message in messages) or any(start in text for start in sums), (text, messages)
 
 
 class OneProcess:
@@ -87,6 +93,8 @@ class OneProcess:
         summary = json.loads((directory / "summary.json").read_text())
         assert_exit(summary["verdict"], code, output)
         assert_reports(summary["verdict"], directory)
+        assert all(f"{notice['message']} [{notice['code']}]" in output for notice in summary["notices"]), output
+        self.output = output
         return summary
 
 

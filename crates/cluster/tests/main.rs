@@ -14,6 +14,7 @@ mod k6_formats;
 mod library_formats;
 mod load_formats;
 mod metric_formats;
+mod notice_formats;
 mod paired_formats;
 mod queue_formats;
 mod replay_formats;

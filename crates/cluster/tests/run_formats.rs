@@ -54,7 +54,10 @@ fn commands() -> Vec<Command> {
         against: Some("http://old".into()),
         settings: RunSettings::default().with(PAIRED, Some(true)).with(REPLAY, Some(crate::replay_formats::replay())),
         thresholds: vec![parse("fail_ratio < 1% for 5s", Options::default()).unwrap()],
-        gate: Some(Gate { accept_gaps: vec!["threshold_undecided".parse().unwrap()], ..Gate::default() }),
+        gate: Some(Gate {
+            accept_gaps: vec![akrida_notice::selector::Selector::parse_gap("threshold_undecided").unwrap()],
+            ..Gate::default()
+        }),
         ..RunSpec::of_one_class("shop.yml", "A", Plan::new(1, SpawnRate::ONE_PER_SECOND, None))
     };
     let profile = WorkerProfile { version: "0.4.0".into(), ..WorkerProfile::default() };
@@ -91,6 +94,6 @@ fn a_run_keeps_its_bytes() {
 #[test]
 fn its_view_keeps_its_fields() {
     let view = RunView::from_run(ended().find_run(RUN).unwrap());
-    assert!(view.old_side.is_some() && view.replay.is_some() && !view.verdict.accounts.is_empty());
+    assert!(view.old_side.is_some() && view.replay.is_some() && !view.verdict.evidence.is_empty());
     assert_fields_kept("run-view-7", &[("paired-replay", view)]);
 }

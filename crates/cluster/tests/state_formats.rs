@@ -322,7 +322,7 @@ fn an_earlier_log_gives_the_same_state() {
             crate::queue_formats::commands(),
             crate::schedule_formats::commands(),
             vec![crate::row_formats::command(0)],
-            vec![crate::webhook_formats::command()],
+            vec![crate::webhook_formats::command(), crate::notice_formats::command()],
         ]
         .concat(),
     );

@@ -23,6 +23,7 @@ fn messages_of_hosts_keep_their_bytes() {
         HostAction::Stop(StopReason::Quit),
         HostAction::Finish { exit_code: Some(3) },
         HostAction::Warn("text".into()),
+        crate::notice_formats::host_action(),
     ];
     let requests = [
         HostRequest::Heartbeat,

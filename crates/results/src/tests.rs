@@ -7,6 +7,7 @@ mod hooks;
 mod hosting;
 mod judging;
 mod losses;
+mod notices;
 mod pairs;
 mod search;
 mod validity;

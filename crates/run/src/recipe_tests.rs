@@ -156,7 +156,9 @@ fn master_side_code_that_nobody_runs_is_a_gap() {
         let mut start = StartRun { bundle: Some(locustfile(Value::Null, has_master_side)), ..StartRun::default() };
         start.params.strict = strict;
         let spec = run_spec::from_request(&start, &WorkerPolicy::default(), &no_large_files(), &OwnFile::default());
-        spec.ok().map(|spec| spec.gate.expect("a gate").scenario_gaps.len())
+        spec.ok().map(|spec| {
+            spec.notices.iter().filter(|notice| notice.code() == akrida_notice::Code::PartUnchecked).count()
+        })
     };
     assert_eq!([gaps(false, true), gaps(true, false), gaps(true, true)], [Some(0), Some(1), None]);
 }

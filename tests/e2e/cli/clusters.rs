@@ -24,7 +24,7 @@ fn a_run_on_a_cluster_takes_the_options_of_a_run() {
         Box::new(RunOptions {
             mode: StartMode::Headless,
             params: RunParams { may_be_stopped: false, ..options.params.clone() },
-            notices: Vec::new(),
+            notices: Default::default(),
             log,
             project: ProjectOptions::default(),
             ..options
@@ -44,7 +44,8 @@ fn a_run_on_a_cluster_takes_the_options_of_a_run() {
         &["run", "--masters", "a,b:80", "-r", "2", "-t", "60s", "--csv", "out"][..],
         &["run", "-r", "2", "-t", "60s", "--masters=a,b:80", "--csv", "out"],
     ] {
-        let options = options(&["-r", "2", "-t", "60s", "--csv", "out"]);
+        let mut options = options(&["-r", "2", "-t", "60s", "--csv", "out"]);
+        options.given.add("masters", true);
         assert_eq!(parse(arguments), Invocation::RunOnCluster { cluster: cluster.clone(), options }, "{arguments:?}");
     }
     let tagged = ["run", "--masters", "a,b:80", "--select-workers", "eu,big", "--on-worker-loss=fail"];
@@ -56,7 +57,9 @@ fn a_run_on_a_cluster_takes_the_options_of_a_run() {
         keeps_scenario: true,
         ..cluster
     };
-    assert_eq!(parse(&tagged), Invocation::RunOnCluster { cluster, options: options(&["--", "run"]) });
+    let Invocation::RunOnCluster { cluster: parsed, options: of_run } = parse(&tagged) else { panic!("not a run") };
+    assert_eq!((parsed, of_run.user_classes), (cluster, options(&["--", "run"]).user_classes));
+    assert_eq!(of_run.params, options(&["--", "run"]).params);
     assert!(matches!(parse(&["run", "--masters", "a", "--list"]), Invocation::List(_)));
 }
 

@@ -48,10 +48,3 @@ fn every_exit_code_is_in_the_manual() {
         assert!(MANUAL.lines().any(|line| line.starts_with(&format!("| {} |", exit.code()))), "{exit:?}");
     }
 }
-
-#[test]
-fn the_manual_has_the_code_of_every_check() {
-    let manual = include_str!("../../../docs/reference/checks.md");
-    let codes = akrida_notice::Code::ALL.iter().map(|code| code.as_str());
-    assert_eq!(Vec::from_iter(codes.filter(|code| !manual.contains(&format!("`{code}`")))), [""; 0]);
-}

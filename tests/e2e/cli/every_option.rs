@@ -32,7 +32,7 @@ fn sample(option: &OptionSpec) -> &'static str {
         "threshold" => "p95 < 300ms",
         "allow-host" => "[a.test, b.test:8080]",
         "baseline" => "pinned",
-        "accept-gap" => "name_never_succeeded=/login",
+        "accept-gap" | "fail-on" => "name_never_succeeded=/login",
         "observe" => "cpu=sum by (pod,zone) (up)",
         "higher-is-better" | "ignore" | "csv" | "json-file" | "profile" => "name",
         "html" | "summary-json" | "junit" | "markdown" | "logfile" => "file.out",
@@ -119,7 +119,7 @@ fn typed(option: &OptionSpec) -> Result<Invocation, CliError> {
 }
 
 fn in_variable(option: &OptionSpec, name: &str) -> Result<Invocation, CliError> {
-    Surroundings::with_scenario().variable(name, sample(option)).parse(companions(&option.key))
+    Surroundings::with_scenario().variable(name, sample(option)).parse(companions(&option.key)).map(without_source)
 }
 
 fn in_file(option: &OptionSpec, key: &str, line: &str) -> Result<Invocation, CliError> {
@@ -132,6 +132,20 @@ fn own_part(mut invocation: Invocation) -> Invocation {
     if let Invocation::Worker(role) = &mut invocation {
         role.options.locust.contested.clear();
     }
+    without_source(invocation)
+}
+
+/// Only the notice for an option without effect depends on whether it was typed.
+fn without_source(mut invocation: Invocation) -> Invocation {
+    let options = match &mut invocation {
+        Invocation::Worker(role) => Some(&mut role.options),
+        other => other.options_mut(),
+    };
+    if let Some(options) = options {
+        options.given = Default::default();
+        let notices = std::mem::take(&mut options.notices).into_iter();
+        options.notices = notices.filter(|notice| notice.code() != akrida_notice::Code::OptionIgnored).collect();
+    }
     invocation
 }
 
@@ -140,9 +154,10 @@ fn every_option_means_the_same_from_everywhere() {
     for option in usable_options() {
         let expected = typed(option);
         assert!(expected.is_ok(), "--{}: {expected:?}", option.key);
-        let without = Surroundings::with_scenario().parse(companions(&option.key));
-        // It changes nothing if somebody is named, and refuses to start otherwise.
-        assert!(expected != without || option.key == "web-login", "--{} has no effect", option.key);
+        let without = Surroundings::with_scenario().parse(companions(&option.key)).map(without_source);
+        // The first changes nothing if somebody is named, and refuses to start otherwise. The second is always on.
+        let is_neutral = option.key == "web-login" || option.key == "enable-rebalancing";
+        assert!(expected != without || is_neutral, "--{} has no effect", option.key);
         let deployments = option.deployment_variable.map(str::to_owned);
         for name in deployments.iter().chain(&option.locust_variable).chain(&option.akrida_variables) {
             assert_eq!(in_variable(option, name), expected, "{name}");

@@ -9,7 +9,7 @@ fn opentelemetry_is_for_locust_processes_that_are_started_here() {
     let on_host = || Surroundings::with_scenario().variable("LOCUST_ENABLE_OPENTELEMETRY", "true");
     let why = "it applies only to Locust processes, and none are started here";
     let of_scenario = on_host().run(&["--headless"]);
-    assert_eq!((of_scenario.locust.otel, of_scenario.notices), (false, vec![format!("--otel has no effect: {why}")]));
+    assert_eq!((of_scenario.locust.otel, of_scenario.notices.to_codes()), (false, vec![]), "a variable of the host");
     assert_eq!(Surroundings::with_scenario().problems(&["--otel"]), [format!("--otel: {why}")]);
     assert!(
         on_host().run(&["-f", "l.py"]).locust.otel && Surroundings::empty().run(&["-f", "l.py", "--otel"]).locust.otel
@@ -23,7 +23,18 @@ fn opentelemetry_is_for_locust_processes_that_are_started_here() {
 #[test]
 fn rebalancing_is_always_on() {
     let notices = Surroundings::with_scenario().run(&["--headless", "--enable-rebalancing"]).notices;
-    assert!(notices.len() == 1 && notices[0].starts_with("--enable-rebalancing is always on"), "{notices:?}");
+    assert_eq!(notices.to_codes(), [], "it does what was asked for");
+}
+
+#[test]
+fn what_locust_reads_otherwise_is_a_note() {
+    let find = |line: &str| {
+        let arguments = [&["-f", "l.py", "--headless", "--processes=1"], &*Vec::from_iter(line.split(' '))].concat();
+        Surroundings::empty().run(&arguments).notices.to_texts()
+    };
+    assert_eq!(find("-Ta --tags=b -E c"), ["--tags is repeated, and all its tags apply; Locust takes only the last"]);
+    assert_eq!(find("-T a b --tags-file c -E d"), [""; 0]);
+    assert_eq!(find("-T a --profile=-Tb"), [""; 0]);
 }
 
 #[test]

@@ -42,13 +42,13 @@ fn a_master_and_a_worker_without_a_file() {
         assert_eq!((role.config.node.name.as_str(), role.config.node.host.as_str()), ("master", "machine"));
         assert_eq!((role.config.bind.port, role.config.web.port), (5_557, 8_089));
         assert_eq!((role.config.data_dir.as_path(), role.scenario), (Path::new("data/master"), None));
-        assert_eq!((role.options.mode, role.options.notices), (StartMode::WebUi, Vec::new()));
+        assert_eq!((role.options.mode, role.options.notices.to_texts()), (StartMode::WebUi, Vec::new()));
     }
     for arguments in [&["--worker"][..], &["worker"]] {
         let role = empty.worker(arguments);
         let masters: Vec<String> = role.config.masters.iter().map(ToString::to_string).collect();
         assert_eq!((masters, role.config.node_id.as_str()), (vec!["127.0.0.1:5557".to_owned()], "machine-7"));
-        assert_eq!(role.options.notices, [""; 0]);
+        assert_eq!(role.options.notices.to_texts(), [""; 0]);
     }
 }
 
@@ -78,7 +78,7 @@ fn the_scripts_of_the_reference_start() {
         "locustfiles/distributed.yml",
     ]);
     assert_eq!(worker.config.masters[0].to_string(), "master.locust.local:5557");
-    assert_eq!(worker.options.notices, ["--locustfile has no effect on a worker"]);
+    assert_eq!(worker.options.notices.to_texts(), ["--locustfile has no effect on a worker"]);
 }
 
 #[test]
@@ -226,21 +226,27 @@ fn files_beside_the_configuration_are_read_from_its_folder() {
 
 #[test]
 fn options_of_another_role_are_named() {
-    let notices = Surroundings::with_scenario().run(&["--headless", "--web-port=1", "--master-host=a"]).notices;
+    let notices =
+        Surroundings::with_scenario().run(&["--headless", "--web-port=1", "--master-host=a"]).notices.to_texts();
+    assert_eq!(notices, ["--master-host has no effect on one machine", "--web-port has no effect with --headless"]);
+    let of_an_image = Surroundings::with_scenario().variable("AKRIDA_METRICS_PORT", "9090");
+    assert_eq!(of_an_image.run(&["--headless"]).notices.to_texts(), [""; 0]);
+    let notices =
+        Surroundings::empty().master(&["--master", "--worker-tags=a", "--processes=3"]).options.notices.to_texts();
     assert_eq!(
         notices,
-        ["--web-port has no effect with --headless", "--master-host has no effect without --master or --worker"]
+        [
+            "--processes has no effect on a master: give it to each worker that runs users",
+            "--worker-tags has no effect on a master"
+        ]
     );
-    let of_an_image = Surroundings::with_scenario().variable("AKRIDA_METRICS_PORT", "9090");
-    assert_eq!(of_an_image.run(&["--headless"]).notices, [""; 0]);
-    let notices = Surroundings::empty().master(&["--master", "--worker-tags=a", "--processes=3"]).options.notices;
-    assert_eq!(notices, ["--worker-tags has no effect on a master", "--processes has no effect on a master"]);
-    let notices = Surroundings::empty().master(&["--master", "--resolve=a:80:::1", "--insecure"]).options.notices;
+    let notices =
+        Surroundings::empty().master(&["--master", "--resolve=a:80:::1", "--insecure"]).options.notices.to_texts();
     let expected = ["insecure", "resolve"]
-        .map(|key| format!("--{key} has no effect on the load of a master: give it to each worker"));
+        .map(|key| format!("--{key} has no effect on a master: give it to each worker that runs users"));
     assert_eq!(notices, expected);
     let role = Surroundings::empty().worker(&["--worker", "--expect-workers=3", "--processes=3"]);
-    assert_eq!(role.options.notices, ["--expect-workers has no effect on a worker"]);
+    assert_eq!(role.options.notices.to_texts(), ["--expect-workers has no effect on a worker"]);
     assert_eq!(role.options.processes.get(), 3);
 }
 
@@ -250,10 +256,10 @@ fn a_worker_keeps_the_options_of_its_locustfile() {
     for file in ["l.py", "-"] {
         let options = surroundings.worker(&["--worker", "-f", file, "--shard", "east", "--processes=1", "-k3"]).options;
         assert_eq!(options.locust.arguments, ["--region=eu", "--shard", "east", "-k3"]);
-        assert_eq!((options.scenario.to_str(), options.notices), (Some(file), Vec::new()));
+        assert_eq!((options.scenario.to_str(), options.notices.to_texts()), (Some(file), Vec::new()));
     }
     let bridge = Surroundings::empty().worker(&["bridge", "-f", "l.py", "--shard", "east"]);
-    assert_eq!(bridge.options.notices, ["--shard has no effect on a worker that starts no Locust process"]);
+    assert_eq!(bridge.options.notices.to_texts(), ["--shard has no effect on a worker that starts no Locust process"]);
     assert!(Surroundings::empty().problems(&["--worker", "--shard=east"])[0].starts_with("unknown option --shard"));
 }
 
@@ -262,9 +268,9 @@ fn a_worker_names_an_option_that_looks_mistyped() {
     let notice = "--master-hots is passed to the locustfile; did you mean --master-host?";
     let pod = Surroundings::empty().variable("LOCUST_LOCUSTFILE", "/l.py");
     let typed = pod.worker(&["--worker", "--processes=1", "--master-hots", "m1"]);
-    assert_eq!(typed.options.notices, [notice]);
+    assert_eq!(typed.options.notices.to_texts(), [notice]);
     let in_file = pod.file("here/locust.conf", "master-hots = m1\n").worker(&["--worker", "--processes=1"]);
-    assert_eq!(in_file.options.notices, [notice]);
+    assert_eq!(in_file.options.notices.to_texts(), [notice]);
 }
 
 #[test]
@@ -276,8 +282,8 @@ fn a_run_on_one_machine_has_the_web_ui_of_a_master_that_nobody_joins() {
     assert_eq!((role.config.bind.host.as_str(), role.config.workers.expect_workers), ("127.0.0.1", 1));
     assert_eq!(role.config.warnings, [""; 0]);
     let without_effect = ["--expect-workers", "--master-host"];
-    let notices = without_effect.map(|option| format!("{option} has no effect without --master or --worker"));
-    assert_eq!(role.options.notices, notices);
+    let notices = without_effect.map(|option| format!("{option} has no effect on one machine"));
+    assert_eq!(role.options.notices.to_texts(), notices);
     assert!(surroundings.master(&["--data-dir=d"]).keeps_data);
     assert!(!surroundings.master(&["--master"]).runs_users);
     let half = surroundings.problems(&["--tls-cert=c.pem"]);

@@ -9,6 +9,7 @@ use akrida::cli::run_options::{ClientCertificate, Console, Log, Outputs, Project
 use akrida::cli::{ExpectedWorkers, Invocation, RunOptions, StartMode};
 use akrida_api::RunParams;
 use akrida_kind::options::{LocustOptions, NetworkOptions};
+use akrida_notice::Code;
 use akrida_results::validity;
 use akrida_results::verdict::evaluate;
 use akrida_results::view::RunView;
@@ -61,9 +62,9 @@ fn defaults_are_those_of_locust() {
             seed: None,
             ..RunParams::default()
         },
-        load_flags: Vec::new(),
+        given: ["headless"].into_iter().collect(),
         mode: StartMode::Headless,
-        notices: Vec::new(),
+        notices: Default::default(),
         outputs: Outputs::default(),
         console: Console { only_summary: false, print_stats: false },
         tags: Vec::new(),
@@ -282,7 +283,7 @@ fn users_of_a_locustfile_take_any_text_for_a_host() {
 fn a_locustfile_runs_in_one_process_unless_more_are_asked_for() {
     let processes = |arguments: &[&str]| {
         let run = Surroundings::empty().run(&[&["-f", "l.py", "--headless"][..], arguments].concat());
-        (run.locust.processes.get(), run.notices.iter().any(|notice| notice.contains("--processes -1")))
+        (run.locust.processes.get(), run.notices.to_codes() == [Code::CoresUnused])
     };
     assert_eq!([processes(&[]), processes(&["--processes", "-1"])], [(1, true), (2, false)]);
     let worker = Surroundings::empty().worker(&["--worker", "-f", "-"]);

@@ -32,7 +32,9 @@ fn a_crate_has_every_file_that_its_code_includes() {
             let directory = directory.canonicalize().unwrap();
             let source = fs::read_to_string(directory.join(file)).unwrap();
             for wanted in included(&source) {
-                let path = directory.join(file).with_file_name(wanted).canonicalize().unwrap();
+                // Cargo packs the file that a symbolic link leads to.
+                let path = directory.join(file).with_file_name(wanted);
+                let path = path.parent().unwrap().canonicalize().unwrap().join(path.file_name().unwrap());
                 let path = path.strip_prefix(&directory).expect("a file of the crate");
                 assert!(listed.contains(path), "{name} lacks {}, which {} includes", path.display(), file.display());
             }

@@ -8,13 +8,15 @@ use std::path::PathBuf;
 use super::{manual_pages, sources};
 
 /// Files, programs, tags and groups of balancers that are named as metrics are.
-const NO_METRICS: [&str; 8] = [
+const NO_METRICS: [&str; 10] = [
     "akrida_worker",
     "locust_client",
+    "locust_difference",
     "locust_exporter",
     "locust_masters",
     "locust_masters_alive",
     "locust_masters_unchecked",
+    "locust_process_fault",
     "locust_rules",
     "locust_rules_test",
 ];

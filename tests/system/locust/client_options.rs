@@ -35,7 +35,7 @@ fn a_run_with_allowed_hosts_warns_that_other_python_code_is_not_covered() {
     assert_eq!(ended.stdout, "loaded\n", "the file is loaded once");
     assert_eq!(ended.summary["totals"]["first_byte_us"]["count"], 0, "only the native client measures phases");
     let warning = "--allow-host covers only self.client";
-    assert!(ended.stderr.lines().any(|line| line.contains("WARN") && line.contains(warning)), "{}", ended.stderr);
+    assert!(ended.stderr.contains("[hosts_partly_restricted]"), "{}", ended.stderr);
     assert!(ended.summary["validity"]["reasons"].to_string().contains(warning), "{}", ended.summary["validity"]);
 }
 

@@ -135,3 +135,47 @@ pub(super) fn judge(threshold: &Threshold, figures: &Observations<'_>) -> Thresh
         reason: measured.map_or(Some(Reason::NoSamples), |_| rounding),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use akrida_model::ids::WorkerId;
+    use akrida_model::stats::delta::Interval;
+    use akrida_model::stats::run::MergedIntervals;
+
+    use super::*;
+    use crate::threshold::Judged;
+    use crate::threshold::quantity::Quantity;
+
+    /// Whether 100 iterations are over 20 a second after 10 s, if so many of two segments ended after 2 s.
+    fn keeps_rate(ended_loads: u32) -> bool {
+        let (mut stats, mut intervals) = (RunStats::default(), MergedIntervals::default());
+        for number in 0..2 {
+            let mut interval = Interval { from_us: 9_000_000, to_us: 10_000_000, ..Interval::default() };
+            let mut values = MetricValues::new(MetricKind::Counter);
+            values.record(Fixed::whole(50), 0);
+            interval.measurements.metrics.0.insert("iterations".into(), values);
+            let script = &mut interval.measurements.script;
+            if number < ended_loads {
+                (script.load_end_us, script.ended_loads) = (Some(2_000_000), 1);
+            }
+            intervals.add(&WorkerId(number.to_string().into()), &interval);
+        }
+        stats.merge(&intervals);
+        let threshold = Threshold {
+            text: "iterations: rate>20".into(),
+            metric: Metric::Script(Aggregate::PerSecond),
+            target: Some("iterations".into()),
+            operator: Operator::Greater,
+            limit: Quantity::decimal(Fixed::whole(20)),
+            judged: Judged::Continuously,
+            abort: true,
+            after_s: 0,
+        };
+        measure_so_far(&threshold, &stats, 10).expect("has samples").keeps(threshold.operator, threshold.limit)
+    }
+
+    #[test]
+    fn the_clock_of_a_rate_stops_only_when_all_segments_have_ended() {
+        assert_eq!([0, 1, 2].map(keeps_rate), [false, false, true]);
+    }
+}

@@ -2,8 +2,6 @@
 
 use akrida_model::stats::client_paths::ClientPath;
 use akrida_model::stats::histogram::Histogram;
-use akrida_notice::Code;
-use akrida_results::check::{Evidence, Status};
 use akrida_results::validity::Verdict;
 
 use super::*;
@@ -113,7 +111,7 @@ fn the_closing_block_tells_what_the_figures_are_worth() {
     assert!(transactions.lines().nth(2).unwrap().starts_with("GROUP    checkout "), "{text}");
     assert!(text.contains("3                  undefined value in {{ basket.id }}\n"));
     let end = "Schedule lag       p50 9.98 ms, p99 20 ms, max 20 ms\nHTTP exchanges     16204\nInterrupted        7\n\
-               Generator errors   5 (out of file descriptors 5)\nVerdict            PENDING\nValidity           DEGRADED: the run was disturbed: compare the results with care\n                   DEGRADED: the generator could not send 5 requests";
+               Generator errors   5 (out of file descriptors 5)\nVerdict            PENDING\nValidity           DEGRADED: the run was disturbed: compare the results with care\nNotices            DEGRADED: the generator could not send 5 requests";
     assert!(text.contains(end), "{text}");
     assert_eq!(sample_view::busy().validity.verdict, Verdict::Degraded);
 }

@@ -75,7 +75,7 @@ fn the_verdict_and_its_reasons_come_first_and_charts_before_tables() {
     let mut view = sample_view::busy();
     (view.verdict.exit_code, view.verdict.reasons) = (Some(1), vec!["3 exceptions".to_owned()]);
     let html = page(&view);
-    let parts = ["<svg", "badge bad\">Failed<", "3 exceptions", "DEGRADED", "<dt>p95</dt>", "<figure", "<table"];
+    let parts = ["<svg", "badge bad\">Failed<", "DEGRADED", "3 exceptions", "<dt>p95</dt>", "<figure", "<table"];
     let positions = parts.map(|part| html.find(part).expect(part));
     assert!(positions.is_sorted(), "{positions:?}");
     assert!(!html.contains("th percentile"));

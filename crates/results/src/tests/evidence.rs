@@ -29,7 +29,7 @@ fn rate(per_s: f64) -> SpawnRate {
     SpawnRate::per_second(per_s).expect("a rate")
 }
 
-fn strict(thresholds: &[&str]) -> RunSpec {
+pub(super) fn strict(thresholds: &[&str]) -> RunSpec {
     RunSpec {
         thresholds: thresholds.iter().map(|text| parse(text, Options::default()).expect("parses")).collect(),
         ..with_plan(Plan::new(1, rate(1.0), Some(END_US)))
@@ -45,7 +45,7 @@ fn key(name: &str) -> EndpointKey {
     EndpointKey::request("GET", name)
 }
 
-fn add(measured: &mut Measurements, name: &str, successes: u64, failures: u64) {
+pub(super) fn add(measured: &mut Measurements, name: &str, successes: u64, failures: u64) {
     let endpoint = measured.endpoints.entry(key(name)).or_default();
     (0..successes).for_each(|_| endpoint.ok_latency.record(1_000));
     (0..failures).for_each(|_| endpoint.failed_latency.record(1_000));
@@ -53,6 +53,11 @@ fn add(measured: &mut Measurements, name: &str, successes: u64, failures: u64) {
 
 /// Runs to the end in a cluster of this version. `change` gets each second. A new segment there is a reset.
 fn run_in(version: u32, worker_version: &str, spec: RunSpec, change: impl Fn(u64, &mut Interval)) -> RunView {
+    finish(launch(version, worker_version, spec), change)
+}
+
+/// A run of the worker `a`.
+pub(super) fn launch(version: u32, worker_version: &str, spec: RunSpec) -> Log {
     let mut log = Log::new();
     log.apply(Command::RaiseVersion(version)).expect("raises");
     log.register_as(
@@ -62,6 +67,10 @@ fn run_in(version: u32, worker_version: &str, spec: RunSpec, change: impl Fn(u64
     );
     log.start(spec).expect("starts");
     log.apply(Command::LaunchRun { run: RUN }).expect("launches");
+    log
+}
+
+pub(super) fn finish(mut log: Log, change: impl Fn(u64, &mut Interval)) -> RunView {
     for second in 0..10 {
         let (from_us, to_us) = (second * SECOND_US, (second + 1) * SECOND_US);
         let users = log.run().plan().users_at(to_us - 1);

@@ -16,7 +16,7 @@ fn a_document_is_an_object() {
     let text = r#"hello
 "#;
     let expected: &[&str] = &[
-        r#"1:1: found the string "hello", expected an object with the keys host, users, setup, teardown, task_sets, variables, headers, auth, timeout, redirects, on_start, on_stop, on_unauthorized, connection, load, data, metrics, thresholds, strict, validity, observe, include, secret, accept_gaps"#,
+        r#"1:1: found the string "hello", expected an object with the keys host, users, setup, teardown, task_sets, variables, headers, auth, timeout, redirects, on_start, on_stop, on_unauthorized, connection, load, data, metrics, thresholds, strict, validity, observe, include, secret, accept_gaps, fail_on"#,
     ];
     assert_eq!(problems(text, Format::Yaml), expected);
 }

@@ -1,5 +1,6 @@
 //! A leader with hosts of master-side code.
 
+use akrida_notice::{Code, Notice};
 use akrida_results::verdict::evaluate;
 use akrida_state::cluster_version;
 use akrida_state::gate::Gate;
@@ -225,6 +226,35 @@ fn a_warning_of_a_worker_that_prepares_is_noted_once() {
     leader.say("w0", warning());
     assert!(leader.proposals.is_empty());
     assert_eq!(leader.verdict(), (Verdict::Valid, "worker w0: its file differs".to_owned()));
+}
+
+fn notice_of(code: Code, count: u64) -> FromWorker {
+    FromWorker::Notice { run: RUN, notice: Notice::new(code, "text").with_count(count) }
+}
+
+#[test]
+fn a_notice_is_proposed_as_the_version_of_its_run_can_store_it() {
+    for (version, has_code) in [(cluster_version::RELEASE_0_4, false), (cluster_version::RELEASE_0_5, true)] {
+        let mut leader = Leader::asking_for_host(version);
+        leader.say("w0", notice_of(Code::SlowCode, 1));
+        assert_eq!(leader.proposals[0].find_unsupported(version), None);
+        leader.commit_all();
+        leader.fail_over();
+        leader.say("w0", notice_of(Code::SlowCode, 1));
+        assert!(leader.proposals.is_empty());
+        let codes = Vec::from_iter(leader.run().list_notices().map(|raised| raised.notice.code()));
+        assert_eq!(codes, [if has_code { Code::SlowCode } else { Code::RunWarning }]);
+    }
+}
+
+#[test]
+fn counts_of_one_worker_do_not_hold_up_the_first_notice_of_another() {
+    let mut leader = Leader::asking_for_host(cluster_version::RELEASE_0_5);
+    (1..1_000).for_each(|count| leader.say("w0", notice_of(Code::NegativeTime, count)));
+    assert_eq!(leader.proposals.len(), crate::limits::NOTICES_IN_FLIGHT_MAX);
+    leader.say("w1", FromWorker::Notice { run: RUN, notice: Notice::new(Code::SlowCode, "other") });
+    leader.commit_all();
+    assert!(leader.run().list_notices().any(|raised| raised.notice.code() == Code::SlowCode));
 }
 
 #[test]
