@@ -58,6 +58,10 @@ impl TestKind for K6Kind {
         features()
     }
 
+    fn advise_run(&self, bundle: &Bundle, _: &Scenario) -> anyhow::Result<Notices> {
+        Ok(Outline::from_bundle(bundle)?.notices.iter().map(Notice::to_bounded).collect())
+    }
+
     fn apply_request(&self, bundle: Arc<Bundle>, start: &StartRun, _: bool) -> anyhow::Result<Arc<Bundle>> {
         let (Outline { flags: (vus, duration), vus_max, .. }, params) = (Outline::from_bundle(&bundle)?, &start.params);
         let is_changed = |key: &str| start.basis.changed_keys.iter().any(|changed| changed == key);
@@ -146,13 +150,13 @@ impl Test for ScriptFile {
 
     fn pack(&self, options: &RunOptions) -> anyhow::Result<Packed> {
         let script = self.open(options)?;
-        let mut packed = script.pack(&options.scenario.display().to_string())?;
+        let name = options.scenario.display().to_string();
         if options.project.stays_here {
-            packed.notices = script.find_caveats(false).into_iter().chain(script.find_setup_data_caveat()).collect();
-        } else {
-            packed.notices = script.find_cluster_caveats();
-            packed.listing.lines.extend(ON_A_CLUSTER.map(str::to_owned));
+            let notices = script.find_caveats(false).into_iter().chain(script.find_setup_data_caveat());
+            return script.pack(&name, notices.collect());
         }
+        let mut packed = script.pack(&name, script.find_cluster_caveats())?;
+        packed.listing.lines.extend(ON_A_CLUSTER.map(str::to_owned));
         Ok(packed)
     }
 

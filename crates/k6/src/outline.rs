@@ -9,6 +9,7 @@ use akrida_model::hooks::{HookPlan, TIMEOUT_DEFAULT};
 use akrida_model::limits::{SCRIPT_SERIES_MAX, SPAWN_RATE_MAX_PER_S};
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::script_rules::K6;
+use akrida_notice::Notices;
 use akrida_scenario::model::{Load, LoadModel, Scenario, TaskOrder, UserStage, WaitTime};
 use akrida_scenario::native::{self, NativeClass, NativeTask, Settings};
 use akrida_text::duration::{self, Syntax};
@@ -20,7 +21,7 @@ use serde_json::Value;
 use crate::archive::may_export;
 
 /// The text of a bundle.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Outline {
     pub(crate) vus_max: u64,
@@ -37,9 +38,12 @@ pub(crate) struct Outline {
     pub(crate) counters: BTreeSet<String>,
     /// Whether its options hold a credential.
     pub(crate) has_secrets: bool,
+    /// What was found when it was packed, which holds for every run of it.
+    #[serde(skip_serializing_if = "Notices::is_empty")]
+    pub(crate) notices: Notices,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ScriptThreshold {
     /// With its tags.
     pub(crate) metric: String,

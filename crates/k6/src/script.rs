@@ -119,7 +119,7 @@ impl Script {
     }
 
     /// The variables travel beside the archive, as secrets.
-    pub(crate) fn pack(&self, name: &str) -> anyhow::Result<Packed> {
+    pub(crate) fn pack(&self, name: &str, notices: Notices) -> anyhow::Result<Packed> {
         let mut variables = self.variables.clone();
         if self.per_process != ProcessOptions::default() {
             variables.insert(PROCESS_OPTIONS.to_owned(), serde_json::to_string(&self.per_process)?);
@@ -137,7 +137,7 @@ impl Script {
         let bundle = Bundle {
             name: name.into(),
             kind: BundleKind::K6,
-            text: serde_json::to_string(&self.outline)?.into(),
+            text: serde_json::to_string(&Outline { notices, ..self.outline.clone() })?.into(),
             files: BTreeMap::new(),
             selection: BundleSelection::default(),
             large_files: BTreeMap::new(),
