@@ -112,7 +112,18 @@ def listen(environment, **_):
         summary = place.run(tmp_path, target, text, *arguments, *flags)
     (notice,) = find(summary, "uncaught_exception")
     assert (notice["count"], summary["verdict"]["exit_code"]) == (len(target.received), 1)
-    assert "hunter2-value" not in json.dumps(summary)
+    assert "rejected ***" in place.output and "hunter2-value" not in json.dumps(summary) + place.output
+    assert all("hunter2-value" not in log.read_text() for log in tmp_path.parent.glob("*/cluster.log"))
+
+
+def test_a_k6_script_keeps_its_notices_when_it_is_repeated(cluster, tmp_path):
+    script = "import http from 'k6/http'; export default () => { http.get(`${__ENV.URL}/?vu=${__VU}`) };"
+    with Target() as target:
+        (tmp_path / "script.js").write_text(script.replace("${__ENV.URL}", target.url))
+        code, output = finish(start(tmp_path, *cluster.command(), "-f", "script.js"))
+        assert code == 0 and "[script_divided]" in output
+        code, output = cluster.ask(tmp_path, "again", "--fail-on", "script_divided")
+        assert code == 1 and output.count("[script_divided]") == 1
 
 
 @pytest.mark.parametrize(("limit", "code"), [("0.000003", 1), ("0.001", 0)])

@@ -159,7 +159,7 @@ impl ExternalRunner for LocustRunner {
             let text = if is_old_side { OLD_SIDE_UNHOSTED } else { UNHOSTED };
             notices.raise(Notice::new(Code::MasterSideMissing, text));
         }
-        let capture = Arc::clone(&links.capture);
+        let (capture, secrets) = (Arc::clone(&links.capture), Vec::from_iter(scenario.secrets.values.iter().cloned()));
         if matches!(processes, Processes::Connected(_)) && capture.trace_sampled_ppm().is_some() {
             notices.raise(Notice::new(Code::OptionIgnored, UNTRACED).about("--trace-context"));
         }
@@ -175,7 +175,7 @@ impl ExternalRunner for LocustRunner {
                         numbers.unwrap_or(ProcessNumbers { first: position * count, total: workers * count });
                     run.options.insert("expect_workers".to_owned(), Value::from(total));
                     launch.client.notices = Some(notices.clone());
-                    let launch = Launch { first, is_hosted, stop_timeout_s, ..*launch };
+                    let launch = Launch { first, is_hosted, secrets, stop_timeout_s, ..*launch };
                     (started(launch, count, capture).await?, count)
                 }
                 Processes::Connected(bridge) => (LocustUsers::behind(bridge, false), 1),

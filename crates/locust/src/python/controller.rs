@@ -84,7 +84,10 @@ impl Controller {
         let (outline, unread, notices) = (Outline::default(), BytesMut::new(), Notices::default());
         let mut controller = Self { outline, request, process, exited, unread, notices, is_initialized: false };
         let reason = match controller.next_answer() {
-            Ok(Event::Outline(outline)) => return Ok(Self { outline: *outline, ..controller }),
+            Ok(Event::Outline(outline)) => {
+                controller.set_outline(*outline);
+                return Ok(controller);
+            }
             Ok(Event::NoLocust(version)) => return Err(OutlineError::NoLocust { file, python, version }),
             // Locust has printed why it gives up.
             Ok(Event::Error(error)) if error.starts_with("SystemExit") => {
@@ -94,6 +97,11 @@ impl Controller {
             Ok(other) => format!("unexpected answer: {other:?}"),
         };
         Err(OutlineError::Broken { file, reason })
+    }
+
+    fn set_outline(&mut self, outline: Outline) {
+        self.process.mask_output(outline.find_secret_options().values().filter_map(|value| value.as_str()));
+        self.outline = outline;
     }
 
     /// Logs what the process writes, from its start on. Call it once the log is open.
@@ -112,7 +120,8 @@ impl Controller {
         let _ = self.process.socket.write_all(&command);
         let (reason, exit_code) = match self.next_answer() {
             Ok(Event::Outline(outline)) => {
-                (self.outline, self.is_initialized) = (*outline, true);
+                self.set_outline(*outline);
+                self.is_initialized = true;
                 return Ok(());
             }
             Ok(Event::Exit(code)) => ("a listener of init called sys.exit".to_owned(), code.unwrap_or(1)),

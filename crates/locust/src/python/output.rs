@@ -53,6 +53,14 @@ impl Output {
         held.take().into_iter().flatten().for_each(|line| log.log(process, &line));
     }
 
+    /// Masks these values too, also in the lines that it still has.
+    pub(super) fn mask<'v>(&self, secrets: impl IntoIterator<Item = &'v str>) {
+        let mut lines = self.lines();
+        let Lines { masker, held, last, .. } = &mut *lines;
+        secrets.into_iter().for_each(|secret| masker.add(secret));
+        held.iter_mut().flatten().chain(last).for_each(|line| *line = masker.mask_values(line));
+    }
+
     /// The last lines, oldest first.
     pub(super) fn last_lines(&self) -> Vec<String> {
         self.lines().last.iter().cloned().collect()

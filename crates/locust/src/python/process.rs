@@ -151,6 +151,11 @@ impl Process {
         Ok(Self { socket, output, _kill: kill, _client })
     }
 
+    /// Masks these values in its lines.
+    pub(super) fn mask_output<'v>(&self, secrets: impl IntoIterator<Item = &'v str>) {
+        self.output.mask(secrets);
+    }
+
     /// Logs its lines from now on, and those so far.
     pub(crate) fn release_output(&self) {
         self.output.release();

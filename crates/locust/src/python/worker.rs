@@ -44,6 +44,8 @@ pub struct Launch {
     pub stop_timeout_s: f64,
     /// What they capture of single requests; nothing if null.
     pub capture: Value,
+    /// Values that are masked in their output.
+    pub secrets: Vec<String>,
     /// The directory of the locustfile, if it is temporary.
     pub unpacked: Option<Arc<TempDir>>,
     /// The working directory of the processes; ours if `None`.
@@ -70,6 +72,7 @@ impl Launch {
             is_hosted: false,
             stop_timeout_s: 0.0,
             capture: Value::Null,
+            secrets: Vec::new(),
             unpacked: None,
             directory: None,
             variables: Vec::new(),
@@ -107,6 +110,7 @@ impl Launch {
             "stop_timeout_s": self.stop_timeout_s,
         });
         let process = Process::start(python, &number.to_string(), self.console, &self.client, &configuration, on_exit)?;
+        process.mask_output(self.secrets.iter().map(String::as_str));
         process.release_output();
         Ok(process)
     }
