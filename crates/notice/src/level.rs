@@ -23,7 +23,7 @@ impl Level {
         match self {
             Self::Error => ["error", "Error", "fails any run"],
             Self::Invalid => ["invalid", "INVALID", "makes the results INVALID, which fails a strict run"],
-            Self::Gap => ["gap", "Gap", "fails a strict run"],
+            Self::Gap => ["gap", "Warning (gap)", "fails a strict run"],
             Self::Degraded => ["degraded", "DEGRADED", "makes the results DEGRADED, and fails no run"],
             Self::Warning => ["warning", "Warning", "puts the results in doubt, and fails no run"],
             Self::Note => ["note", "Note", "is only information"],

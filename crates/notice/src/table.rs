@@ -260,7 +260,7 @@ codes! {
         "The environment names a proxy, and users connect directly."
         "Set `connection: { proxy: ... }`, or list the host in `NO_PROXY`.",
     TagUnknown "tag_unknown" Load Warning 8 tag:
-        "No task has a tag of `--tags` or `--exclude-tags`." "Correct the tag.",
+        "No task of a scenario has a tag of `--tags` or `--exclude-tags`." "Correct the tag.",
     ClassWithoutTasks "class_without_tasks" Load Warning 8 class:
         "A user class has no tasks, or none with the selected tags, and gets no users."
         "Name the classes to run, or correct the tags.",
