@@ -30,7 +30,8 @@ pub(super) fn add_ignored(mut invocation: Invocation, environment: &Environment,
         Invocation::Worker(role) => {
             (if role.listen.is_some() { Mode::Bridge } else { Mode::Worker }, &mut role.options)
         }
-        Invocation::RunOnCluster { cluster, options } if cluster.keeps_scenario => (Mode::Saving, &mut **options),
+        Invocation::RunOnCluster { cluster, options } if cluster.save_as.is_some() => (Mode::Saving, &mut **options),
+        Invocation::RunOnCluster { cluster, options } if cluster.keeps_scenario => (Mode::Keeping, &mut **options),
         Invocation::RunOnCluster { cluster, options } if cluster.detaches => (Mode::Detached, &mut **options),
         Invocation::RunOnCluster { options, .. } => (Mode::Client, &mut **options),
         _ => return invocation,

@@ -5,7 +5,7 @@
 use akrida_notice::{Code, Notice, Notices};
 
 use self::Kind::{K6, Locustfile, Scenario};
-use self::Mode::{Bridge, Client, Detached, Headless, Master, Saving, WebUi, Worker};
+use self::Mode::{Bridge, Client, Detached, Headless, Keeping, Master, Saving, WebUi, Worker};
 use crate::given_options::GivenOptions;
 
 /// What a process does.
@@ -22,8 +22,10 @@ pub enum Mode {
     Client,
     /// `akrida run --detach`.
     Detached,
-    /// `akrida scenarios save`, or `--keep-scenario`.
+    /// `akrida scenarios save`, which stores a test with its load and its gate.
     Saving,
+    /// `akrida run --keep-scenario`, which stores only the test.
+    Keeping,
 }
 
 /// A kind of test. Users in Rust count as a scenario.
@@ -38,14 +40,16 @@ impl Kind {
     pub const ALL: &[Self] = &[Scenario, Locustfile, K6];
 }
 
-const EVERYWHERE: &[Mode] = &[Headless, WebUi, Master, Worker, Bridge, Client, Detached, Saving];
+const EVERYWHERE: &[Mode] = &[Headless, WebUi, Master, Worker, Bridge, Client, Detached, Saving, Keeping];
+/// Where a test is read.
+const OF_TESTS: &[Mode] = &[Headless, WebUi, Master, Client, Detached, Saving, Keeping];
 /// Where a run is defined.
 const OF_RUNS: &[Mode] = &[Headless, WebUi, Master, Client, Detached, Saving];
 /// Where users run.
 const OF_USERS: &[Mode] = &[Headless, WebUi, Worker];
 /// Where a run is followed to its end.
 const OF_REPORTS: &[Mode] = &[Headless, WebUi, Master, Client];
-const ALL_BUT_BRIDGE: &[Mode] = &[Headless, WebUi, Master, Worker, Client, Detached, Saving];
+const ALL_BUT_BRIDGE: &[Mode] = &[Headless, WebUi, Master, Worker, Client, Detached, Saving, Keeping];
 const ALL_BUT_K6: &[Kind] = &[Scenario, Locustfile];
 
 const ON_EACH_WORKER: &str = "give it to each worker that runs users";
@@ -76,20 +80,22 @@ const fn shared(modes: &'static [Mode], kinds: &'static [Kind], hint: &'static s
 const TABLE: &[Row] = &[
     own(EVERYWHERE, Kind::ALL, "", "config loglevel log-format logfile skip-log-setup master worker headful \
         enable-rebalancing no-samples slave expect-slaves legacy-ui"),
-    own(OF_RUNS, Kind::ALL, "", "locustfile list show-task-ratio show-task-ratio-json debug-user debug-secrets debug-body"),
+    own(OF_TESTS, Kind::ALL, "", "locustfile list show-task-ratio show-task-ratio-json debug-user debug-secrets debug-body"),
     own(&[Worker, Bridge], &[Locustfile], "", "locustfile"),
     shared(ALL_BUT_BRIDGE, &[Locustfile], "", "python"),
     shared(ALL_BUT_BRIDGE, &[K6], "", "k6"),
     own(ALL_BUT_BRIDGE, &[Locustfile], "", "locust-client"),
-    own(&[Master, Client, Detached, Saving], &[Locustfile], "", "project"),
-    own(OF_RUNS, &[K6], WITH_THE_RUN, "env"),
-    shared(OF_RUNS, Kind::ALL, WITH_THE_RUN, "user-classes tags exclude-tags equal-weights config-users host users \
-        spawn-rate run-time reset-stats profile exit-code-on-error"),
-    shared(OF_RUNS, Kind::ALL, "", "headless only-summary print-stats"),
+    own(&[Master, Client, Detached, Saving, Keeping], &[Locustfile], "", "project"),
+    own(OF_TESTS, &[K6], WITH_THE_RUN, "env"),
+    shared(OF_TESTS, Kind::ALL, WITH_THE_RUN, "user-classes tags exclude-tags equal-weights config-users host"),
+    shared(OF_RUNS, Kind::ALL, WITH_THE_RUN, "users spawn-rate run-time reset-stats profile exit-code-on-error"),
+    // Such a test is stored with what it makes of them.
+    shared(&[Keeping], &[Locustfile, K6], "", "users spawn-rate run-time"),
+    shared(OF_TESTS, Kind::ALL, "", "headless only-summary print-stats"),
     shared(OF_RUNS, ALL_BUT_K6, WITH_THE_RUN, "stop-timeout"),
     shared(OF_RUNS, Kind::ALL, WITH_THE_RUN, "arrival-rate max-names seed threshold fail-on-invalid strict accept-gap \
         fail-on baseline tolerance higher-is-better ignore observe observe-url"),
-    own(OF_RUNS, Kind::ALL, WITH_THE_RUN, "against"),
+    own(OF_TESTS, Kind::ALL, WITH_THE_RUN, "against"),
     own(OF_RUNS, ALL_BUT_K6, WITH_THE_RUN, "trace-context trace-sampled trace-url"),
     shared(OF_REPORTS, Kind::ALL, BY_EXPORT, "csv csv-full-history html json json-file summary-json junit markdown"),
     own(OF_REPORTS, Kind::ALL, "masters with --otlp export the metrics of detached runs", "otlp"),
@@ -105,7 +111,7 @@ const TABLE: &[Row] = &[
     shared(&[Master, Client, Detached], Kind::ALL, "", "expect-workers expect-workers-max-wait"),
     shared(&[Worker, Bridge], Kind::ALL, "", "master-host master-port node-id worker-tags listen"),
     own(&[Worker], &[Locustfile], "give it to each worker with -f -", "install-requirements"),
-    own(&[Client, Detached, Saving], Kind::ALL, "", "masters token masters-ca detach keep-scenario"),
+    own(&[Client, Detached, Saving, Keeping], Kind::ALL, "", "masters token masters-ca detach keep-scenario"),
     own(&[Client, Detached], Kind::ALL, "give it with each start", "select-workers on-worker-loss workers wait-for-turn"),
 ];
 
@@ -170,6 +176,7 @@ fn describe_mode(key: &str, mode: Mode) -> &'static str {
         Detached if applies_in(key, Client) => "with --detach",
         Client | Detached => "with 'akrida run'",
         Saving => "on a saved scenario",
+        Keeping => "with --keep-scenario",
     }
 }
 
@@ -208,6 +215,15 @@ mod tests {
         let text = "--resolve has no effect with 'akrida run': give it to each worker that runs users";
         assert_eq!(find("resolve", false, Client, &[Scenario]), [text]);
         assert!(find("junit", true, Detached, &[Scenario])[0].starts_with("--junit has no effect with --detach: "));
+    }
+
+    #[test]
+    fn a_kept_scenario_has_no_gate() {
+        for key in ["fail-on", "strict", "threshold", "users"] {
+            assert!(find(key, true, Keeping, &[Scenario])[0].contains("has no effect with --keep-scenario"), "{key}");
+            assert_eq!(find(key, true, Saving, &[Scenario]), [""; 0]);
+        }
+        assert_eq!(find("tags", true, Keeping, &[Scenario]), [""; 0]);
     }
 
     #[test]
