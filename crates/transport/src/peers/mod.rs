@@ -9,6 +9,7 @@ mod incoming;
 mod outgoing;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -123,6 +124,8 @@ struct Shared {
 struct PeerContext {
     options: PeerOptions,
     inbox: Arc<dyn PeerInbox>,
+    /// Whether all masters are about to exit.
+    expects_shutdown: AtomicBool,
 }
 
 /// What there is of one other master.
@@ -137,7 +140,7 @@ impl Peers {
     #[must_use]
     pub fn start(options: PeerOptions, runtime: &LinkRuntime, inbox: Arc<dyn PeerInbox>) -> Self {
         let addresses = options.addresses.clone();
-        let site = Arc::new(PeerContext { options, inbox });
+        let site = Arc::new(PeerContext { options, inbox, expects_shutdown: false.into() });
         let peers = Self(Arc::new(Shared { site, runtime: runtime.handle().clone(), peers: Mutex::default() }));
         peers.set(addresses);
         peers
@@ -180,6 +183,11 @@ impl Peers {
             let outgoing = Outgoing::start(&self.0.runtime, &self.0.site, &address);
             peers.insert(name, Peer { address, outgoing, incoming: Incoming::default() });
         }
+    }
+
+    /// All masters are about to exit, so the end of another one is no warning.
+    pub fn expect_shutdown(&self) {
+        self.0.site.expects_shutdown.store(true, Ordering::Relaxed);
     }
 
     /// The hellos of the other masters that are connected.

@@ -1,6 +1,7 @@
 //! Connections to another master: made, kept up and written to.
 
 use std::net::SocketAddr;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -136,6 +137,7 @@ async fn keep(
     let mut quiet_until = Some(Instant::now() + limits::STARTUP_GRACE);
     let set =
         |now: Option<String>| std::mem::replace(&mut *trouble.lock().unwrap_or_else(PoisonError::into_inner), now);
+    let is_expected = || site.expects_shutdown.load(Ordering::Relaxed);
     loop {
         match call(&site, &address).await {
             Ok((reader, writer)) => {
@@ -147,7 +149,7 @@ async fn keep(
                 let since = Instant::now();
                 let error = carry(reader, writer, &slot).await;
                 counters::ended(&error);
-                if told.is_news(format!("ended: {error}")) {
+                if !is_expected() && told.is_news(format!("ended: {error}")) {
                     tracing::warn!(master = %name, %error, "connection to another master has ended");
                 }
                 site.inbox.gone(name);
@@ -165,7 +167,11 @@ async fn keep(
                 // Warn only once about a repeated reason.
                 let is_other = set(Some(error.clone())).as_ref() != Some(&error);
                 let is_starting = nobody_listens && quiet_until.is_some_and(|until| Instant::now() < until);
-                if !is_starting && (quiet_until.take().is_some() || is_other) && told.is_news(error.clone()) {
+                if !is_starting
+                    && !is_expected()
+                    && (quiet_until.take().is_some() || is_other)
+                    && told.is_news(error.clone())
+                {
                     tracing::warn!(master = %name, %error, "cannot connect to another master");
                 } else {
                     tracing::debug!(master = %name, %error, "cannot connect to another master");
@@ -298,7 +304,7 @@ mod tests {
             command: None,
         };
         let options = PeerOptions::new(watch::channel(own).1, Vec::new());
-        let site = PeerContext { options, inbox: Arc::new(Deaf) };
+        let site = PeerContext { options, inbox: Arc::new(Deaf), expects_shutdown: false.into() };
         let bind = async || TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let (listener, closed) = (bind().await, bind().await);
         let (listens, is_closed) = (listener.local_addr().expect("it"), closed.local_addr().expect("it"));

@@ -249,6 +249,9 @@ impl RunMode {
             StartOutcome::Run(run) => {
                 let followed = own.followed(run, control, signals, (options, host), self.is_alone).await?;
                 let Some((view, is_stopped_from_here)) = followed else { return Ok(Exit::Failed { code: 1 }) };
+                if options.mode != (StartMode::Autostart { autoquit: None }) {
+                    control.peer_status().peers.expect_shutdown();
+                }
                 if options.mode == StartMode::Headless {
                     ordered_shutdown::dismiss(control).await;
                 }
