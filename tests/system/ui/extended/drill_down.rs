@@ -59,7 +59,7 @@ fn the_overview_leads_to_an_endpoint_and_its_samples_which_stay_text() {
     assert_eq!(shown_count(&browser, "[data-tile=requests] strong"), summary["totals"]["requests"]);
     assert_eq!(browser.value("innerWidth"), 1_400);
     // Names that never succeeded are warned of, and come first whatever room they take.
-    let parts = "document.querySelectorAll('.findings, .headline > div > p:not(.muted)')";
+    let parts = "document.querySelectorAll('.findings, .headline .notices')";
     browser.run(&format!("{parts}.forEach((part) => part.hidden = true);"));
     let bottom = browser.value("document.querySelector('main').getBoundingClientRect().bottom");
     assert!(bottom.as_f64() <= Some(900.0), "without findings and warnings, the overview ends at {bottom} px");

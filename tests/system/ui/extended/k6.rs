@@ -18,12 +18,13 @@ const FIELDS: &str = "[...document.querySelectorAll('form [name]')].map(field =>
 
 const CONTROLS: &str = "[...document.querySelectorAll('.actions button:not(.plain)')].map(button => button.innerText)";
 
-const OFFERED: [&str; 13] = [
+const OFFERED: [&str; 14] = [
     "label",
     "thresholds",
     "strict",
     "fail_on_invalid",
     "accept_gaps",
+    "fail_on",
     "exit_code_on_error",
     "baseline",
     "tolerance",
