@@ -19,8 +19,12 @@ TEST_TYPES = {
         "50/s..200/s, for: 15m": "200/s..400/s, for: 1m",
         "for 10s, abort: true": "for 1s, abort: true, after: 0s",
     },
-    "spike": {"for: 1m": "for: 1s", "for: 30s": "for: 1s", "for: 4m": "for: 9s", "for 90s": "for 5s"},
-    "soak": {"for: 8h": "for: 2s"},
+    "spike": {"for: 1m": "for: 1s", "for: 30s": "for: 1s", "for: 4m": "for: 9s", "300ms for 90s": "30000ms for 5s"},
+    "soak": {
+        "for: 8h": "for: 4s",
+        "300ms for 5m": "30000ms for 1s",
+        "for 1m, abort: true": "for 1s, abort: true, after: 0s",
+    },
 }
 SEARCH_TIMES = {"step_for: 10s": "step_for: 3s", "< 250ms": "< 3s"}
 
