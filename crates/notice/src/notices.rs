@@ -101,7 +101,7 @@ impl Notice {
     }
 }
 
-/// "Warning: --resolve has no effect on a master [option_ignored]"
+/// `Warning: --resolve has no effect on a master [option_ignored]`
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {} [{}]", self.code().row().level.label(), self.text, self.code)

@@ -45,7 +45,7 @@ impl From<&Notice> for ListedNotice {
     }
 }
 
-/// "Warning (gap): only 3 of 100 users start before the run ends [users_not_reached]"
+/// `Warning (gap): only 3 of 100 users start before the run ends [users_not_reached]`
 impl fmt::Display for ListedNotice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {} [{}]", self.level.label(), self.message, self.code.as_str())

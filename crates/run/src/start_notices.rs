@@ -1,6 +1,6 @@
 //! The notices that are raised before a run.
 //!
-//! Those [of the test](of_test) follow from its scenario and parameters, so the leader finds them for any client. Those
+//! Those of the test follow from its scenario and parameters, so the leader finds them for any client. Those
 //! [of the process](add_of_process) depend on its options, files and environment, and are sent with the run.
 
 use akrida_api::RunParams;
