@@ -6,11 +6,17 @@ import pytest
 
 pytest.register_assert_rewrite("runs")
 
-from runs import Cluster, OneProcess  # noqa: E402 (after its assertions are rewritten)
+from runs import ENVIRONMENT, TOOLS, Cluster, OneProcess  # noqa: E402 (after its assertions are rewritten)
 
 
 def pytest_addoption(parser):
     parser.addoption("--full", action="store_true", help="every cell of the matrix")
+
+
+def pytest_configure(config):
+    # Only --full installs k6. A test of the default tier must not pass because an earlier --full has left it here.
+    if not config.getoption("full"):
+        ENVIRONMENT["PATH"] = ENVIRONMENT["PATH"].replace(f"{TOOLS}/k6/bin:", "")
 
 
 def pytest_collection_modifyitems(config, items):

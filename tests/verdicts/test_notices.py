@@ -116,6 +116,7 @@ def listen(environment, **_):
     assert all("hunter2-value" not in log.read_text() for log in tmp_path.parent.glob("*/cluster.log"))
 
 
+@pytest.mark.extended
 def test_a_k6_script_keeps_its_notices_when_it_is_repeated(cluster, tmp_path):
     script = "import http from 'k6/http'; export default () => { http.get(`${__ENV.URL}/?vu=${__VU}`) };"
     with Target() as target:
@@ -126,6 +127,7 @@ def test_a_k6_script_keeps_its_notices_when_it_is_repeated(cluster, tmp_path):
         assert code == 1 and output.count("[script_divided]") == 1
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("limit", "code"), [("0.000003", 1), ("0.001", 0)])
 def test_a_k6_threshold_that_rounding_decides_fails_a_strict_run(process, tmp_path, limit, code):
     (tmp_path / "script.js").write_text(f"""
