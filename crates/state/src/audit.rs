@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::AccessChange;
 use crate::command::{Command, Refusal};
+use crate::enrollment::EnrollmentChange;
 use crate::library::LibraryChange;
 use crate::owner::Owner;
 use crate::{ClusterState, Entry, limits};
@@ -127,6 +128,12 @@ fn detail_of(command: &Command) -> String {
         Command::Library(LibraryChange::SetBaseline { run, .. } | LibraryChange::DeleteRun { run }) => run.to_string(),
         Command::Schedule { name, .. } => name.to_string(),
         Command::ReadmitWorker { worker } => worker.to_string(),
+        Command::Enrollment(EnrollmentChange::CreateToken { id, role, .. }) => format!("{id}, for a {role}"),
+        Command::Enrollment(EnrollmentChange::RevokeToken { id }) => id.to_string(),
+        Command::Enrollment(EnrollmentChange::Enroll(applicant)) => {
+            format!("{}, as a {}", applicant.name, applicant.role)
+        }
+        Command::Settings(change) => change.summary.to_string(),
         Command::Access { change, .. } => match change {
             AccessChange::MakeToken { name, .. } | AccessChange::RevokeToken { name } => name.to_string(),
             AccessChange::CloseSessionsOf { user } => user.to_string(),

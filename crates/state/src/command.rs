@@ -15,8 +15,10 @@ use crate::access::AccessChange;
 use crate::audit::Author;
 pub use crate::delta_batch::{DeltaBatch, DeltaPart};
 use crate::drill::DrillNote;
+use crate::enrollment::EnrollmentChange;
 use crate::hooks::HookChange;
 use crate::intended::Present;
+use crate::leases::LeaseChange;
 use crate::library::LibraryChange;
 use crate::master_side::{HostAction, HostId};
 use crate::member::Member;
@@ -24,6 +26,7 @@ use crate::queue::DequeueReason;
 pub use crate::refusal::Refusal;
 pub use crate::run_spec::{LossPolicy, QueuePolicy, RunSpec, Strategy, UniqueFeeder, WorkerPolicy};
 use crate::schedules::ScheduleChange;
+use crate::shared_settings::SettingsChange;
 use crate::webhooks::WebhookChange;
 use crate::worker::{AvailabilityChange, LossReason, WorkerProfile};
 
@@ -286,6 +289,14 @@ pub enum Command {
         run: RunId,
         worker: WorkerId,
         notice: Notice,
+    },
+    Lease(LeaseChange),
+    Enrollment(EnrollmentChange),
+    Settings(SettingsChange),
+    /// Has every master ignore an address that its file may have for another one.
+    SupersedeAddress {
+        old: Member,
+        new: Member,
     },
 }
 

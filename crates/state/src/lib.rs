@@ -26,12 +26,14 @@ pub mod drill;
 pub mod earlier_names;
 mod effect;
 pub mod elections;
+pub mod enrollment;
 pub mod format;
 pub mod gate;
 mod hook_commands;
 pub mod hooks;
 mod hosting;
 pub mod intended;
+pub mod leases;
 pub mod library;
 pub mod limits;
 pub mod loads;
@@ -70,6 +72,7 @@ mod runs;
 pub mod schedules;
 mod search;
 mod segments;
+pub mod shared_settings;
 pub mod slots;
 pub mod snapshot;
 mod spares;
@@ -161,6 +164,15 @@ pub struct ClusterState {
     retention: retention::Retention,
     #[serde(default)]
     trends: trends::Trends,
+    #[serde(default)]
+    leases: leases::Leases,
+    #[serde(default)]
+    enrollment: Arc<enrollment::Enrollment>,
+    #[serde(default)]
+    settings: shared_settings::SharedSettings,
+    /// Addresses in the masters' files that an operator has replaced with `cluster add`.
+    #[serde(default)]
+    superseded: Vec<Member>,
 }
 
 layout!(ClusterState {
@@ -172,6 +184,8 @@ layout!(ClusterState {
     schedules, unstarted, is_last_alone_deleted
 } since 7 {
     retention, trends
+} since 8 {
+    leases, enrollment, settings, superseded
 });
 
 /// A command at its place in the log.
@@ -315,10 +329,20 @@ impl ClusterState {
             Command::DescribeRun { run, words } => self.describe_run(*run, words),
             Command::SetAvailability(changes) => Ok(self.set_availability(changes)),
             Command::Schedule { name, change } => self.change_schedule(name, change),
+            Command::Lease(change) => {
+                self.change_leases(change);
+                Ok(Vec::new())
+            }
+            Command::Enrollment(change) => self.change_enrollment(change).map(|()| Vec::new()),
+            Command::Settings(change) => self.change_settings(change).map(|()| Vec::new()),
+            Command::SupersedeAddress { old, new } => {
+                self.supersede_address(old, new);
+                Ok(Vec::new())
+            }
             Command::NoteRequest => Ok(Vec::new()),
             Command::ChangeMembers { seen, .. } if self.members != *seen => Err(Refusal::MembersHaveChanged),
             Command::ChangeMembers { wanted, .. } => {
-                self.members.clone_from(wanted);
+                self.set_members(wanted);
                 Ok(Vec::new())
             }
             Command::Access { change, author } => self.change_access(change, author).map(|()| Vec::new()),

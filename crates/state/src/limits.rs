@@ -188,3 +188,9 @@ pub const OCCURRENCES_KEPT_MAX: usize = 20;
 
 /// How long a run is exported after its end, so that its final metrics are collected.
 pub const EXPORT_AFTER_END: Duration = Duration::from_secs(60);
+
+/// Join tokens that are kept, valid or not.
+pub const JOIN_TOKENS_MAX: usize = 200;
+
+/// Workers that have joined with a token. Beyond it, the first to have joined that is not connected loses its access.
+pub const JOINED_WORKERS_MAX: usize = WORKERS_MAX;

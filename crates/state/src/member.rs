@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use akrida_model::ids::RaftId;
+use akrida_model::limits::MASTER_ADDRESSES_MAX;
 use serde::{Deserialize, Serialize};
+
+use crate::ClusterState;
 
 /// A master: a voter of the group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,4 +22,56 @@ pub struct Member {
     pub web_port: u16,
     /// Of two masters that could lead, the one with the higher priority does.
     pub priority: i64,
+}
+
+/// Where a master is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Address {
+    pub host: Arc<str>,
+    pub port: u16,
+    pub web_port: u16,
+}
+
+impl Address {
+    /// Whether two masters would listen on the same port.
+    #[must_use]
+    pub fn overlaps(&self, other: &Self) -> bool {
+        let shares_port = [self.port, self.web_port].iter().any(|port| [other.port, other.web_port].contains(port));
+        self.host.eq_ignore_ascii_case(&other.host) && shares_port
+    }
+}
+
+impl Member {
+    /// Whether it is in the group, and not only listed so that it can join.
+    #[must_use]
+    pub fn has_joined(&self) -> bool {
+        self.id != RaftId(0)
+    }
+
+    #[must_use]
+    pub fn to_address(&self) -> Address {
+        Address { host: Arc::clone(&self.host), port: self.port, web_port: self.web_port }
+    }
+
+    /// Whether both have the same name and address.
+    #[must_use]
+    pub fn is_at(&self, other: &Self) -> bool {
+        self.name == other.name && self.to_address() == other.to_address()
+    }
+}
+
+impl ClusterState {
+    /// The entries of configuration files that no longer count.
+    #[must_use]
+    pub fn superseded_addresses(&self) -> &[Member] {
+        &self.superseded
+    }
+
+    pub(super) fn supersede_address(&mut self, old: &Member, new: &Member) {
+        self.superseded.retain(|known| !known.is_at(old) && !known.is_at(new));
+        if self.superseded.len() >= MASTER_ADDRESSES_MAX {
+            self.superseded.remove(0);
+        }
+        self.superseded.extend((!old.is_at(new)).then(|| old.clone()));
+    }
 }

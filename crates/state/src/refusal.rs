@@ -3,6 +3,7 @@
 use akrida_model::ids::{RunId, Seq, WorkerId};
 use serde::{Deserialize, Serialize};
 
+use crate::enrollment::EnrollmentRefusal;
 use crate::limits;
 
 /// Why a command changed nothing.
@@ -215,6 +216,10 @@ pub enum Refusal {
     /// The schedule has changed since the leader read it.
     #[error("the occurrence is settled already")]
     OccurrenceIsSettled,
+    #[error("{0}")]
+    Enrollment(EnrollmentRefusal),
+    #[error("somebody else has changed the settings meanwhile; show them again")]
+    SettingsHaveChanged,
 }
 
 impl Refusal {

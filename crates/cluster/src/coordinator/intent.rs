@@ -39,6 +39,9 @@ pub(super) enum Intent {
     BeginLoad(RunId, usize),
     Access,
     Library,
+    Lease,
+    /// A change of the enrollment, the settings or an address.
+    Setup,
     Availability,
     Schedule(Arc<str>),
     Readmit(WorkerId),
@@ -90,6 +93,8 @@ impl Intent {
             Command::Access { .. } => Self::Access,
             Command::SetAvailability(_) => Self::Availability,
             Command::Schedule { name, .. } => Self::Schedule(Arc::clone(name)),
+            Command::Lease(_) => Self::Lease,
+            Command::Enrollment(_) | Command::Settings(_) | Command::SupersedeAddress { .. } => Self::Setup,
             Command::Library(_) => Self::Library,
             Command::ReadmitWorker { worker } => Self::Readmit(worker.clone()),
             Command::Hook { run, .. } => Self::Hook(*run),
