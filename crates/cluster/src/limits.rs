@@ -105,6 +105,9 @@ pub const DRAIN_MAX: Duration = Duration::from_secs(5);
 /// How long a proposal or a read may wait for the log before it counts as lost.
 pub const PROPOSAL_WAIT: Duration = Duration::from_secs(5);
 
+/// How long a `Welcome` may be held back: for the pending confirmation of leadership, and then for its own.
+pub const WELCOME_HELD_MAX: Duration = PROPOSAL_WAIT.saturating_mul(2);
+
 /// Proposals of one leader that wait for the log.
 pub const PROPOSALS_MAX: usize = 1_024;
 

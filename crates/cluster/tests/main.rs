@@ -11,6 +11,7 @@ mod fixtures;
 mod golden;
 mod hook_formats;
 mod k6_formats;
+mod lease_formats;
 mod library_formats;
 mod load_formats;
 mod metric_formats;

@@ -1,7 +1,7 @@
 //! The messages that other parts of the process send to a coordinator.
 
 use actix::{Context, Handler, Message, MessageResult, ResponseFuture};
-use akrida_cluster::coordinator::{Coordinator, Now, OperatorCommand};
+use akrida_cluster::coordinator::{Coordinator, Now, OperatorCommand, Settings};
 use akrida_cluster::master::{CommandError, CommandResult, Master};
 use akrida_cluster::wiring::Host;
 use akrida_model::ids::{RaftId, RunId, WorkerId};
@@ -17,6 +17,7 @@ use super::actor::CoordinatorActor;
 use super::counters;
 use super::host::Asker;
 use super::log::LogMessage;
+use super::parallel_sum::add_up_in_parallel;
 use super::worker_logs::WorkerLogs;
 use crate::master_side::HostMessage;
 
@@ -44,6 +45,12 @@ pub struct Propose {
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "()")]
 pub struct RenewQueued(pub RunId);
+
+/// Replaces the settings, whether or not this master leads. Workers get another lease after their next heartbeat; a
+/// longer one only once it is in the log.
+#[derive(Clone, Copy, Debug, Message)]
+#[rtype(result = "()")]
+pub struct ChangeSettings(pub Settings);
 
 /// Shuts down all workers that this master leads. Returns how many are still attached; the caller repeats it until none
 /// is.
@@ -194,6 +201,14 @@ impl Handler<RenewQueued> for CoordinatorActor {
 
     fn handle(&mut self, RenewQueued(run): RenewQueued, _: &mut Context<Self>) {
         self.act(|master, now| master.renew_queued(run, now));
+    }
+}
+
+impl Handler<ChangeSettings> for CoordinatorActor {
+    type Result = ();
+
+    fn handle(&mut self, ChangeSettings(settings): ChangeSettings, _: &mut Context<Self>) {
+        self.act(|master, now| master.change_settings(Settings { add_up: add_up_in_parallel, ..settings }, now));
     }
 }
 

@@ -47,7 +47,7 @@ impl Coordinator {
     }
 
     fn has_recent_heartbeat(&self, session: &Session, now: Now) -> bool {
-        let overdue = self.settings.heartbeat + limits::HEARTBEAT_GRACE;
+        let overdue = self.leases.heartbeat() + limits::HEARTBEAT_GRACE;
         !session.link_has_ended && now.mono_us.saturating_sub(session.heard_us) < overdue.as_micros() as u64
     }
 

@@ -24,7 +24,7 @@ impl Coordinator {
         self.forget_strangers(at);
         self.runs.retain(|run, _| at.state.open_run(*run).is_some());
         let sweeps = self.begin_sweep(at);
-        let mut outputs = Vec::new();
+        let mut outputs = self.record_leases(at);
         if sweeps {
             outputs.extend(self.give_up_the_silent(at));
             outputs.extend(self.update_availability(at));
@@ -114,7 +114,7 @@ impl Coordinator {
             let heard_us = session.map_or(self.led_us, |session| session.heard_us);
             // Losing a worker outside a run is harmless, and the next run must not wait for one that is long gone.
             let is_soon = self.is_awaited(id, worker) && occupancy.is_free(id, worker);
-            let lost_after = self.settings.lost_after;
+            let lost_after = self.leases.lost_after();
             let wait = if is_soon { lost_after.min(limits::AWAITED_WORKERS_WAIT) } else { lost_after };
             if is_over(heard_us, wait, at) {
                 outputs.extend(self.lose(id, worker.incarnation, LossReason::Silence));

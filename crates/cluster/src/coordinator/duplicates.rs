@@ -24,7 +24,7 @@ impl Coordinator {
     ) -> Option<Vec<Output>> {
         let other = self.sessions.get(worker).filter(|session| session.incarnation != incarnation)?;
         let silent_us = at.now.mono_us.saturating_sub(other.heard_us);
-        let wait_max = self.settings.heartbeat * limits::RIVAL_HEARTBEATS;
+        let wait_max = self.leases.heartbeat() * limits::RIVAL_HEARTBEATS;
         let is_present = at.state.worker(worker).is_some_and(|known| known.is_present);
         let was_given_up = !other.was_heard && !is_present;
         if was_given_up || other.link_has_ended || silent_us >= wait_max.as_micros() as u64 {

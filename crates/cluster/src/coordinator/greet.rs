@@ -35,7 +35,7 @@ impl Coordinator {
     pub(super) fn request_flush(&self, worker: &WorkerId, session: &Session, at: At<'_>) -> Option<Output> {
         let run = at.run(session.running?.run)?.id();
         let (last_seq, greeted_us) = (at.state.worker(worker)?.last_seq, session.greeted_us);
-        let heartbeat_ms = self.settings.heartbeat.as_millis() as u64;
+        let heartbeat_ms = self.granted_terms().heartbeat_ms;
         (at.state.has_timed_out_in(run, worker, session.incarnation) && session.capabilities.has_late_deltas())
             .then(|| to(worker, ToWorker::Flush { run, last_seq, heartbeat_ms, greeted_us }))
     }
@@ -83,14 +83,16 @@ impl Coordinator {
     }
 
     pub(super) fn welcome(&mut self, worker: &WorkerId, at: At<'_>) -> Output {
-        let mut greeted_us = 0;
+        let (mut greeted_us, terms) = (0, self.granted_terms());
         if let Some(session) = self.sessions.get_mut(worker) {
             (session.welcomed_us, session.progress_us) = (at.now.mono_us, at.now.mono_us);
             greeted_us = session.greeted_us;
+            if session.terms.replace(terms).is_some_and(|earlier| earlier != terms) {
+                self.leases.note_earlier_renewal(at.now);
+            }
         }
         let last_seq = at.state.worker(worker).map_or(Seq::default(), |known| known.last_seq);
-        let lease_ms = self.settings.lease.map(|lease| lease.as_millis() as u64);
-        let heartbeat_ms = self.settings.heartbeat.as_millis() as u64;
+        let (lease_ms, heartbeat_ms) = (self.settings.lease.map(|_| terms.lease_ms), terms.heartbeat_ms);
         to(worker, ToWorker::Welcome { last_seq, lease_ms, heartbeat_ms, greeted_us })
     }
 

@@ -95,7 +95,7 @@ impl Coordinator {
 
     fn is_responsive(&self, worker: &WorkerId, incarnation: Incarnation, at: At<'_>) -> bool {
         let session = self.sessions.get(worker).filter(|session| session.incarnation == incarnation);
-        let silence_max = self.settings.heartbeat.saturating_mul(3);
+        let silence_max = self.leases.heartbeat().saturating_mul(3);
         session.is_some_and(|session| session.is_linked && !is_over(session.heard_us, silence_max, at))
     }
 

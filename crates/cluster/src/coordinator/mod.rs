@@ -15,6 +15,7 @@ mod greet;
 mod hooks;
 mod hosts;
 mod intent;
+mod leases;
 mod notices;
 mod operator_commands;
 mod overload;
@@ -49,6 +50,7 @@ use akrida_wire::packed_delta::{Endpoints, PackedRow, add_up};
 use akrida_wire::{FromWorker, Greeting, ToWorker};
 use duplicates::DuplicateWorker;
 use intent::Intent;
+use leases::LeaseBounds;
 pub use operator_commands::Decision;
 use queue::QueueWatch;
 use run_control::RunControl;
@@ -61,6 +63,7 @@ use crate::limits;
 #[derive(Debug, Default)]
 pub struct Coordinator {
     settings: Settings,
+    leases: LeaseBounds,
     /// When it became leader, or went on after it had stalled, by its monotonic clock.
     led_us: u64,
     /// Time of the last tick.
@@ -164,6 +167,8 @@ pub enum Input {
     },
     /// The client of a queued run still waits for it.
     RenewQueued(RunId),
+    /// Other settings apply from now on.
+    Settings(Settings),
     /// Time has passed.
     Tick,
 }
@@ -246,6 +251,7 @@ impl Coordinator {
         let sessions = present.map(|(id, worker)| (id.clone(), Session::awaited(worker.incarnation, now))).collect();
         Self {
             settings,
+            leases: LeaseBounds::take_over(&settings, At { now, state }),
             led_us: now.mono_us,
             ticked_us: now.mono_us,
             sessions,
@@ -289,6 +295,7 @@ impl Coordinator {
                 self.queue.renew(run, at);
                 Vec::new()
             }
+            Input::Settings(settings) => self.change_settings(settings, at),
             Input::Tick => self.tick(at),
         }
     }

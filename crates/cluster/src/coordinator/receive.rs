@@ -48,6 +48,7 @@ impl Coordinator {
                 let run = running.map(|running| running.run).filter(|run| at.run(*run).is_some()).or_else(of_worker);
                 let plan = run.and_then(|run| self.plan_time(run, at));
                 let mut outputs = vec![to(worker, ToWorker::HeartbeatHeard { sent_us, plan })];
+                outputs.extend(self.update_terms(worker, at));
                 outputs.extend(self.heartbeat(worker, incarnation, running, vitals, at));
                 outputs
             }

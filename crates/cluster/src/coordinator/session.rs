@@ -2,6 +2,7 @@
 
 use akrida_model::ids::{Incarnation, RunId};
 use akrida_model::settings::Capabilities;
+use akrida_state::leases::LeaseTerms;
 use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_wire::Running;
 
@@ -34,6 +35,8 @@ pub(super) struct Session {
     pub(super) slots_sent_us: u64,
     pub(super) plan_sent_us: u64,
     pub(super) welcomed_us: u64,
+    /// Those of its last `Welcome`; `None` if they are unknown.
+    pub(super) terms: Option<LeaseTerms>,
     /// The version of the setup's values that it was sent last, and when.
     pub(super) values_sent: Option<(u32, u64)>,
     /// The version of them that it confirmed, and of which run.
@@ -75,6 +78,7 @@ impl Session {
             slots_sent_us: 0,
             plan_sent_us: 0,
             welcomed_us: 0,
+            terms: None,
             values_sent: None,
             values_confirmed: None,
             progress_us: now.mono_us,

@@ -235,6 +235,14 @@ impl<A> Master<A> {
         self.actions.push(Action::Announce);
     }
 
+    /// Other settings apply from now on, also in later terms. Whether there are leases at all stays as it is, since
+    /// nothing could bound an endless one.
+    pub fn change_settings(&mut self, settings: Settings, now: Now) {
+        let lease = self.settings.lease.map(|earlier| settings.lease.unwrap_or(earlier));
+        self.settings = Settings { lease, ..settings };
+        self.step(Input::Settings(self.settings), now);
+    }
+
     /// This master does not lead.
     pub fn follow(&mut self, term: u64, leader: Option<RaftId>) {
         self.role = Role::Follows { term, leader };

@@ -1,5 +1,7 @@
 //! Tests of a master, in which the test stands in for the log.
 
+mod leases;
+
 use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;

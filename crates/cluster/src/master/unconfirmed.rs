@@ -11,7 +11,7 @@ use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_wire::{FromWorker, Greeting, PlanTime, Running, ToWorker};
 
 use super::reads::Reader;
-use super::{Action, Master};
+use super::{Action, Master, Role};
 use crate::coordinator::{Input, Now};
 use crate::limits;
 
@@ -116,8 +116,17 @@ impl<A> Master<A> {
     /// The pending confirmation has succeeded or failed. On failure everything that waited for it is dropped: workers
     /// resend it to the current leader.
     pub(super) fn end_proof(&mut self, is_proved: bool, now: Now) {
-        let held = self.unconfirmed.asked.take().filter(|_| is_proved);
-        held.into_iter().flatten().for_each(|(of, held)| self.answer_worker(of, held, now));
+        for (of, mut held) in self.unconfirmed.asked.take().into_iter().flatten() {
+            // One with earlier terms could overwrite those of a `Welcome` that did not have to wait.
+            if let Role::Leads { core, .. } = &mut self.role
+                && held.welcome.take_if(|welcome| !is_proved || !core.has_current_terms(welcome)).is_some()
+            {
+                core.forget_welcome(&of.0, now);
+            }
+            if is_proved {
+                self.answer_worker(of, held, now);
+            }
+        }
         self.ask_for_proof(now);
     }
 

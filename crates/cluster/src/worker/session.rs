@@ -70,6 +70,8 @@ impl Session {
         }
         self.stage = Stage::Welcomed;
         self.heartbeat_every_us = heartbeat_ms.saturating_mul(1_000).max(limits::HEARTBEAT_MIN.as_micros() as u64);
+        // A shorter interval comes with a shorter lease.
+        self.hasten_heartbeat(now_us.saturating_add(self.heartbeat_every_us));
         self.say_again_at_us = now_us + SAY_AGAIN_US;
     }
 
@@ -90,9 +92,9 @@ impl Session {
         now_us.saturating_sub(sent_us) <= usual_us.max(limits::LAUNCH_AGE_MAX.as_micros() as u64)
     }
 
-    /// A heartbeat is due at once.
-    pub(super) fn hasten_heartbeat(&mut self, now_us: u64) {
-        self.next_heartbeat_us = self.next_heartbeat_us.min(now_us);
+    /// A heartbeat is due at this time at the latest.
+    pub(super) fn hasten_heartbeat(&mut self, due_us: u64) {
+        self.next_heartbeat_us = self.next_heartbeat_us.min(due_us);
     }
 
     /// When the last message was sent that a leader has answered.
