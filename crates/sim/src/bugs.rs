@@ -84,10 +84,12 @@ pub enum Bug {
     EraseOutage,
     /// A leader follows schedules without comparing its clock with the others.
     TrustOwnClock,
+    /// A new leader gives up a silent worker by its own timeout, whatever lease an earlier one has granted.
+    ForgetLease,
 }
 
 impl Bug {
-    pub const ALL: [Self; 37] = [
+    pub const ALL: [Self; 38] = [
         Self::AckBeforeCommit,
         Self::PartialMerge,
         Self::MisattributeRequests,
@@ -125,6 +127,7 @@ impl Bug {
         Self::StaleContact,
         Self::EraseOutage,
         Self::TrustOwnClock,
+        Self::ForgetLease,
     ];
 
     /// Its name on the command line.
@@ -168,6 +171,7 @@ impl Bug {
             Self::StaleContact => "stale-contact",
             Self::EraseOutage => "erase-outage",
             Self::TrustOwnClock => "trust-own-clock",
+            Self::ForgetLease => "forget-lease",
         }
     }
 
@@ -179,7 +183,7 @@ impl Bug {
             Self::AckBeforeCommit => &[F],
             Self::PartialMerge => &[A, B],
             Self::MisattributeRequests => &[Invariant::S],
-            Self::EarlyRelease | Self::BlindWake => &[D, J],
+            Self::EarlyRelease | Self::BlindWake | Self::ForgetLease => &[D, J],
             Self::ForgetFsync => &[F],
             Self::ForgetVote => &[C, E, F],
             Self::DeafLeader => &[C],

@@ -63,6 +63,8 @@ pub(crate) enum Event {
     HostStatus(HostId, Box<HostStatus>),
     /// Clients renew their queued runs.
     RenewQueue,
+    /// The operator changes the settings of some masters.
+    ChangeSettings,
     /// The operator checks whether a membership change is complete.
     Operator,
     /// The world checks whether it has healed.
@@ -83,6 +85,8 @@ pub(crate) enum MasterEvent {
     /// The raft thread has queued an event for the coordinator.
     Log,
     CoordinatorTick,
+    /// The master reads its settings again.
+    ReloadSettings,
     AutostartTick,
     /// The master checks whether it has all chunks that its state refers to.
     ChunkTick,

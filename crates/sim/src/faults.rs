@@ -187,7 +187,7 @@ impl World {
     }
 
     /// A master that is in use; every other time the one that leads.
-    fn master_to_fail(&mut self) -> usize {
+    pub(crate) fn master_to_fail(&mut self) -> usize {
         let leads = |at: &usize| self.masters[*at].process.as_ref().is_some_and(|process| process.replica.leads());
         let leader = (0..self.masters.len()).find(leads).filter(|_| self.random.bool());
         leader.unwrap_or_else(|| self.some_master())
@@ -234,6 +234,16 @@ impl World {
         self.network.cut(&cut);
         let least_us = if self.faults.has_timeouts { 9 * SECOND } else { 200 * MS };
         self.schedule.after(self.random.u64(least_us..20 * SECOND), Event::FaultOver(Fault::Cut(cut)));
+    }
+
+    /// A worker reaches no master for longer than the shortest timeout, and a master dies meanwhile.
+    pub(crate) fn strand_worker(&mut self, worker: usize, dying: usize) {
+        let worker = Node::Worker(worker);
+        let masters = (0..self.masters.len()).map(Node::Master);
+        let cut: Vec<_> = masters.flat_map(|master| [(worker, master), (master, worker)]).collect();
+        self.network.cut(&cut);
+        self.schedule.after(self.random.u64(9 * SECOND..20 * SECOND), Event::FaultOver(Fault::Cut(cut)));
+        self.crash(Node::Master(dying));
     }
 
     fn end_fault_later(&mut self, fault: Fault, most_us: u64) {

@@ -20,6 +20,8 @@ pub(crate) struct Features {
     pub(crate) has_hooks: bool,
     /// Clients start runs side by side, and wait in the queue.
     pub(crate) is_shared: bool,
+    /// Leases and heartbeats differ between masters, and change while they run.
+    pub(crate) changes_settings: bool,
 }
 
 /// What an autostarted run waits for.
@@ -41,6 +43,7 @@ impl Features {
             has_hosts: random.u32(..4) == 0,
             has_hooks: random.u32(..3) == 0,
             is_shared: random.u32(..3) == 0,
+            changes_settings: random.u32(..3) == 0,
         }
     }
 }

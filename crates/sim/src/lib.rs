@@ -15,6 +15,7 @@
 //! - `features`, `uploads`: whether masters autostart a run, and whether clients upload data files
 //! - `hosts`: the hosts of master-side code, where runs have some
 //! - `sharing`: clients that run side by side and wait in the queue
+//! - `settings`: leases and heartbeats that differ between masters, and change while they run
 //! - `healing`: what must come to pass when faults have ended
 //! - `invariants`: what must always hold, and the ledger of everything that was measured
 //! - `bugs`: known bugs, which must be caught
@@ -37,6 +38,7 @@ mod operator;
 mod placement;
 mod schedule;
 mod scheduled_runs;
+mod settings;
 mod sharing;
 mod stage;
 mod trace;

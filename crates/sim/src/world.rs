@@ -27,6 +27,7 @@ use crate::master::Master;
 use crate::network::Network;
 use crate::operator::Operator;
 use crate::schedule::Schedule;
+use crate::settings::lost_after;
 use crate::stage::Stage;
 use crate::trace::{Trace, TraceMode};
 use crate::worker::Worker;
@@ -34,7 +35,7 @@ use crate::workload::Clients;
 
 /// Places for masters.
 const MASTERS_MAX: usize = 6;
-/// The lease of workers. Shorter than in the program, so that more happens in a run.
+/// The lease that all masters begin with. Shorter than in the program, so that more happens in a run.
 const LEASE: Duration = Duration::from_secs(4);
 /// A cluster that does so much in one run is stuck in a circle.
 const EVENTS_MAX: u64 = 5_000_000;
@@ -71,6 +72,7 @@ pub(crate) struct World {
     pub(crate) operator: Operator,
     pub(crate) faults: Faults,
     pub(crate) oracle: Oracle,
+    /// Those of masters that have none of their own.
     pub(crate) settings: Settings,
     pub(crate) pace: Intensity,
     pub(crate) load_kind: LoadKind,
@@ -155,6 +157,9 @@ impl World {
         if self.features.has_hosts {
             self.start_hosts();
         }
+        if self.features.changes_settings {
+            self.schedule.after(SECOND, Event::ChangeSettings);
+        }
         self.clients.is_busy = true;
         self.schedule.after(2 * SECOND, Event::NextAction);
         self.schedule.after(4 * SECOND, Event::Fault);
@@ -193,6 +198,7 @@ impl World {
             Event::HostTick(at) => self.tick_host(at),
             Event::HostStatus(to, status) => self.receive_host_status(&to, *status),
             Event::RenewQueue => self.renew_queue(),
+            Event::ChangeSettings => self.change_settings(),
             Event::Operator => self.operate(),
             Event::CheckHealing => self.check_healing(),
         }
@@ -257,8 +263,7 @@ fn some_settings(seed: u64, random: &mut Rng) -> Settings {
         rebalance_every: Duration::from_secs(random.u64(2..10)),
         heartbeat: Duration::from_millis(random.u64(300..1_000)),
         lease: Some(LEASE),
-        // As the program reckons it from the lease and the election timeout.
-        lost_after: LEASE + limits::DRAIN_MAX + Duration::from_secs(1),
+        lost_after: lost_after(LEASE),
         losses_max: 1_000,
         ready_wait: Duration::from_secs(6),
         sync_interval: Duration::from_secs(if is_overloaded { 4 } else { 10 }),

@@ -103,6 +103,8 @@ pub struct Counts {
     pub losses: u64,
     /// Workers that returned after a timeout, and sent all of their deltas.
     pub flushes: u64,
+    /// How often the masters got other leases and heartbeats.
+    pub settings_changes: u64,
     /// Runs that were started.
     pub runs: u64,
     /// Actions acknowledged to clients.
@@ -160,6 +162,7 @@ impl Counts {
             drains,
             losses,
             flushes,
+            settings_changes,
             runs,
             actions,
             repeats,
@@ -192,6 +195,7 @@ impl Counts {
         self.drains += drains;
         self.losses += losses;
         self.flushes += flushes;
+        self.settings_changes += settings_changes;
         self.runs += runs;
         self.actions += actions;
         self.repeats += repeats;

@@ -7,6 +7,7 @@ use akrida_model::ids::Incarnation;
 use akrida_replica::event::{Committed, LogEvent};
 use akrida_state::ClusterState;
 use akrida_state::command::{Command, DeltaBatch};
+use akrida_state::leases::LeaseChange;
 use akrida_state::record::Record;
 use akrida_wire::{FromWorker, ToWorker};
 use bytes::Bytes;
@@ -100,6 +101,7 @@ impl World {
                     | Command::LeaseRows { .. }
                     | Command::ExchangeRows { .. }
                     | Command::Hook { .. }
+                    | Command::Lease(_)
                     | Command::ClaimHost { .. }
                     | Command::HostAct { .. }
                     | Command::LoseHost { .. }
@@ -120,7 +122,7 @@ impl World {
         self.with_wiring(at, |wiring, host| match (host.bug, event) {
             (Some(Bug::DeafLeader), LogEvent::Follows { .. }) if leads => {}
             (
-                Some(bug @ (Bug::OwnClock | Bug::PartialMerge | Bug::MisattributeRequests)),
+                Some(bug @ (Bug::OwnClock | Bug::PartialMerge | Bug::MisattributeRequests | Bug::ForgetLease)),
                 LogEvent::Committed(entries),
             ) => {
                 for entry in entries {
@@ -181,6 +183,8 @@ fn spoil(entry: Committed, bug: Bug, state: &ClusterState, now: Now) -> Committe
     let mut record = Record::from_bytes(&entry.record).expect("written by a master");
     match &mut record.command {
         _ if bug == Bug::OwnClock => record.time_ms = now.unix_ms,
+        Command::Lease(LeaseChange::SetLongest { terms, .. }) if bug == Bug::ForgetLease => terms.lost_after_ms = 0,
+        _ if bug == Bug::ForgetLease => {}
         Command::MergeDeltas(batch) if bug == Bug::MisattributeRequests => misattribute(batch),
         Command::MergeDeltas(batch) => keep_what_fits(batch, state),
         _ => {}

@@ -15,7 +15,7 @@ pub(crate) mod raft;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use akrida_cluster::coordinator::Now;
+use akrida_cluster::coordinator::{Now, Settings};
 use akrida_cluster::membership::roster::NOT_JOINED;
 use akrida_cluster::wiring::Wiring;
 use akrida_model::ids::{RaftId, RunId};
@@ -51,6 +51,8 @@ pub(crate) struct Master {
     pub(crate) id: RaftId,
     pub(crate) priority: i64,
     pub(crate) clock: Clock,
+    /// Its own, once they were changed.
+    pub(crate) settings: Option<Settings>,
     /// The number of its last process.
     pub(crate) life: u64,
     pub(crate) disk: Disk,
@@ -109,6 +111,7 @@ impl Master {
             id: RaftId(0),
             priority: at as i64,
             clock,
+            settings: None,
             life: 0,
             disk: Disk::with(Stored::default()),
             is_in_use: false,
@@ -171,7 +174,7 @@ impl World {
         };
         let process = Process {
             replica,
-            wiring: Wiring::new(self.settings, self.random.u64(..)),
+            wiring: Wiring::new(master.settings.unwrap_or(self.settings), self.random.u64(..)),
             changes: BTreeMap::new(),
             autostart: self.features.autostart.map(|options| Autostart::new(master, options)),
             transfers: Transfers::default(),
@@ -272,6 +275,10 @@ impl World {
                 self.poll_changes(at);
                 self.report_reach(at);
                 self.follow_schedule(at);
+            }
+            MasterEvent::ReloadSettings => {
+                let settings = master.settings.unwrap_or(self.settings);
+                self.with_master(at, |master, now| master.change_settings(settings, now));
             }
             MasterEvent::AutostartTick => self.poll_autostart(at),
             MasterEvent::ChunkTick => self.reconcile_chunks(at),

@@ -21,6 +21,7 @@ fn hold(part: u64) {
     assert!(decisions.iter().all(|count| *count > 0), "a decision is never taken: {counts:?}");
     assert!(counts.host_actions > 0 && counts.takeovers > 0, "no host acts or takes over: {counts:?}");
     assert!(counts.rounded > 0 && counts.widened > 0, "no leader is overloaded: {counts:?}");
+    assert!(counts.settings_changes > 0, "settings never change: {counts:?}");
     assert!(counts.hooks > 0, "no run has a setup: {counts:?}");
     assert!(counts.flushes > 0, "no worker returns after a timeout: {counts:?}");
     assert!(counts.large_shortfalls > 0, "no run lacks much of its load: {counts:?}");
@@ -263,4 +264,9 @@ fn an_unreported_missed_occurrence_is_caught() {
 #[test]
 fn a_removal_that_loses_the_quorum_is_caught() {
     is_caught(Bug::StaleContact);
+}
+
+#[test]
+fn a_leader_that_ignores_the_lease_of_an_earlier_one_is_caught() {
+    is_caught(Bug::ForgetLease);
 }
