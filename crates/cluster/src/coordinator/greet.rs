@@ -87,7 +87,8 @@ impl Coordinator {
         if let Some(session) = self.sessions.get_mut(worker) {
             (session.welcomed_us, session.progress_us) = (at.now.mono_us, at.now.mono_us);
             greeted_us = session.greeted_us;
-            if session.terms.replace(terms).is_some_and(|earlier| earlier != terms) {
+            // A worker ignores a `Welcome` that does not echo its greeting.
+            if session.profile.is_some() && session.terms.replace(terms).is_some_and(|earlier| earlier != terms) {
                 self.leases.note_earlier_renewal(at.now);
             }
         }

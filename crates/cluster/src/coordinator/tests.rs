@@ -4,6 +4,7 @@ mod deltas;
 mod duplicates;
 mod hosts;
 mod leadership;
+mod leases;
 mod losing;
 mod moving;
 mod operator_commands;
