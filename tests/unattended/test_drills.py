@@ -69,6 +69,19 @@ def test_a_worker_that_stops_during_the_election_fails_the_drill(cluster, load):
     assert "the load" in str(read_drills(cluster)[0]["reasons"])
 
 
+@pytest.mark.parametrize("has_sent", [False, True])
+def test_a_drill_needs_a_request_before_the_fault_however_long_ago(cluster, has_sent):
+    cluster.start(3, drills=SUPERVISED)
+    cluster.add_worker("only")
+    steps = ["GET /page", {"wait": "10m"}] if has_sent else [{"wait": "10m"}, "GET /page"]
+    scenario = cluster.write("slow.json", json.dumps({"users": {"A": {"tasks": {"slow": {"steps": steps}}}}}))
+    cluster.command("run", "-f", scenario, "-H", cluster.target.url, "-u", "1", "--detach")
+    start_drill(cluster, "transfer").wait()
+    [drill] = read_drills(cluster)
+    assert drill["load_measured"] == has_sent, drill
+    assert ("sent no requests before the fault" in str(drill["reasons"])) != has_sent, drill
+
+
 def test_an_interrupted_drill_leaves_no_worker_in_quarantine(cluster):
     cluster.start(drills=SUPERVISED, fault_tolerance={"max_retries": 0})
     worker, _ = [cluster.add_worker(name, drills={"supervised": True}) for name in "ab"]

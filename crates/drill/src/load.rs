@@ -30,6 +30,9 @@ pub struct Checkpoint {
     script: ScriptLoad,
     #[serde(default)]
     counts: Counts,
+    /// Whether the run has sent any request since its launch.
+    #[serde(default)]
+    has_sent: bool,
 }
 
 /// Since the statistics of a run began, or between two moments.
@@ -77,6 +80,10 @@ impl Checkpoint {
             schedule_lag: view.schedule_lag.clone(),
             script: ScriptLoad::from_view(view),
             counts: Counts::from_view(view),
+            // Only the audit outlasts a reset of the statistics.
+            has_sent: view.total.requests > 0
+                || view.incidents.audit.merged > 0
+                || view.history.iter().any(|point| point.requests > 0),
         }
     }
 
@@ -122,7 +129,7 @@ pub struct Load {
 
 impl Load {
     /// Compares the control window, which lies between the checkpoints, with the `observed` time after it. `None` if the
-    /// run has neither evidence of its load nor requests in the control window.
+    /// run has sent nothing before the fault, or has neither evidence of its load nor a request rate to compare with.
     #[must_use]
     pub fn measure([start, begin]: &[Checkpoint; 2], end: &RunView, observed: Duration) -> Option<Self> {
         let after = Checkpoint::from_view(end);
@@ -131,14 +138,18 @@ impl Load {
         let rates = |after: u64, up_to: u64| -> Vec<&HistoryPoint> {
             history.iter().filter(|point| point.second > after && point.second <= up_to).collect()
         };
-        let (before, during) = (rates(from, until), rates(until, last));
+        let (mut before, during) = (rates(from, until), rates(until, last));
         let is_reset = begin.statistics_since_unix_ms != after.statistics_since_unix_ms;
         let delivered = LoadTotals::find_least_share(&end.load_totals, if is_reset { &[] } else { &begin.load_totals });
         let counts = after.counts.since(if is_reset { Counts::default() } else { begin.counts });
         // Users that exist count as delivered, even while they cannot send.
         let delivered = delivered.map(|share| share * counts.to_sent_share());
+        if delivered.is_none() && before.iter().all(|point| point.requests == 0) {
+            // With long waits, the control window may be empty by chance.
+            before = history.iter().filter(|point| point.second <= until).collect();
+        }
         let before_per_s = mean(&before).unwrap_or(0.0);
-        if delivered.is_none() && before_per_s == 0.0 {
+        if !begin.has_sent || (delivered.is_none() && before_per_s == 0.0) {
             return None;
         }
         // Users count as delivered while they exist, so only the rate shows that they have stopped sending.
@@ -189,9 +200,9 @@ impl Load {
         let Self { before_per_s, during_per_s, .. } = self;
         if let Some(delivered) = self.delivered.filter(|delivered| *delivered < least) {
             return Some(format!(
-                "the load fell to {:.1} % of the plan, goal {:.0} %",
+                "the load fell to {:.1} % of the plan, goal {} %",
                 100.0 * delivered,
-                100.0 * least
+                (least * 1e6).round() / 1e4
             ));
         }
         if let Some(reason) = self.script.describe_shortfall(least) {
@@ -354,6 +365,31 @@ mod tests {
         measured.record(&PROCESS_STALL, Fixed(1_500_000));
         let blocked = RunView { builtins: measured.collect_builtins(), ..view(18) };
         assert_eq!(judge(&blocked).as_deref(), Some("a Locust process was blocked for 1.5 s or more"));
+    }
+
+    /// A run whose users all exist as planned, after so many of these seconds.
+    fn planned(seconds: &[u64], length: usize) -> RunView {
+        let load_totals = vec![LoadTotals { planned_milli: length as u64, missing_milli: 0, compared_us: 0 }];
+        RunView { load_totals, ..run(&seconds[..length]) }
+    }
+
+    #[test]
+    fn users_that_sent_nothing_before_the_fault_are_no_evidence() {
+        let only_after = [&[0; 10][..], &[5; 8]].concat();
+        for seconds in [&[0; 18][..], &only_after] {
+            assert_eq!(measure([3, 10, 18].map(|length| planned(seconds, length)).each_ref(), 0), None);
+        }
+    }
+
+    #[test]
+    fn long_waits_may_leave_the_control_window_empty() {
+        let seconds = [&[2][..], &[0; 17]].concat();
+        let judge = |views: [RunView; 3]| measure(views.each_ref(), 0).expect("load").describe_shortfall(0.98);
+        assert_eq!(judge([5, 10, 18].map(|length| planned(&seconds, length))), None);
+        assert_eq!(judge([5, 10, 18].map(|length| run(&seconds[..length]))), None, "a script");
+        let mut since_reset = [5, 10, 18].map(|length| planned(&[0; 18], length));
+        since_reset.iter_mut().for_each(|view| view.incidents.audit.merged = 2);
+        assert_eq!(judge(since_reset), None);
     }
 
     #[test]
