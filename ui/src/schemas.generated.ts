@@ -1001,6 +1001,14 @@ export type RunSummary = {
     "lost": number | null;
     "doubled": number;
     "passed": boolean;
+    "limits": {
+      "leader_within_ms": number;
+      "workers_within_ms": number;
+      "feed_gap_max_ms": number;
+      "load_at_least": number | null;
+      "schedule_lag_p99_max_us": number | null;
+      "lost_max": number | null;
+    } | null;
   }>;
   "unanswered"?: Array<{
     "method": string;

@@ -5,6 +5,7 @@
 mod class_load_formats;
 mod client_path_formats;
 mod comparison_formats;
+mod drill_formats;
 mod evidence_formats;
 mod failure_class_formats;
 mod fixtures;

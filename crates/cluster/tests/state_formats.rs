@@ -180,6 +180,7 @@ fn drill() -> Box<DrillNote> {
         feed_gap_ms: Some(800),
         lag_p99_us: Some(900),
         worst_second_permille: Some(950),
+        limits: None,
     })
 }
 

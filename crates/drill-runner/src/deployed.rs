@@ -38,7 +38,7 @@ pub(crate) async fn drill(
             continue;
         };
         let outcome = runner.drill(drill, round, run).await.with_context(context)?;
-        let note = outcome.note(report.goals.missed_by(&outcome).is_empty());
+        let note = outcome.note(&report.goals);
         report.record(Outcome::Fault(Box::new(outcome)))?;
         if let Some(run) = run
             && let Err(error) = client.note_drill(run, &note).await

@@ -11,6 +11,7 @@ use akrida_state::drill::{DrillNote, hides_loss};
 
 use crate::balancer::BalancerOutcome;
 use crate::load::{Checkpoint, Load};
+use crate::verdict::Goals;
 
 /// What was measured from the outside while one drill was done. Spans count from its first fault.
 #[derive(Clone, Debug, PartialEq)]
@@ -96,6 +97,11 @@ impl DrillOutcome {
         self.leaderless.end.saturating_sub(self.leaderless.start)
     }
 
+    /// How long the drill itself took the quorum away: there can be no leader, no feed and no answer then.
+    pub(crate) fn outage(&self) -> Duration {
+        if self.drill == Drill::QuorumLoss { self.fault } else { Duration::ZERO }
+    }
+
     /// The number of lost samples; `None` if the drill hides it from the run, and no target has counted.
     #[must_use]
     pub fn lost(&self) -> Option<u64> {
@@ -103,9 +109,9 @@ impl DrillOutcome {
         (!is_unknown).then_some(self.counted.lost)
     }
 
-    /// The same for the record of the run.
+    /// The drill with its verdict, for the record of the run.
     #[must_use]
-    pub fn note(&self, passed: bool) -> DrillNote {
+    pub fn note(&self, goals: &Goals) -> DrillNote {
         let permille = |share: f64| (share * 1_000.0).round() as u32;
         DrillNote {
             name: self.drill.as_str().into(),
@@ -116,10 +122,11 @@ impl DrillOutcome {
             load_permille: self.load.as_ref().map(|load| permille(load.share())),
             lost: self.counted.lost,
             doubled: self.counted.doubled,
-            passed,
+            passed: goals.missed_by(self).is_empty(),
             feed_gap_ms: Some(self.feed_gap[1].as_millis() as u64),
             lag_p99_us: self.load.as_ref().and_then(|load| load.lag_p99_us[1]),
             worst_second_permille: self.load.as_ref().and_then(Load::worst_share).map(permille),
+            limits: Some(goals.derive_limits(self)),
         }
     }
 }
@@ -157,7 +164,7 @@ pub(crate) mod tests {
 
     #[test]
     fn the_record_of_a_run_has_every_figure_of_a_drill() {
-        let note = outcome(Drill::KillLeader).note(true);
+        let note = outcome(Drill::KillLeader).note(&Goals::default());
         assert_eq!((note.load_permille, note.worst_second_permille), (Some(998), Some(960)));
         assert_eq!((note.feed_gap_ms, note.lag_p99_us), (Some(1_210), Some(2_020)));
     }
@@ -168,7 +175,7 @@ pub(crate) mod tests {
             let measured =
                 DrillOutcome { counted: RequestCounts { lost: 7, doubled: 0, received: None }, ..outcome(drill) };
             let expected = (drill != Drill::KillWorker).then_some(7);
-            assert_eq!([measured.lost(), measured.note(true).known_loss()], [expected; 2], "{drill}");
+            assert_eq!([measured.lost(), measured.note(&Goals::default()).known_loss()], [expected; 2], "{drill}");
         }
     }
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use akrida_api::Drill;
 use akrida_model::stop_reason::StopReason;
+use akrida_state::drill::DrillLimits;
 
 use crate::balancer::{BalancerOutcome, LoginState};
 use crate::outcome::DrillOutcome;
@@ -39,53 +40,69 @@ impl Default for Goals {
 }
 
 impl Goals {
+    /// The limits of this drill, which some kinds of drill relax.
+    #[must_use]
+    pub fn derive_limits(&self, outcome: &DrillOutcome) -> DrillLimits {
+        let ms = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
+        let (least, lost_max) = if outcome.drill == Drill::KillWorker {
+            let undelivered = outcome.load.as_ref().map_or(0.0, |load| load.before_per_s * UNDELIVERED_S);
+            (self.load_at_least - MISSING_WITH_WORKER, undelivered as u64)
+        } else {
+            (self.load_at_least, 0)
+        };
+        DrillLimits {
+            leader_within_ms: ms(self.leader_within.saturating_add(outcome.outage())),
+            workers_within_ms: ms(ATTACHED_WITHIN),
+            feed_gap_max_ms: ms(FEED_GAP_MAX + outcome.outage()),
+            load_at_least_ppm: outcome.run.map(|_| (least.max(0.0) * 1e6).round() as u32),
+            lag_p99_max_us: outcome.run.map(|_| LAG_P99_MAX_US),
+            lost_max: outcome.run.map(|_| lost_max),
+        }
+    }
+
     /// Why an outcome is not good enough; nothing if it is.
     #[must_use]
     pub fn missed_by(&self, outcome: &DrillOutcome) -> Vec<String> {
-        let mut missed = Vec::new();
-        let mut unless = |is_good: bool, reason: String| missed.extend((!is_good).then_some(reason));
-        let DrillOutcome { attached, counted, feed_gap: [_, feed_gap], .. } = outcome;
-        let kills_worker = outcome.drill == Drill::KillWorker;
-        // Without a quorum there can be no leader, no feed and no answer from the leader.
-        let outage = if outcome.drill == Drill::QuorumLoss { outcome.fault } else { Duration::ZERO };
-        let (leaderless, goal) = (outcome.time_without_leader(), self.leader_within + outage);
-        unless(
-            leaderless <= goal,
-            format!("no leader for {}, goal {}", format_seconds(leaderless), format_seconds(goal)),
-        );
-        unless(leaderless >= outage / 2, "a master went on leading without a quorum".to_owned());
-        let is_attached = attached.is_some_and(|span| span <= ATTACHED_WITHIN);
-        unless(is_attached, format!("not all workers reconnected within {}", format_seconds(ATTACHED_WITHIN)));
-        unless(
-            *feed_gap <= FEED_GAP_MAX + outage,
-            format!("the live feed was silent for {}", format_seconds(*feed_gap)),
-        );
-        match outcome.stop_reason {
-            Some(StopReason::WorkerLost) => unless(false, "the run ended, because it lost its workers".to_owned()),
-            Some(_) => unless(false, "the run ended before the drill did: use a run that lasts longer".to_owned()),
-            None => {}
-        }
-        let is_measured = outcome.run.is_none() || outcome.load.is_some();
-        unless(is_measured, "the load is unknown: the run sent no requests before the fault".to_owned());
-        if let Some(load) = &outcome.load {
-            let least = if kills_worker { self.load_at_least - MISSING_WITH_WORKER } else { self.load_at_least };
-            load.describe_shortfall(least).into_iter().for_each(|reason| unless(false, reason));
-            let lag_us = load.lag_p99_us[1].unwrap_or(0);
-            let lag_ms = lag_us as f64 / 1e3;
-            unless(lag_us <= LAG_P99_MAX_US, format!("the generator was late: schedule lag p99 {lag_ms:.0} ms"));
-        }
-        let undelivered = outcome.load.as_ref().map_or(0.0, |load| load.before_per_s * UNDELIVERED_S);
-        let lost_max = if kills_worker { undelivered as u64 } else { 0 };
-        unless(counted.lost <= lost_max, format!("{} samples were lost", counted.lost));
-        unless(counted.doubled == 0, format!("{} samples were counted twice", counted.doubled));
-        let excused = if outage.is_zero() { Duration::ZERO } else { goal };
-        missed.extend(outcome.balancer.iter().flat_map(|balancer| judge_balancer(balancer, outage, excused)));
-        missed
+        judge(outcome, &self.derive_limits(outcome))
     }
 }
 
+/// Knows no limits but those that the reports show.
+fn judge(outcome: &DrillOutcome, limits: &DrillLimits) -> Vec<String> {
+    let mut missed = Vec::new();
+    let mut unless = |is_good: bool, reason: String| missed.extend((!is_good).then_some(reason));
+    let DrillOutcome { attached, counted, feed_gap: [_, feed_gap], .. } = outcome;
+    let [goal, attached_within, feed_gap_max] =
+        [limits.leader_within_ms, limits.workers_within_ms, limits.feed_gap_max_ms].map(Duration::from_millis);
+    let (leaderless, outage) = (outcome.time_without_leader(), outcome.outage());
+    unless(leaderless <= goal, format!("no leader for {}, goal {}", format_seconds(leaderless), format_seconds(goal)));
+    unless(leaderless >= outage / 2, "a master went on leading without a quorum".to_owned());
+    let is_attached = attached.is_some_and(|span| span <= attached_within);
+    unless(is_attached, format!("not all workers reconnected within {}", format_seconds(attached_within)));
+    unless(*feed_gap <= feed_gap_max, format!("the live feed was silent for {}", format_seconds(*feed_gap)));
+    match outcome.stop_reason {
+        Some(StopReason::WorkerLost) => unless(false, "the run ended, because it lost its workers".to_owned()),
+        Some(_) => unless(false, "the run ended before the drill did: use a run that lasts longer".to_owned()),
+        None => {}
+    }
+    let is_measured = outcome.run.is_none() || outcome.load.is_some();
+    unless(is_measured, "the load is unknown: the run sent no requests before the fault".to_owned());
+    if let Some(load) = &outcome.load {
+        let shortfall = limits.load_at_least().and_then(|least| load.describe_shortfall(least));
+        shortfall.into_iter().for_each(|reason| unless(false, reason));
+        let lag_us = load.lag_p99_us[1].unwrap_or(0);
+        let is_on_time = limits.lag_p99_max_us.is_none_or(|max_us| lag_us <= max_us);
+        unless(is_on_time, format!("the generator was late: schedule lag p99 {:.0} ms", lag_us as f64 / 1e3));
+    }
+    unless(counted.lost <= limits.lost_max.unwrap_or(0), format!("{} samples were lost", counted.lost));
+    unless(counted.doubled == 0, format!("{} samples were counted twice", counted.doubled));
+    let excused = if outage.is_zero() { Duration::ZERO } else { goal };
+    missed.extend(outcome.balancer.iter().flat_map(|balancer| judge_balancer(balancer, feed_gap_max, excused)));
+    missed
+}
+
 /// Requests that were sent in the `excused` time after the fault may fail.
-fn judge_balancer(balancer: &BalancerOutcome, outage: Duration, excused: Duration) -> Vec<String> {
+fn judge_balancer(balancer: &BalancerOutcome, feed_gap_max: Duration, excused: Duration) -> Vec<String> {
     let failed: Vec<_> = balancer.failures().filter(|attempt| attempt.span.start >= excused).collect();
     let failures = failed.first().and_then(|first| first.failure.as_ref()).map(|first| {
         let when = if excused.is_zero() { "" } else { " after the outage" };
@@ -100,7 +117,7 @@ fn judge_balancer(balancer: &BalancerOutcome, outage: Duration, excused: Duratio
     let failures = failures.or_else(|| {
         last_failure.map(|last| format!("requests through the load balancer still failed at the end, with {last}"))
     });
-    let silence = (balancer.feed_gap > FEED_GAP_MAX + outage).then(|| {
+    let silence = (balancer.feed_gap > feed_gap_max).then(|| {
         format!("the live feed through the load balancer was silent for {}", format_seconds(balancer.feed_gap))
     });
     let login = (balancer.login == LoginState::Lost).then(|| "the login was lost".to_owned());
@@ -188,6 +205,24 @@ mod tests {
         );
         assert_eq!(judge(Drill::QuorumLoss, 9, 0), ["no leader for 9.00 s, goal 8.00 s"]);
         assert_eq!(judge(Drill::QuorumLoss, 1, 0), ["a master went on leading without a quorum"]);
+    }
+
+    #[test]
+    fn a_drill_passes_at_its_limits_and_fails_beyond_them() {
+        for (drill, leader_ms, least) in
+            [(Drill::KillLeader, 2_000, 0.98), (Drill::QuorumLoss, 8_000, 0.98), (Drill::KillWorker, 2_000, 0.73)]
+        {
+            let at = |leaderless_ms, delivered| DrillOutcome {
+                fault: Duration::from_secs(6),
+                leaderless: Duration::ZERO..Duration::from_millis(leaderless_ms),
+                load: outcome(drill).load.map(|load| Load { delivered: Some(delivered), ..load }),
+                ..outcome(drill)
+            };
+            let note = at(leader_ms, least).note(&GOALS);
+            let limits = note.limits.expect("limits");
+            assert_eq!((note.passed, limits.leader_within_ms, limits.load_at_least()), (true, leader_ms, Some(least)));
+            assert_eq!(GOALS.missed_by(&at(leader_ms + 1, least - 0.001)).len(), 2, "{drill}");
+        }
     }
 
     #[test]

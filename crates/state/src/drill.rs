@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use akrida_model::layout;
+use serde::Deserialize;
 
 /// A drill, kept with the run that it was done to.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct DrillNote {
     /// Its name, such as `kill-leader`.
     pub name: Arc<str>,
@@ -34,6 +35,46 @@ pub struct DrillNote {
     /// The second with the fewest requests, in thousandths of the rate before the beginning; `None` without load.
     #[serde(default)]
     pub worst_second_permille: Option<u32>,
+    /// What it was judged by; `None` if an earlier release has judged or recorded it.
+    #[serde(default)]
+    pub limits: Option<DrillLimits>,
+}
+
+layout!(DrillNote {
+    name, node, began_unix_ms, leaderless_ms, attached_ms, load_permille, lost, doubled, passed, feed_gap_ms, lag_p99_us,
+    worst_second_permille
+} since 8 {
+    limits
+});
+
+/// The limits of one drill: it is judged by them, and every report shows them. Those of the load are `None` without a run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+pub struct DrillLimits {
+    pub leader_within_ms: u64,
+    pub workers_within_ms: u64,
+    pub feed_gap_max_ms: u64,
+    /// The least load, in millionths of the plan.
+    pub load_at_least_ppm: Option<u32>,
+    pub lag_p99_max_us: Option<u64>,
+    /// Samples that may be lost. None may ever be doubled.
+    pub lost_max: Option<u64>,
+}
+
+layout!(DrillLimits {
+    leader_within_ms,
+    workers_within_ms,
+    feed_gap_max_ms,
+    load_at_least_ppm,
+    lag_p99_max_us,
+    lost_max
+});
+
+impl DrillLimits {
+    /// The least load, as a share of the plan.
+    #[must_use]
+    pub fn load_at_least(&self) -> Option<f64> {
+        self.load_at_least_ppm.map(|ppm| f64::from(ppm) / 1e6)
+    }
 }
 
 impl DrillNote {

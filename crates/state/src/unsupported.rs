@@ -34,6 +34,7 @@ impl Command {
                     .or_else(|| bundle.selection.find_newer(version))
             }
             Self::ExchangeRows { .. } => since(RELEASE_0_3, "shared rows"),
+            Self::NoteDrill { drill, .. } => drill.find_newer(version),
             Self::SetAvailability(_) => since(RELEASE_0_3, "placement"),
             Self::Schedule { change: ScheduleChange::Settle { start: Ok(spec), .. }, .. } => {
                 spec.find_unsupported(version)
@@ -76,7 +77,6 @@ impl Command {
             | Self::ResetStatistics { .. }
             | Self::StopRun { .. }
             | Self::EndRun { .. }
-            | Self::NoteDrill { .. }
             | Self::NoteRequest
             | Self::ChangeMembers { .. }
             | Self::RaiseVersion(..)

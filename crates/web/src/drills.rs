@@ -115,12 +115,12 @@ pub(super) async fn judge(request: HttpRequest, payload: Payload, id: Path<Strin
         let (view, mut outcome) =
             (app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?, outcome.clone());
         outcome.measure_run(&checkpoints, &view);
-        let reasons = Goals::default().missed_by(&outcome);
+        let goals = Goals::default();
         // The result of a run that has ended meanwhile is final.
         if view.run.ended_unix_ms.is_none() {
-            app.cluster().note_drill(run, outcome.note(reasons.is_empty()), relayed.request_key()).await?;
+            app.cluster().note_drill(run, outcome.note(&goals), relayed.request_key()).await?;
         }
-        Ok(HttpResponse::Ok().json(DrillVerdict { reasons }))
+        Ok(HttpResponse::Ok().json(DrillVerdict { reasons: goals.missed_by(&outcome) }))
     };
     app.at_leader(&relayed, WEB_HOLD, local).await
 }

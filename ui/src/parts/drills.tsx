@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 
 import { DRILLS, type DrillName, drill } from "../drill";
+import { describeLimits, describeVerdict } from "../drill_text";
 import type { Feed } from "../feed";
 import { count, dateTime, ms, NONE, percent } from "../format";
 import { useIsOperator } from "../identity";
@@ -13,7 +14,7 @@ import { Badge } from "./verdict";
 
 const COLUMNS: Column<DrillDone>[] = [
   { key: "began", title: "Started", show: (row) => dateTime(Date.parse(row.began_at)), isText: true },
-  { key: "name", title: "Drill", show: (row) => row.name, isText: true, isWide: true },
+  { key: "name", title: "Drill", show: (row) => row.name, isText: true },
   { key: "node", title: "Master", show: (row) => row.node, isText: true },
   { key: "leaderless", title: "Without leader", show: (row) => seconds(row.leaderless_ms) },
   { key: "attached", title: "Workers reconnected", show: (row) => seconds(row.workers_attached_ms) },
@@ -26,9 +27,10 @@ const COLUMNS: Column<DrillDone>[] = [
   {
     key: "passed",
     title: "Verdict",
-    show: (row) => <Badge word={row.passed ? "passed" : "failed"} tone={row.passed ? "good" : "bad"} />,
+    show: (row) => <Badge word={describeVerdict(row)} tone={row.passed ? "good" : "bad"} />,
     isText: true,
   },
+  { key: "limits", title: "Limits", show: (row) => describeLimits(row.limits), isText: true, isWide: true },
 ];
 
 interface Props {

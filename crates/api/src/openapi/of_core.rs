@@ -56,6 +56,14 @@ pub(super) fn drill_note() -> Object {
     let texts = ["name", "node"];
     let note =
         ObjectBuilder::new().property("passed", ObjectBuilder::new().schema_type(Type::Boolean)).required("passed");
+    let limits = ObjectBuilder::new().schema_type(or_nothing(Type::Object));
+    let limits = ["leader_within_ms", "workers_within_ms", "feed_gap_max_ms"]
+        .into_iter()
+        .fold(limits, |limits, name| limits.property(name, whole()).required(name));
+    let limits = ["load_at_least_ppm", "lag_p99_max_us", "lost_max"]
+        .into_iter()
+        .fold(limits, |limits, name| limits.property(name, or_none()));
+    let note = note.property("limits", limits);
     let note = figures.into_iter().fold(note, |note, name| note.property(name, or_none()));
     let note = numbers.into_iter().fold(note, |note, name| note.property(name, whole()).required(name));
     texts.into_iter().fold(note, |note, name| note.property(name, text(".{0,100}")).required(name)).build()

@@ -16,6 +16,7 @@ mod tests;
 mod unconfirmed;
 
 use akrida_model::ids::{Incarnation, LogIndex, ProposalId, RaftId, RunId, WorkerId};
+use akrida_model::layout::Versioned;
 use akrida_replica::event::Committed;
 use akrida_state::command::{Command, Refusal};
 use akrida_state::format::FormatError;
@@ -323,7 +324,11 @@ impl<A> Master<A> {
     }
 
     /// A client proposes a command as it is, and is answered when it is applied.
-    pub fn command(&mut self, command: Command, request: Option<RequestKey>, asker: A, now: Now) {
+    pub fn command(&mut self, mut command: Command, request: Option<RequestKey>, asker: A, now: Now) {
+        if let Command::NoteDrill { drill, .. } = &mut command {
+            // In mid-upgrade, a drill without its limits is better than none.
+            drill.downgrade(self.state.cluster_version());
+        }
         match self.role {
             Role::Leads { .. } => self.propose(command, request, Some(asker), now),
             Role::Follows { .. } => self.answer(Some(asker), Err(CommandError::NotLeading)),

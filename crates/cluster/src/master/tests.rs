@@ -6,6 +6,7 @@ use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_state::command::RunSpec;
+use akrida_state::drill::{DrillLimits, DrillNote};
 use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use akrida_wire::{Greeting, Running};
 
@@ -184,6 +185,19 @@ fn what_some_master_may_not_know_is_not_written() {
     group.master.command(stop, None, "known", group.now);
     group.settle();
     assert_eq!(group.entries, before + 2);
+}
+
+#[test]
+fn a_drill_is_recorded_with_its_limits_only_if_all_masters_know_them() {
+    for (version, keeps_limits) in [(7, false), (8, true)] {
+        let mut group = Group::holding();
+        group.master.command(Command::RaiseVersion(version), None, "raise", group.now);
+        group.settle();
+        let drill = Box::new(DrillNote { limits: Some(DrillLimits::default()), ..DrillNote::default() });
+        group.master.command(Command::NoteDrill { run: RunId(9), drill }, None, "note", group.now);
+        group.settle();
+        assert_eq!(group.master.state().run().expect("a run").drills()[0].limits.is_some(), keeps_limits);
+    }
 }
 
 #[test]

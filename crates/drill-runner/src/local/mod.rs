@@ -113,7 +113,7 @@ impl LocalSetup {
         let received_before = (self.target.counter())();
         let run = self.start_run().await?;
         let mut outcome = self.runner.drill(drill, round, Some(run)).await?;
-        self.client.note_drill(run, &outcome.note(goals.missed_by(&outcome).is_empty())).await?;
+        self.client.note_drill(run, &outcome.note(goals)).await?;
         let view = self.stop_run(run).await?;
         outcome.counted = counted(&view, (self.target.counter())() - received_before);
         Ok(outcome)

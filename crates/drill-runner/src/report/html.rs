@@ -23,21 +23,16 @@ pub(super) fn render(report: &DrillReport) -> Result<String, html::RenderError> 
             "title": outcome.title(),
             "began": format_time(outcome.began_unix_ms()),
             "reasons": outcome.reasons(&report.goals),
-            "facts": outcome.facts(),
+            "verdict": outcome.verdict(&report.goals),
+            "facts": outcome.facts(&report.goals),
             "timeline": if let Outcome::Fault(outcome) = outcome { Some(draw_timeline(outcome)) } else { None },
         })
     };
-    let goals = report.goals;
     html::drills(&json!({
         "title": "Drills",
         "passed": report.has_passed(),
         "headline": report.headline(),
         "error": report.error,
-        "goals": format!(
-            "Goals: a leader within {}, and at least {} % of the planned load.",
-            format_seconds(goals.leader_within),
-            (10_000.0 * goals.load_at_least).round() / 100.0,
-        ),
         "drills": Vec::from_iter(report.outcomes.iter().map(section)),
     }))
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use akrida_api::Drill;
-use akrida_drill::DrillOutcome;
 use akrida_drill::restore::RestoreOutcome;
+use akrida_drill::{DrillOutcome, Goals};
 use serde_json::{Value, json};
 
 use super::{DrillReport, Outcome};
@@ -17,11 +17,12 @@ pub(super) fn report(report: &DrillReport) -> Value {
     let goals = &report.goals;
     let drill = |outcome: &Outcome| {
         let mut entry = match outcome {
-            Outcome::Fault(outcome) => describe_fault(outcome),
+            Outcome::Fault(outcome) => describe_fault(outcome, goals),
             Outcome::Restore(outcome) => describe_restore(outcome),
         };
         let reasons = outcome.reasons(goals);
         entry["passed"] = reasons.is_empty().into();
+        entry["verdict"] = outcome.verdict(goals).into();
         entry["reasons"] = reasons.into();
         entry
     };
@@ -48,7 +49,8 @@ fn describe_restore(outcome: &RestoreOutcome) -> Value {
     })
 }
 
-fn describe_fault(outcome: &DrillOutcome) -> Value {
+fn describe_fault(outcome: &DrillOutcome, goals: &Goals) -> Value {
+    let limits = goals.derive_limits(outcome);
     let balancer = outcome.balancer.as_ref().map(|balancer| {
         json!({
             "requests": balancer.attempts.len(),
@@ -80,6 +82,7 @@ fn describe_fault(outcome: &DrillOutcome) -> Value {
         "leader_after": outcome.leaders[1],
         "leaderless_ms": ms(outcome.time_without_leader()),
         "workers_attached_ms": outcome.attached.map(ms),
+        "load_measured": load.is_some(),
         "load": load,
         "feed_gap_ms": {"before": ms(outcome.feed_gap[0]), "during": ms(outcome.feed_gap[1])},
         "samples": {
@@ -88,6 +91,14 @@ fn describe_fault(outcome: &DrillOutcome) -> Value {
             "received_by_target": outcome.counted.received,
         },
         "balancer": balancer,
+        "limits": {
+            "leader_within_ms": limits.leader_within_ms,
+            "workers_within_ms": limits.workers_within_ms,
+            "feed_gap_max_ms": limits.feed_gap_max_ms,
+            "load_at_least": limits.load_at_least(),
+            "schedule_lag_p99_max_us": limits.lag_p99_max_us,
+            "lost_max": limits.lost_max,
+        },
     })
 }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use akrida_api::Drill;
 use akrida_drill::verdict::format_seconds as seconds;
 use akrida_drill::{DrillOutcome, Goals, Load};
+use akrida_report::drill_text::describe_limits;
 use akrida_report::table::{self, Column};
 use akrida_text::one_line::one_line;
 
@@ -46,17 +47,21 @@ pub(crate) fn head() -> String {
     first + &second
 }
 
-/// The line of an outcome, and below it what was not good enough.
+/// The line of an outcome, and below it its limits and what was not good enough.
 pub(super) fn row(outcome: &Outcome, goals: &Goals) -> String {
     let reasons = outcome.reasons(goals);
-    let verdict = if reasons.is_empty() { "passed" } else { "FAILED" };
+    let verdict = outcome.verdict(goals);
     let (first, details): (_, Vec<_>) = match outcome {
         Outcome::Fault(fault) => {
             let balancer = describe_balancer(fault).map(|text| format!("through the load balancer: {text}"));
-            (fault_line(fault, verdict), balancer.into_iter().chain(describe_failures(fault)).collect())
+            let limits = format!("limits: {}", describe_limits(&goals.derive_limits(fault)));
+            (
+                fault_line(fault, &verdict),
+                [limits].into_iter().chain(balancer).chain(describe_failures(fault)).collect(),
+            )
         }
         Outcome::Restore(_) => {
-            let facts = outcome.facts().into_iter().map(|(label, value)| format!("{label:16} {value}"));
+            let facts = outcome.facts(goals).into_iter().map(|(label, value)| format!("{label:16} {value}"));
             (format!("{:16} {verdict}\n", Drill::Restore), facts.collect())
         }
     };
@@ -127,6 +132,7 @@ fn line(cells: [&str; COLUMNS.len()]) -> String {
 #[cfg(test)]
 pub(super) mod tests {
     use akrida_drill::RequestCounts;
+    use akrida_model::ids::RunId;
 
     use super::*;
 
@@ -134,6 +140,7 @@ pub(super) mod tests {
         DrillOutcome {
             leaderless: Duration::ZERO..Duration::from_millis(110),
             attached: Some(Duration::from_millis(152)),
+            run: Some(RunId(1)),
             load: Some(Load {
                 delivered: Some(0.998),
                 before_per_s: 300.0,
@@ -162,6 +169,7 @@ pub(super) mod tests {
     fn a_drill_is_a_line_below_the_heads() {
         let slow = DrillOutcome {
             leaderless: Duration::ZERO..Duration::from_secs(3),
+            run: None,
             load: None,
             ..outcome(Drill::PartitionLeader)
         };
@@ -171,7 +179,9 @@ pub(super) mod tests {
                                WITHOUT  WORKERS                       LOAD   WORST        LAG P99    FEED
 DRILL            NODE           LEADER     BACK    BEFORE -> DURING, SHARE  SECOND             MS     GAP  LOST  DOUBLED  VERDICT
 kill-leader      master-1       0.11 s   0.15 s     300/s -> 299/s  99.8 %    96 %     1.2 -> 2.0  1.21 s     0        0  passed
-partition-leader master-1       3.00 s   0.15 s                          -       -              -  1.21 s     0        0  FAILED
+    limits: without leader 2 s, workers back 15 s, load 98 %, lag p99 100 ms, feed gap 7 s, lost 0, doubled 0
+partition-leader master-1       3.00 s   0.15 s                          -       -              -  1.21 s     0        0  FAILED, no load measured
+    limits: without leader 2 s, workers back 15 s, feed gap 7 s
     no leader for 3.00 s, goal 2.00 s
 ";
         assert_eq!(format!("\n{shown}"), expected);

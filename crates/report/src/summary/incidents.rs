@@ -154,6 +154,19 @@ pub(super) struct Drill {
     /// Requests that are in the result more often than they were sent.
     doubled: u64,
     passed: bool,
+    /// What it was judged by; null if an earlier release has judged or recorded it.
+    limits: Option<DrillLimits>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct DrillLimits {
+    leader_within_ms: u64,
+    workers_within_ms: u64,
+    feed_gap_max_ms: u64,
+    /// The least load, as a share of the plan.
+    load_at_least: Option<f64>,
+    schedule_lag_p99_max_us: Option<u64>,
+    lost_max: Option<u64>,
 }
 
 impl Drill {
@@ -171,6 +184,14 @@ impl Drill {
             lost: drill.known_loss(),
             doubled: drill.doubled,
             passed: drill.passed,
+            limits: drill.limits.map(|limits| DrillLimits {
+                leader_within_ms: limits.leader_within_ms,
+                workers_within_ms: limits.workers_within_ms,
+                feed_gap_max_ms: limits.feed_gap_max_ms,
+                load_at_least: limits.load_at_least(),
+                schedule_lag_p99_max_us: limits.lag_p99_max_us,
+                lost_max: limits.lost_max,
+            }),
         }
     }
 }

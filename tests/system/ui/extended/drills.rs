@@ -36,6 +36,7 @@ fn a_drill_is_done_in_the_browser_and_noted_in_the_run() {
     browser.press("Cluster");
     browser.await_that(SHOWS_DRILL);
     assert!(browser.text("[aria-label=Drills] tbody").contains(leader), "{leader}");
+    assert!(browser.text("[aria-label=Drills] tbody").contains("without leader 2 s, workers back 15 s, load 98 %"));
     // With one master down already, another drill would take the quorum.
     let now_leads = site.cluster.leader();
     let third = (0..3).find(|master| ![own, now_leads].contains(master)).expect("a third master");
