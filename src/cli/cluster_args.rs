@@ -5,11 +5,13 @@ use std::time::Duration;
 
 use akrida_api::masters::{Authorization, Trust, parse_list};
 use akrida_api::{MasterUrl, WEB_PORT};
+use akrida_setup::local::LocalAccess;
 use akrida_state::command::LossPolicy;
 use akrida_text::line_break::without_line_break;
 use akrida_tls::master_client;
 
-use super::{Environment, duration};
+use super::setup_args::{BalancerArgs, ConfigCommand, InitArgs, TokenCommand};
+use super::{Environment, duration, local_master};
 
 /// The variable that names the masters of a cluster.
 pub const MASTERS_VARIABLE: &str = "AKRIDA_MASTERS";
@@ -38,18 +40,38 @@ pub(crate) struct MastersArgs {
     /// CA certificates (PEM) to trust for the masters' HTTPS, in addition to the system's [default: AKRIDA_MASTERS_CA]
     #[arg(long, value_name = "FILE", global = true, help_heading = "Cluster")]
     pub(crate) masters_ca: Option<PathBuf>,
+    /// The configuration that the command was given, in place of that of this machine's master.
+    #[arg(skip)]
+    pub(crate) config: Option<PathBuf>,
 }
 
 impl MastersArgs {
-    /// The masters that were named, here or in the surroundings; `None` if none were.
+    /// The masters that were named, or else those that the files of this machine's master have; `None` without either.
     pub(crate) fn named(&self, environment: &Environment) -> Result<Option<Vec<MasterUrl>>, String> {
+        let masters = match (self.parse_named(environment)?, self.find_local(environment)?) {
+            (Some(named), _) => named,
+            (None, Some(local)) => parse_list(&local.masters.join(","))?,
+            (None, None) => return Ok(None),
+        };
+        self.complete(masters, environment).map(Some)
+    }
+
+    /// Its login goes to no masters that were named: they may be of another cluster.
+    fn find_local(&self, environment: &Environment) -> Result<Option<LocalAccess>, String> {
+        if self.masters.is_some() || environment.variable(MASTERS_VARIABLE).is_some() {
+            return Ok(None);
+        }
+        local_master::find(self.config.as_deref(), environment)
+    }
+
+    /// The masters that were named, here or in the surroundings, as they were written.
+    pub(super) fn parse_named(&self, environment: &Environment) -> Result<Option<Vec<MasterUrl>>, String> {
         let (text, place) = match (&self.masters, environment.variable(MASTERS_VARIABLE)) {
             (Some(typed), _) => (typed.clone(), "--masters"),
             (None, Some(variable)) => (variable.to_string_lossy().into_owned(), MASTERS_VARIABLE),
             (None, None) => return Ok(None),
         };
-        let masters = parse_list(&text).map_err(|message| format!("{place}: {message}"))?;
-        self.complete(masters, environment).map(Some)
+        parse_list(&text).map(Some).map_err(|message| format!("{place}: {message}"))
     }
 
     /// Adds the certificates to trust, and what to authenticate with.
@@ -72,8 +94,9 @@ impl MastersArgs {
             Some(typed) => (Some(typed.clone()), "--masters-ca"),
             None => (environment.variable(CA_VARIABLE).map(PathBuf::from), CA_VARIABLE),
         };
-        let file = file.map(|file| environment.current_dir.join(file));
-        let trust = match master_client::of_client(file.as_deref().as_slice()) {
+        let local = self.find_local(environment)?.into_iter().flat_map(|local| local.trusted);
+        let files = Vec::from_iter(file.into_iter().chain(local).map(|file| environment.current_dir.join(file)));
+        let trust = match master_client::of_client(&Vec::from_iter(files.iter().map(PathBuf::as_path))) {
             Ok(trust) => Trust(trust),
             Err(error) if masters.iter().any(MasterUrl::is_https) => return Err(format!("{place}: {error}")),
             Err(_) => return Ok(masters),
@@ -104,7 +127,7 @@ impl MastersArgs {
             (Some(token), ..) => (Authorization::of_token(token), "--token"),
             (None, Some(token), _) => (Authorization::of_token(&token), TOKEN_VARIABLE),
             (None, None, Some(login)) => (Authorization::of_login(&login), LOGIN_VARIABLE),
-            (None, None, None) => return Ok(None),
+            (None, None, None) => return Ok(self.find_local(environment)?.and_then(|local| local.authorization)),
         };
         authorization.map(Some).map_err(|message| format!("{place}: {message}"))
     }
@@ -326,12 +349,28 @@ pub struct ExportTo {
 /// What can be asked of a cluster.
 #[derive(clap::Subcommand, Clone, Debug, PartialEq, Eq)]
 pub enum ClusterCommand {
-    /// Show the masters, the workers and the run
+    /// Create a secure cluster with this machine as its first master; others then run 'akrida join'
+    Init(InitArgs),
+    /// Show whether the cluster would survive a failover, its masters, its workers and the run
     Status {
         /// Print JSON
         #[arg(long)]
         json: bool,
     },
+    /// Create, list or revoke the tokens with which machines join
+    #[command(subcommand)]
+    Token(TokenCommand),
+    /// List the nodes that have joined with a token
+    Nodes {
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Show or change the settings that all masters share
+    #[command(subcommand)]
+    Config(ConfigCommand),
+    /// Print the shipped configuration of nginx or HAProxy, filled in for this cluster
+    Balancer(BalancerArgs),
     /// Transfer leadership to another master
     Transfer {
         /// The master that is to lead
@@ -356,9 +395,9 @@ pub enum ClusterCommand {
         #[arg(long, value_name = "N", default_value_t = 0, allow_negative_numbers = true)]
         priority: i64,
     },
-    /// Remove a master
+    /// Remove a master, or lock out a worker or balancer that has joined with a token
     Remove {
-        /// The master to remove
+        /// The node to remove
         #[arg(value_name = "NAME")]
         name: String,
     },

@@ -92,7 +92,7 @@ impl DrillArgs {
 }
 
 fn parse_local_balancer(name: &str) -> Result<BalancerKind, String> {
-    let kind = [BalancerKind::Nginx, BalancerKind::Haproxy].into_iter().find(|kind| kind.as_str() == name);
+    let kind = BalancerKind::ALL.into_iter().find(|kind| kind.as_str() == name);
     kind.ok_or_else(|| "invalid --balancer; allowed with --local: nginx, haproxy".to_owned())
 }
 

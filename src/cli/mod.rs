@@ -20,6 +20,7 @@ pub mod flags;
 pub mod generate;
 mod import_args;
 pub mod layers;
+mod local_master;
 mod locustfile_options;
 mod opentelemetry;
 mod option_notices;
@@ -35,6 +36,7 @@ mod scenario_save;
 pub mod scenario_source;
 mod schedule_args;
 mod script_options;
+mod setup_args;
 mod short_help;
 mod start_mode;
 mod subcommand;
@@ -70,6 +72,8 @@ use roles::Role;
 pub use scenario_args::{ScenariosCommand, StartChanges, TurnArgs};
 use scenario_source::Source;
 pub use schedule_args::{AddScheduleArgs, SchedulesCommand};
+pub(crate) use setup_args::read_text;
+pub use setup_args::{BalancerArgs, BalancerSource, ConfigCommand, Setup, TokenCommand};
 pub use subcommand::as_user_class;
 pub use target_args::TargetArgs;
 
@@ -137,6 +141,8 @@ pub enum Invocation {
         /// What.
         command: ClusterCommand,
     },
+    /// Make this machine a node of a cluster.
+    Setup(Box<Setup>),
     /// Check a host and a cluster.
     Doctor(DoctorArgs),
     /// Run the built-in demonstration.

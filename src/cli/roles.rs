@@ -11,9 +11,11 @@ use akrida_config::master::resolve::MasterError;
 use akrida_config::monitoring::ObservedPorts;
 use akrida_config::written::{MasterFile, RawCluster, WorkerFile};
 use akrida_config::{ConfigFile, MasterOverrides, WorkerOverrides};
+use akrida_enrollment::identity::Identity;
 use akrida_kind::option_problem::{Origin, Problem};
 use akrida_kind::options::{Log, ProjectOptions, RunOptions, StartMode};
 use akrida_node::role::{MasterRole, OptionalDefaults, WorkerRole};
+use akrida_node::worker::add_remembered_masters;
 use akrida_os::file::read_up_to;
 use akrida_state::limits::LOST_AFTER;
 use akrida_text::text_file;
@@ -157,8 +159,9 @@ pub(super) fn with_role(
                 Some(ConfigFile::Master(file)) => *file,
                 Some(ConfigFile::Worker(_)) | None => MasterFile::default(),
             };
+            let has_joined = file.trust.tls.as_ref().is_some_and(|tls| Identity::find(&tls.certificate).is_some());
             let config = file
-                .resolve(master_overrides(flags), surroundings)
+                .resolve(MasterOverrides { has_joined, ..master_overrides(flags) }, surroundings)
                 .map_err(|error| master_problem(&error, effective))?;
             let options = RunOptions { log: log(&config.logging, flags), ..options };
             Ok(Invocation::Master(Box::new(MasterRole {
@@ -184,6 +187,7 @@ pub(super) fn with_role(
             let mut config = file
                 .resolve(worker_overrides(flags, effective), surroundings)
                 .map_err(|error| Problem::on_command_line(error.to_string()))?;
+            add_remembered_masters(&mut config);
             let project = ProjectOptions { data_dir: Some(config.data_dir.clone()), ..options.project.clone() };
             let mut options = RunOptions { log: log(&config.logging, flags), project, ..options };
             if let Some(cores) = cores {
@@ -242,6 +246,7 @@ fn master_overrides(flags: &Flags) -> MasterOverrides {
     let ClusterFlags { node, master_bind_host, master_bind_port, web_host, web_port, web_base_path, data_dir, .. } =
         &flags.cluster;
     MasterOverrides {
+        has_joined: false,
         node: node.clone(),
         bind_host: master_bind_host.clone(),
         bind_port: *master_bind_port,

@@ -24,7 +24,7 @@ Commands:
   Write and try a test:  demo, init, import, replay, check, target
   Read a result:         explain, compare
   Use a cluster:         run, runs, scenarios, schedules
-  Operate a cluster:     master, worker, bridge, cluster, doctor, drill
+  Operate a cluster:     cluster, join, master, worker, bridge, doctor, drill
   Set up:                check-config, hash-password, schema, completions, man
 
 'akrida --help' lists all options; 'akrida COMMAND --help' explains a command.

@@ -7,7 +7,10 @@ use akrida_kind::option_problem::Problem;
 use clap::FromArgMatches;
 
 use super::flags::{CommandLine, Subcommand};
-use super::{CliError, ClusterCommand, DoctorArgs, Environment, ImportArgs, Invocation, RestoreArgs, command};
+use super::{
+    CliError, ClusterCommand, DoctorArgs, Environment, ImportArgs, Invocation, RestoreArgs, Setup, command,
+    local_master,
+};
 
 /// Wrong, missing, added or swapped letters that a name is still recognised with.
 const MISTAKES_MAX: usize = 1;
@@ -26,7 +29,7 @@ const NODE_VARIABLE: &str = "AKRIDA_NODE";
 const DATA_VARIABLE: &str = "AKRIDA_DATA_DIR";
 
 /// Commands that 0.4.0 did not have. A user class of such a name ran then, so it still does.
-const LATER: [&str; 1] = ["explain"];
+const LATER: [&str; 2] = ["explain", "join"];
 
 /// The name of a later command that these arguments begin with, and the arguments that run the class of that name.
 pub fn as_user_class(arguments: &[OsString]) -> Option<(&'static str, Vec<OsString>)> {
@@ -115,6 +118,12 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
         }),
         Some(Subcommand::Cluster { masters, command }) => {
             let command = match command {
+                ClusterCommand::Init(arguments) => {
+                    return Ok(Invocation::Setup(Box::new(arguments.into_setup(environment))));
+                }
+                ClusterCommand::Balancer(arguments) => {
+                    return to_invocation(arguments.into_setup(&masters, environment));
+                }
                 ClusterCommand::Restore(arguments) => ClusterCommand::Restore(RestoreArgs {
                     node: node(arguments.node, environment),
                     data_dir: data_dir(arguments.data_dir, environment),
@@ -124,7 +133,14 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
             };
             Ok(Invocation::Cluster { masters: masters.named_or_local(environment).map_err(on_command_line)?, command })
         }
-        Some(Subcommand::Doctor { masters, config, node: asked, json }) => {
+        Some(Subcommand::Join(arguments)) => to_invocation(arguments.into_setup(environment)),
+        Some(Subcommand::Doctor { mut masters, config, node: asked, json }) => {
+            let is_local = matches!(masters.parse_named(environment), Ok(None));
+            let config = config.or_else(|| {
+                local_master::find_file(environment)
+                    .filter(|_| is_local && matches!(local_master::find(None, environment), Ok(Some(_)) | Err(_)))
+            });
+            masters.config.clone_from(&config);
             let (masters, authorization) = match masters.named(environment).map_err(on_command_line)? {
                 Some(named) => (Some(named), None),
                 None => (None, masters.authorization(environment).map_err(on_command_line)?),
@@ -160,6 +176,10 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
         )
         | None => Err(on_command_line("no command was specified".to_owned())),
     }
+}
+
+fn to_invocation(setup: Result<Setup, String>) -> Result<Invocation, CliError> {
+    setup.map(|setup| Invocation::Setup(Box::new(setup))).map_err(on_command_line)
 }
 
 fn on_command_line(message: String) -> CliError {

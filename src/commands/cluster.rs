@@ -7,7 +7,7 @@ use akrida_node::master::backup;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::fit::Layout;
 
-use super::{ask, ask_any, restore, status_text};
+use super::{ask, ask_any, cluster_setup, restore, status_text};
 use crate::cli::ClusterCommand;
 
 /// Does what was asked of a cluster.
@@ -31,6 +31,10 @@ async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result
             };
             print_all(text)?;
         }
+        ClusterCommand::Token(command) => cluster_setup::manage_tokens(client, command).await?,
+        ClusterCommand::Nodes { json } => cluster_setup::list_nodes(client, json).await?,
+        ClusterCommand::Config(command) => cluster_setup::manage_settings(client, command).await?,
+        ClusterCommand::Init(_) | ClusterCommand::Balancer(_) => anyhow::bail!("this command asks no cluster"),
         ClusterCommand::Transfer { to } => {
             client.transfer(&to).await?;
             print_done(&format!("{to} leads"))
@@ -40,8 +44,10 @@ async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result
             print_done(&format!("{name} is a master"))
         }
         ClusterCommand::Remove { name } => {
+            // Masters before 0.5.0 have no such list.
+            let node = client.list_nodes().await.into_iter().flatten().find(|node| node.name == name);
             client.remove(&name).await?;
-            print_done(&format!("{name} is no longer a master"))
+            print_done(&format!("{name} is no longer a {}", node.as_ref().map_or("master", |node| &node.role)))
         }
         ClusterCommand::Replace { name } => {
             client.replace(&name).await?;

@@ -1,22 +1,26 @@
 //! `akrida doctor`: checks a host and a cluster.
 
 use std::path::Path;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use akrida_api::masters::Trust;
 use akrida_api::{ClusterStatus, MasterRole, MasterUrl};
 use akrida_client::{ClusterClient, RetryPolicy};
 use akrida_cluster::exit::Exit;
+use akrida_config::credentials::TlsFiles;
 use akrida_config::monitoring::MonitoringConfig;
 use akrida_config::{ConfigFile, MasterConfig, MasterOverrides, WorkerConfig, WorkerOverrides};
+use akrida_enrollment::identity::Identity;
 use akrida_node::master::keys::{SET_KEY, STORED_PLAINLY};
+use akrida_node::worker::add_remembered_masters;
 use akrida_os::preflight;
 use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_os::wall_clock::read_machine_unix_s;
 use akrida_tls::master_client;
 
 use crate::cli::{CliError, DoctorArgs, Environment, roles};
 use crate::doctor::cluster::{self, MasterReport};
-use crate::doctor::{Finding, certificate, disk, host, listing, network};
+use crate::doctor::{Finding, Verdict, certificate, disk, host, listing, network};
 
 /// Users that a worker without a limit of its own is checked for.
 const USERS: u64 = 1_000;
@@ -52,6 +56,7 @@ pub(super) fn examine(arguments: &DoctorArgs) -> anyhow::Result<Exit> {
     findings.extend(cluster::check(&heard, leader.as_ref()));
     let advice = "remove the masters of the other cluster from the load balancer";
     findings.extend(conflict.err().map(|conflict| Finding::fail("cluster", conflict.to_string(), advice)));
+    findings.sort_by_key(|finding| finding.check != cluster::READINESS);
     let shown = if arguments.json { format!("{:#}\n", listing::json(&findings)) } else { listing::text(&findings) };
     print_all(shown)?;
     Ok(if listing::is_fit(&findings) { Exit::Passed } else { Exit::Failed { code: 1 } })
@@ -83,7 +88,9 @@ fn node(
         }
         ConfigFile::Worker(written) => {
             let config = written.resolve(WorkerOverrides::default(), surroundings);
-            Ok(Node::Worker(Box::new(config.map_err(|error| wrong(error.to_string()))?)))
+            let mut config = config.map_err(|error| wrong(error.to_string()))?;
+            add_remembered_masters(&mut config);
+            Ok(Node::Worker(Box::new(config)))
         }
     })
 }
@@ -136,10 +143,12 @@ fn of_master(config: &MasterConfig, heard: &[MasterReport]) -> Vec<Finding> {
     if config.encryption_key.is_none() && config.secret.is_none() {
         findings.push(Finding::warn("secrets", STORED_PLAINLY, SET_KEY));
     }
-    if let Some(tls) = &config.tls {
-        findings.extend([&tls.ca, &tls.certificate].map(|file| certificate::check(file, now_unix_s())));
+    findings.extend(config.tls.iter().flat_map(|tls| check_certificates(tls, Some(&config.node.host))));
+    if let Some(web) = config.web.tls.as_ref().filter(|web| Identity::find(&web.certificate).is_none()) {
+        let expiry = certificate::check(&web.certificate, read_machine_unix_s());
+        findings.extend(certificate::check_key(&web.certificate, &web.key).filter(|_| expiry.verdict != Verdict::Fail));
+        findings.push(expiry);
     }
-    findings.extend(config.web.tls.iter().map(|tls| certificate::check(&tls.certificate, now_unix_s())));
     let others = config.nodes.iter().filter(|node| node.name != config.node.name);
     findings.extend(others.flat_map(|node| network::reachable(&node.name, &node.host, node.port)));
     findings
@@ -158,15 +167,22 @@ fn of_worker(config: &WorkerConfig, heard: &[MasterReport]) -> Vec<Finding> {
     let mut workers = heard.iter().filter_map(|one| one.said.as_ref().ok()).flat_map(|(status, _)| &status.workers);
     let runs = workers.any(|worker| worker.name == config.node_id && worker.is_present());
     findings.extend(observed(&config.monitoring, runs));
-    if let Some(tls) = &config.tls {
-        findings.extend([&tls.ca, &tls.certificate].map(|file| certificate::check(file, now_unix_s())));
-    }
+    findings.extend(config.tls.iter().flat_map(|tls| check_certificates(tls, None)));
     findings.extend(config.masters.iter().flat_map(|master| network::reachable("a master", &master.host, master.port)));
     let calls = config.masters.iter();
     findings.extend(calls.filter_map(|master| cluster::web_port_called(heard, &master.host, master.port)));
     findings
 }
 
-fn now_unix_s() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs().cast_signed())
+/// A certificate that its node renews may be as short-lived as it likes.
+fn check_certificates(TlsFiles { ca, certificate, key }: &TlsFiles, host: Option<&str>) -> Vec<Finding> {
+    let (now_unix_s, is_renewed) = (read_machine_unix_s(), Identity::find(certificate).is_some());
+    let mut findings = Vec::from_iter([ca, certificate].map(|file| certificate::check(file, now_unix_s)));
+    if is_renewed {
+        findings[1] = Finding::ok("certificate", format!("{} is renewed by its node", certificate.display()));
+    }
+    if findings.iter().all(|finding| finding.verdict != Verdict::Fail) {
+        findings.extend(certificate::check_chain([ca, certificate, key], host, now_unix_s));
+    }
+    findings
 }

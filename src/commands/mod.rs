@@ -3,6 +3,7 @@
 mod attend;
 mod check;
 mod cluster;
+mod cluster_setup;
 mod compare;
 mod config;
 mod debug;
@@ -22,6 +23,7 @@ mod runs;
 mod runs_text;
 mod scenarios;
 mod schedules;
+mod setup;
 mod status_text;
 mod submission;
 mod target;
@@ -64,6 +66,7 @@ pub(crate) fn execute(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::R
         Invocation::Scenarios { masters, command } => return scenarios::execute(masters, &command),
         Invocation::Schedules { masters, command } => return schedules::execute(masters, &command),
         Invocation::Cluster { masters, command } => return cluster::execute(masters, command),
+        Invocation::Setup(setup) => return setup::execute(*setup),
         Invocation::Demo => return demo::run(),
         Invocation::Doctor(arguments) => return doctor::examine(&arguments),
         Invocation::Drill(command) => return akrida_drill_runner::run(command),

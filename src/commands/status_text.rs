@@ -14,7 +14,7 @@ const WORKERS_FIT: Fit =
 
 /// The state of a cluster: who leads, the masters, the workers, the run.
 pub(super) fn status(status: &ClusterStatus, layout: Layout) -> String {
-    let mut text = String::new();
+    let mut text = status.readiness.as_ref().map(|readiness| readiness.to_text() + "\n").unwrap_or_default();
     let leader = status.leader.as_ref().map_or("no leader", |leader| leader.name.as_str());
     let ready = if status.ready { "ready" } else { "not ready" };
     let id = if status.cluster_id.is_empty() { "without an id yet" } else { &status.cluster_id };
@@ -52,7 +52,8 @@ pub(super) fn status(status: &ClusterStatus, layout: Layout) -> String {
         }
     }
     text += &runs_text::queue_section(&status.queue, layout);
-    for warning in &status.warnings {
+    let is_repeated = |warning: &str| status.readiness.as_ref().is_some_and(|readiness| readiness.covers(warning));
+    for warning in status.warnings.iter().filter(|warning| !is_repeated(warning)) {
         // They may hold words of strangers, which could play tricks on a terminal.
         let _ = writeln!(text, "\nWarning: {}", warning.replace(char::is_control, "?"));
     }
@@ -134,6 +135,7 @@ mod tests {
     #[test]
     fn a_cluster_is_shown_at_a_glance() {
         let shown = status(&ClusterStatus {
+            readiness: None,
             access_digest: None,
             cluster_id: "load".to_owned(),
             name: "master1".to_owned(),

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
-use akrida_drill_runner::local::shipped_balancer::{BalancerKind, without_haproxy_user, write_nginx_main};
+use akrida_drill_runner::local::shipped_balancer::{BalancerKind, adapt, without_haproxy_user, write_nginx_main};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
@@ -124,7 +124,7 @@ impl Kind {
 
     /// Writes the shipped file for these masters and ports into a directory with certificates.
     pub fn configure(self, directory: &Path, masters: &[String; 3], ports: [u16; 3]) {
-        let text = self.of_product().adapt(directory, masters, ports);
+        let text = adapt(self.of_product(), directory, masters, ports);
         let write = |name: &str, text: &[u8]| fs::write(directory.join(name), text).expect("a file");
         let both = ["server.pem", "server.key"].map(|file| fs::read(directory.join(file)).expect("a certificate"));
         write("both.pem", &both.concat());

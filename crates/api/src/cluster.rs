@@ -5,6 +5,7 @@ use akrida_state::cluster_version::RELEASE_0_2;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::readiness::Readiness;
 use crate::{QueueEntry, RunListed};
 
 /// The prefix of the warning from a master that has no contact with a leader, although one may exist. Released clients
@@ -79,6 +80,9 @@ pub struct ClusterStatus {
     /// The same on masters that admit the same callers in the same roles. Absent before release 0.4.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub access_digest: Option<String>,
+    /// Whether the cluster would survive its next failover. Absent before release 0.5.0, and for a run on one machine.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub readiness: Option<Readiness>,
 }
 
 /// The limits of a cluster's history, and their use.

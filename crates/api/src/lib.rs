@@ -11,18 +11,21 @@ mod class_config;
 pub mod cluster;
 pub mod cluster_choice;
 pub mod drills;
+pub mod enrollment;
 pub mod error;
 pub mod limits;
 pub mod masters;
 pub mod openapi;
 pub mod paths;
 pub mod queue;
+pub mod readiness;
 mod requested_bundle;
 mod run_params;
 pub mod runs;
 pub mod scenarios;
 pub mod schedules;
 pub mod series;
+pub mod settings;
 mod start_run;
 pub mod trend;
 mod worker_policy;
@@ -71,6 +74,9 @@ pub const NOT_LET_IN: &str = "not_let_in";
 
 /// The word for a master whose certificate is not trusted, or that speaks no HTTPS where it should.
 pub const INSECURE: &str = "insecure";
+
+/// The header with which a load balancer asks for the leader's view of the cluster, or else for status 503.
+pub const NEEDS_LEADER: &str = "x-akrida-needs-leader";
 
 /// The header of a request that a master passed on: its name.
 pub const FORWARDED_BY: &str = "x-akrida-forwarded";

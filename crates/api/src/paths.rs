@@ -148,6 +148,18 @@ pub const CLUSTER_SNAPSHOT: &str = "/api/v1/cluster/snapshot";
 /// What the asked master has applied, in short.
 pub const CLUSTER_DIGEST: &str = "/api/v1/cluster/digest";
 
+/// Lets a machine join with a token.
+pub const CLUSTER_JOIN: &str = "/api/v1/cluster/join";
+/// Renews the certificate of a node that has joined.
+pub const CLUSTER_RENEW: &str = "/api/v1/cluster/renew";
+/// The nodes that have joined with a token.
+pub const CLUSTER_NODES: &str = "/api/v1/cluster/nodes";
+/// The tokens to join with.
+pub const CLUSTER_TOKENS: &str = "/api/v1/cluster/tokens";
+/// Ends a token to join with.
+pub const CLUSTER_TOKENS_REVOKE: &str = "/api/v1/cluster/tokens/revoke";
+/// The settings that all masters share.
+pub const CLUSTER_CONFIG: &str = "/api/v1/cluster/config";
 /// Lets a worker come back that was lost too often.
 pub const WORKERS_READMIT: &str = "/api/v1/workers/readmit";
 

@@ -337,11 +337,14 @@ impl ClusterClient {
     }
 
     pub(super) async fn change(&self, path: String, body: &impl Serialize) -> Result<(), ClientError> {
+        self.post::<Done>(&path, body).await.map(drop)
+    }
+
+    pub(super) async fn post<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T, ClientError> {
         let body = serde_json::to_vec(body).expect("writing to memory does not fail");
         let answer_wait = limits::CLIENT_LONG_ANSWER_WAIT;
-        let request = Request { method: Method::POST, body: Some((JSON, body.into())), answer_wait, ..get(&path) };
-        parsed::<Done>(&self.masters.send(&request).await?)?;
-        Ok(())
+        let request = Request { method: Method::POST, body: Some((JSON, body.into())), answer_wait, ..get(path) };
+        parsed(&self.masters.send(&request).await?)
     }
 }
 

@@ -17,6 +17,7 @@ mod locate;
 mod queue;
 mod retry;
 mod scenarios;
+mod setup;
 mod token_command;
 
 pub use cluster_client::{ClusterClient, Detail};

@@ -19,6 +19,7 @@ pub mod oidc;
 pub mod quantity;
 pub mod secret;
 mod settings_text;
+pub mod shared;
 pub mod webhook;
 pub mod worker;
 pub mod written;
@@ -27,6 +28,7 @@ use std::io;
 use std::num::NonZeroUsize;
 use std::path::Path;
 
+use akrida_document::node::Node;
 use akrida_document::problem::{Position, Problem, Problems};
 use akrida_document::{Format, Source};
 
@@ -66,14 +68,19 @@ pub enum ConfigFile {
 /// # Errors
 /// Every problem of the file, in the order of its lines.
 pub fn read(file: &Path, text: &str, surroundings: &ConfigContext<'_>) -> Result<ConfigFile, Vec<Problem>> {
-    let name = file.display().to_string();
-    let mut problems = Problems::new(&name);
+    let (mut document, mut problems) = parse(&file.display().to_string(), text)?;
+    expand::expand(&mut document, "", surroundings, &mut problems);
+    written::decode(&document, file, surroundings, problems)
+}
+
+fn parse(name: &str, text: &str) -> Result<(Node, Problems), Vec<Problem>> {
+    let mut problems = Problems::new(name);
     if text.len() > CONFIG_BYTES_MAX {
         problems.add(Position::START, "", format!("the file is too large; allowed: {CONFIG_BYTES_MAX} bytes"));
         return Err(problems.in_order());
     }
-    let source = Source { name: &name, text, format: Format::Yaml };
-    let Some(mut document) = akrida_document::read(&source, &mut problems) else { return Err(problems.in_order()) };
-    expand::expand(&mut document, "", surroundings, &mut problems);
-    written::decode(&document, file, surroundings, problems)
+    match akrida_document::read(&Source { name, text, format: Format::Yaml }, &mut problems) {
+        Some(document) => Ok((document, problems)),
+        None => Err(problems.in_order()),
+    }
 }

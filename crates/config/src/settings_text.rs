@@ -73,12 +73,57 @@ impl MasterConfig {
                     yaml.text("service_account_dir", &kubernetes.service_account_dir.display().to_string());
                 });
             }
-            match &self.webhooks[..] {
-                [] => yaml.comment("webhooks: none"),
-                webhooks => yaml.section("webhooks", |yaml| webhooks.iter().for_each(|webhook| yaml.webhook(webhook))),
-            }
+            self.webhooks_text(yaml);
         });
         yaml.text
+    }
+
+    /// The shared settings as YAML, with secrets masked.
+    #[must_use]
+    pub fn to_shared_text(&self) -> String {
+        self.write_shared(Yaml::default())
+    }
+
+    /// The same with the secrets.
+    #[must_use]
+    pub fn expose_shared_text(&self) -> String {
+        self.write_shared(Yaml { shows_secrets: true, ..Yaml::default() })
+    }
+
+    fn write_shared(&self, mut yaml: Yaml) -> String {
+        yaml.section("master_cluster", |yaml| {
+            yaml.section("synchronization", |yaml| yaml.plain("sync_interval", span_text(self.sync_interval)));
+        });
+        yaml.section("master", |yaml| {
+            yaml.section("web", |yaml| self.access_text(yaml));
+            self.workers_text(yaml);
+            yaml.section("drills", |yaml| yaml.plain("enabled", self.drills.is_enabled));
+            yaml.retention(self.retention);
+            self.webhooks_text(yaml);
+        });
+        yaml.text
+    }
+
+    fn access_text(&self, yaml: &mut Yaml) {
+        match &self.web.users[..] {
+            [] if self.web.list_accounts().is_empty() => yaml.comment("auth_users: none, no authentication"),
+            [] => yaml.comment("auth_users: none"),
+            users => yaml.section("auth_users", |yaml| users.iter().for_each(|user| yaml.user(user))),
+        }
+        let OidcConfig { provider, pipelines } = &self.web.oidc;
+        provider.iter().for_each(|provider| yaml.section("oidc", |yaml| yaml.provider(provider)));
+        if !pipelines.is_empty() {
+            yaml.section("pipelines", |yaml| pipelines.iter().for_each(|pipeline| yaml.pipeline(pipeline)));
+        }
+        let proxies: Vec<String> = self.web.trusted_proxies.iter().map(ToString::to_string).collect();
+        yaml.texts("trusted_proxies", &proxies);
+    }
+
+    fn webhooks_text(&self, yaml: &mut Yaml) {
+        match &self.webhooks[..] {
+            [] => yaml.comment("webhooks: none"),
+            webhooks => yaml.section("webhooks", |yaml| webhooks.iter().for_each(|webhook| yaml.webhook(webhook))),
+        }
     }
 
     fn web_text(&self, yaml: &mut Yaml) {
@@ -88,18 +133,7 @@ impl MasterConfig {
             if !self.web.base_path.is_empty() {
                 yaml.text("base_path", &self.web.base_path);
             }
-            match &self.web.users[..] {
-                [] if self.web.list_accounts().is_empty() => yaml.comment("auth_users: none, no authentication"),
-                [] => yaml.comment("auth_users: none"),
-                users => yaml.section("auth_users", |yaml| users.iter().for_each(|user| yaml.user(user))),
-            }
-            let OidcConfig { provider, pipelines } = &self.web.oidc;
-            provider.iter().for_each(|provider| yaml.section("oidc", |yaml| yaml.provider(provider)));
-            if !pipelines.is_empty() {
-                yaml.section("pipelines", |yaml| pipelines.iter().for_each(|pipeline| yaml.pipeline(pipeline)));
-            }
-            let proxies: Vec<String> = self.web.trusted_proxies.iter().map(ToString::to_string).collect();
-            yaml.texts("trusted_proxies", &proxies);
+            self.access_text(yaml);
             match &self.web.tls {
                 None => yaml.comment("tls: none, plain HTTP"),
                 Some(WebTlsFiles { certificate, key }) => yaml.section("tls", |yaml| {
@@ -178,6 +212,7 @@ impl WorkerConfig {
 struct Yaml {
     text: String,
     depth: usize,
+    shows_secrets: bool,
 }
 
 impl Yaml {
@@ -215,6 +250,10 @@ impl Yaml {
         self.plain(key, quoted(text));
     }
 
+    fn quote_secret(&self, secret: &Secret) -> String {
+        quoted(if self.shows_secrets { secret.expose() } else { MASK })
+    }
+
     fn texts(&mut self, key: &str, texts: &[String]) {
         let texts: Vec<String> = texts.iter().map(|text| quoted(text)).collect();
         self.plain(key, format!("[{}]", texts.join(", ")));
@@ -247,7 +286,10 @@ impl Yaml {
     fn user(&mut self, WebUser { name, proof, role }: &WebUser) {
         self.line(&format!("- name: {}", quoted(name)));
         self.depth += 1;
-        self.text(if matches!(proof, Proof::Hash(_)) { "hash" } else { "password" }, MASK);
+        match proof {
+            Proof::Hash(hash) => self.plain("hash", self.quote_secret(hash)),
+            Proof::Password(password) => self.plain("password", self.quote_secret(password)),
+        }
         self.plain("role", role_word(*role));
         self.depth -= 1;
     }
@@ -255,7 +297,11 @@ impl Yaml {
     fn provider(&mut self, provider: &ProviderConfig) {
         self.text("issuer", &provider.issuer);
         self.text("client_id", &provider.client_id);
-        self.or("client_secret", provider.client_secret.as_ref().map(|_| quoted(MASK)), "none, a public client");
+        self.or(
+            "client_secret",
+            provider.client_secret.as_ref().map(|secret| self.quote_secret(secret)),
+            "none, a public client",
+        );
         self.text("redirect_url", provider.redirect_url.as_str());
         self.texts("scopes", &provider.scopes);
         self.text("name_claim", &provider.name_claim);
@@ -291,9 +337,9 @@ impl Yaml {
     fn webhook(&mut self, webhook: &WebhookConfig) {
         self.line(&format!("- name: {}", quoted(&webhook.name)));
         self.depth += 1;
-        self.text("url", MASK);
+        self.plain("url", self.quote_secret(&webhook.url));
         self.plain("format", webhook.format.as_str());
-        self.or("secret", webhook.secret.as_ref().map(|_| quoted(MASK)), "none");
+        self.or("secret", webhook.secret.as_ref().map(|secret| self.quote_secret(secret)), "none");
         self.texts("events", &webhook.events.iter().map(|event| event.as_str().to_owned()).collect::<Vec<_>>());
         self.plain("timeout", span_text(webhook.timeout));
         self.plain("max_attempts", webhook.max_attempts);

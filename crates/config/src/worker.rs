@@ -30,6 +30,8 @@ const DATA_DIRECTORY: &str = "worker-files";
 pub struct WorkerConfig {
     /// Where the masters are: at least one, each once. A host may have several addresses.
     pub masters: Vec<MasterAddress>,
+    /// Whether no master is specified, so that `masters` has the default.
+    pub has_default_master: bool,
     /// How long a connection to a master may take.
     pub connection_timeout: Duration,
     /// How long to wait after all masters were tried.
@@ -117,6 +119,7 @@ impl WorkerFile {
         let max_users = [self.max_users, self.gevent_pool_size].into_iter().flatten().min();
         let all_cores = u32::try_from(surroundings.cores.get()).unwrap_or(u32::MAX).saturating_mul(1_000);
         let mut config = WorkerConfig {
+            has_default_master: written.is_empty(),
             masters: addresses(written, port),
             connection_timeout: self.connection_timeout.unwrap_or(CONNECTION_TIMEOUT),
             reconnect_interval: self.reconnect_interval.unwrap_or(RECONNECT_INTERVAL),

@@ -88,7 +88,7 @@ impl ProcessHost {
     }
 
     fn report(&mut self, done: &AppliedCommand<Asker>, state: &ClusterState) {
-        if matches!(done.command, Command::Access { .. }) {
+        if !comes_all_the_time(&done.command) || matches!(done.command, Command::Access { .. }) {
             self.publisher.publish_access(state);
         }
         if done.is_own() && done.is_repeated {

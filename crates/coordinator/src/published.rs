@@ -8,9 +8,11 @@ use akrida_model::ids::{LogIndex, RunId};
 use akrida_results::view::RunView;
 use akrida_state::ClusterState;
 use akrida_state::access::Access;
+use akrida_state::enrollment::Enrollment;
 use akrida_state::master_side::{HostId, HostKind};
 use akrida_state::member::Member;
 use akrida_state::run::RunPhase;
+use akrida_state::shared_settings::SharedSettings;
 use tokio::sync::watch;
 use tokio::sync::watch::error::RecvError;
 
@@ -64,6 +66,11 @@ pub struct Published {
     pub members: watch::Receiver<Vec<Member>>,
     /// Who is signed in, and which API tokens there are.
     pub access: watch::Receiver<Arc<Access>>,
+    /// Who has joined with a token.
+    pub enrollment: watch::Receiver<Arc<Enrollment>>,
+    pub settings: watch::Receiver<SharedSettings>,
+    /// The entries of configuration files that no longer count.
+    pub superseded: watch::Receiver<Vec<Member>>,
     /// The entry that a client that was answered finds in the views.
     owed: watch::Receiver<LogIndex>,
 }
@@ -80,6 +87,11 @@ impl Published {
     }
 }
 
+/// The state copies such a value when it changes it.
+fn publish_shared<T>(sender: &watch::Sender<Arc<T>>, value: &Arc<T>) {
+    sender.send_if_modified(|known| !Arc::ptr_eq(&std::mem::replace(known, Arc::clone(value)), value));
+}
+
 /// The other end of it.
 #[derive(Debug)]
 pub(super) struct Publisher {
@@ -92,6 +104,9 @@ pub(super) struct Publisher {
     leads: watch::Sender<Option<u64>>,
     members: watch::Sender<Vec<Member>>,
     access: watch::Sender<Arc<Access>>,
+    enrollment: watch::Sender<Arc<Enrollment>>,
+    settings: watch::Sender<SharedSettings>,
+    superseded: watch::Sender<Vec<Member>>,
     /// Since when something is applied that the last view does not show.
     stale_since_us: Option<u64>,
     /// Whether those changes include more than the workers' routine updates.
@@ -120,6 +135,9 @@ impl Publisher {
             leads,
             members,
             access,
+            enrollment: watch::Sender::default(),
+            settings: watch::Sender::default(),
+            superseded: watch::Sender::default(),
             stale_since_us: None,
             hurries: false,
             last_us: 0,
@@ -134,6 +152,9 @@ impl Publisher {
             leads: leads_receiver,
             members: members_receiver,
             access: access_receiver,
+            enrollment: publisher.enrollment.subscribe(),
+            settings: publisher.settings.subscribe(),
+            superseded: publisher.superseded.subscribe(),
             owed: owed_receiver,
         };
         (publisher, published)
@@ -148,13 +169,14 @@ impl Publisher {
 
     /// Publishes who may do what, if that has changed: at once, because a user who signs in goes on at once.
     pub(super) fn publish_access(&self, state: &ClusterState) {
-        self.access.send_if_modified(|known| {
-            let has_changed = !Arc::ptr_eq(known, state.access());
-            if has_changed {
-                *known = Arc::clone(state.access());
-            }
-            has_changed
-        });
+        publish_shared(&self.access, state.access());
+        publish_shared(&self.enrollment, state.enrollment());
+        if *self.settings.borrow() != *state.settings() {
+            self.settings.send_replace(state.settings().clone());
+        }
+        if *self.superseded.borrow() != state.superseded_addresses() {
+            self.superseded.send_replace(state.superseded_addresses().to_vec());
+        }
     }
 
     /// Whether this master leads.

@@ -1,8 +1,9 @@
-//! Checks of certificates: how long they are valid.
+//! Checks of certificates: whether they can be used, and for how long.
 
 use std::path::Path;
 
 use akrida_tls::expiry::expiry_unix_s;
+use akrida_tls::node_certificate::{NodeCertificate, read_identity};
 
 use super::Finding;
 
@@ -24,13 +25,36 @@ pub fn check(file: &Path, now_unix_s: i64) -> Finding {
     }
 }
 
+/// Whether a node could start with these files, and the others would accept it. `host` is that of a master.
+#[must_use]
+pub fn check_chain([ca, certificate, key]: [&Path; 3], host: Option<&str>, now_unix_s: i64) -> Option<Finding> {
+    match NodeCertificate::read(ca, certificate, key) {
+        Err(error) => {
+            Some(Finding::fail("certificate", error.to_string(), "correct the files, or the node cannot start"))
+        }
+        // The others may trust another CA than this node does.
+        Ok(read) => read.verify(host, now_unix_s).err().map(|why| {
+            let (found, host) =
+                (format!("other nodes would refuse {}: {why}", certificate.display()), host.unwrap_or("this node"));
+            Finding::warn("certificate", found, format!("use a valid one for {host}, signed by {}", ca.display()))
+        }),
+    }
+}
+
+/// Whether a master could start with this certificate of its web port.
+#[must_use]
+pub fn check_key(certificate: &Path, key: &Path) -> Option<Finding> {
+    let error = read_identity(certificate, key).err()?;
+    Some(Finding::fail("certificate", error.to_string(), "correct the files, or the master cannot start"))
+}
+
 fn judged(file: &str, left_s: i64) -> Finding {
     let days = left_s.div_euclid(DAY_S);
     if left_s < 0 {
-        let advice = "replace it, and restart one master at a time";
+        let advice = "replace it; nodes reload changed files";
         Finding::fail("certificate", format!("{file} expired {} days ago", -days), advice)
     } else if days < SOON_DAYS {
-        let advice = "replace it before then, and restart one master at a time";
+        let advice = "replace it before then; nodes reload changed files";
         Finding::warn("certificate", format!("{file} expires in {days} days"), advice)
     } else {
         Finding::ok("certificate", format!("{file} is valid for {days} more days"))

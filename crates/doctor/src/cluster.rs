@@ -3,9 +3,13 @@
 use std::collections::BTreeMap;
 
 use akrida_api::cluster_choice::Clusters;
+use akrida_api::readiness::{Readiness, ReadinessProblem};
 use akrida_api::{ApiError, ClusterStatus, INSECURE, MasterRole, NOT_LET_IN};
 
-use super::Finding;
+use super::{Finding, Verdict};
+
+/// The check whose finding comes first.
+pub const READINESS: &str = "readiness";
 
 /// Clocks that differ more make logs and reports hard to read together.
 const CLOCKS_APART_MS: i64 = 1_000;
@@ -33,10 +37,35 @@ pub fn check(heard: &[MasterReport], leader: Option<&ClusterStatus>) -> Vec<Find
     findings.extend(strays(&clusters));
     let statuses: Vec<&ClusterStatus> = said.iter().map(|(status, _)| status).chain(leader).collect();
     findings.extend([quorum(&statuses, &clusters), clocks(&said), versions(&statuses)]);
-    findings.extend(compare_access(&statuses));
-    findings.extend(check_coverage(clusters.count_given(), &statuses));
-    findings.extend(warnings(&statuses));
+    let judge = statuses.iter().max_by_key(|status| {
+        (clusters.count_masters(&status.cluster_id), status.role == MasterRole::Leader, status.term)
+    });
+    let readiness = judge.and_then(|status| status.readiness.as_ref());
+    match readiness {
+        Some(readiness) => add_readiness(&mut findings, readiness),
+        // Masters before 0.5.0 do not compare themselves.
+        None => findings
+            .extend(compare_access(&statuses).into_iter().chain(check_coverage(clusters.count_given(), &statuses))),
+    }
+    findings.extend(warnings(&statuses, readiness));
     findings
+}
+
+/// The summary, and each further problem. The cluster knows all of its nodes, and so overrules the check of those that
+/// were asked. Unreadiness is never a failure.
+fn add_readiness(findings: &mut Vec<Finding>, readiness: &Readiness) {
+    let verdict = if readiness.survives { Verdict::Ok } else { Verdict::Warn };
+    findings.push(Finding { verdict, ..Finding::ok(READINESS, &readiness.summary) });
+    for ReadinessProblem { code, cause, remedy, .. } in readiness.further_problems() {
+        let check = match code.as_str() {
+            "versions_differ" => "versions",
+            "clocks_differ" => "clocks",
+            "certificate_expires" | "certificate_expired" => "certificate",
+            _ => "cluster",
+        };
+        findings.retain(|finding| finding.check != check || !["versions", "clocks"].contains(&check));
+        findings.push(Finding::warn(check, cause, remedy));
+    }
 }
 
 /// Whether a worker is to connect to a port that is the web port of a master: something answers there, but takes no workers.
@@ -150,11 +179,12 @@ fn compare_access(statuses: &[&ClusterStatus]) -> Option<Finding> {
 }
 
 /// What the masters themselves warn of, each thing once.
-fn warnings(statuses: &[&ClusterStatus]) -> Vec<Finding> {
+fn warnings(statuses: &[&ClusterStatus], readiness: Option<&Readiness>) -> Vec<Finding> {
     let mut sources: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for status in statuses {
         status.warnings.iter().for_each(|warning| sources.entry(warning).or_default().push(&status.name));
     }
+    sources.retain(|warning, _| readiness.is_none_or(|readiness| !readiness.covers(warning)));
     let texts = sources.into_iter().map(|(warning, masters)| format!("{}: {warning}", masters.join(", ")));
     texts.map(|text| Finding::warn("cluster", text, "see `akrida cluster status`")).collect()
 }

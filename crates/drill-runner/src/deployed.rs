@@ -24,7 +24,9 @@ pub(crate) async fn drill(
     let client = Rc::new(ClusterClient::new(masters.to_vec(), RetryPolicy::default()));
     let mut run = None;
     if command.has_faults() {
-        run = plan::choose_run(&client.status().await?, command.run)?;
+        let status = client.status().await?;
+        print_all(status.readiness.as_ref().map(|readiness| readiness.to_text() + "\n").unwrap_or_default())?;
+        run = plan::choose_run(&status, command.run)?;
         *runner =
             Some(DrillRunner::prepare(Rc::clone(&client), masters.to_vec(), balancer, command.faults(), run).await?);
         print_all(table::head())?;

@@ -7,8 +7,8 @@ use akrida_model::bundle::ENCRYPTED;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use ring::pbkdf2;
 use ring::rand::{SystemRandom, generate};
+use ring::{hmac, pbkdf2};
 
 /// A backup allows guessing offline, and people choose secrets.
 const ITERATIONS: NonZeroU32 = NonZeroU32::new(50_000).expect("not zero");
@@ -59,6 +59,28 @@ impl Keyring {
         })
     }
 
+    /// Other keys, derived from these. Users can have masters encrypt and decrypt what is in a scenario, so what they must
+    /// never read needs keys of its own.
+    #[must_use]
+    pub fn for_purpose(&self, purpose: &str) -> Self {
+        let derive = |key: &Key| compute_mac(key, purpose);
+        Self { current: self.current.as_ref().map(derive), previous: self.previous.iter().map(derive).collect() }
+    }
+
+    /// A value that shows knowledge of the current key, and reveals nothing of it. A previous key proves nothing: it may
+    /// be a cluster secret that workers have.
+    #[must_use]
+    pub fn prove(&self, purpose: &str) -> Option<[u8; 32]> {
+        self.current.as_ref().map(|key| compute_mac(key, purpose))
+    }
+
+    /// A ciphertext of a previous key under the current one; `None` for any other.
+    #[must_use]
+    pub fn reencrypt(&self, stored: &str) -> Option<String> {
+        let plain = self.decrypt(stored.as_bytes())?;
+        self.encrypt(&plain).filter(|_| self.without_previous().decrypt(stored.as_bytes()).is_none())
+    }
+
     /// Only the key that encrypts.
     #[must_use]
     pub fn without_previous(&self) -> Self {
@@ -89,6 +111,13 @@ fn derive_key(text: &str) -> Key {
     let mut key = Key::default();
     pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA256, ITERATIONS, ENCRYPTED.as_bytes(), text.as_bytes(), &mut key);
     key
+}
+
+/// HMAC-SHA-256.
+#[must_use]
+pub fn compute_mac(key: &[u8; 32], text: &str) -> [u8; 32] {
+    let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), text.as_bytes());
+    tag.as_ref().try_into().expect("SHA-256 has 32 bytes")
 }
 
 pub(crate) fn cipher(key: &Key) -> LessSafeKey {

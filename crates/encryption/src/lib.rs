@@ -7,4 +7,4 @@ mod file_key;
 mod keyring;
 
 pub use file_key::{FileKey, decrypt_file, decrypt_part};
-pub use keyring::Keyring;
+pub use keyring::{Keyring, compute_mac};

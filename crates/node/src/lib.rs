@@ -6,6 +6,7 @@
 //! - [`role`]: what each is started with
 //! - [`web_parts`]: what the web port of a master needs from other crates
 
+mod certificates;
 mod hangup;
 pub mod limits;
 mod link_security;

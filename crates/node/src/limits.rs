@@ -22,3 +22,9 @@ pub const WEB_END_WAIT: Duration = Duration::from_secs(3);
 
 /// How long a draining worker without a run waits for the leader to retire it.
 pub const DRAIN_IDLE_MAX: Duration = Duration::from_secs(15);
+
+/// How often a node looks for changed certificate files, and whether its certificate is due for renewal.
+pub const CERTIFICATES_POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The longest pause between two attempts of a worker to renew its certificate.
+pub const RENEWAL_PAUSE_MAX: Duration = Duration::from_secs(30);

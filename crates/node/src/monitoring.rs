@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use akrida_config::credentials::TlsFiles;
 use akrida_config::monitoring::MonitoringConfig;
 use akrida_os::transient_error::TransientError;
 use akrida_telemetry::logging;
@@ -37,12 +36,6 @@ pub(crate) fn start(name: &str, config: &MonitoringConfig, watched: &Arc<dyn Wat
         }
     }
     Ok(Monitoring { _ports: ports, _reports: ServiceReports::start(Arc::clone(watched)) })
-}
-
-/// When the certificate expires that masters and workers show each other, in seconds since the Unix epoch. To be asked at the
-/// start: links go on with what was read then, whatever is in the file later.
-pub(crate) fn links_expire_unix_s(tls: Option<&TlsFiles>) -> Option<i64> {
-    akrida_tls::expiry::expiry_unix_s(&tls?.certificate).ok()
 }
 
 /// The metrics of this process: how near it is to its limits, its log counters, and when the first of its certificates

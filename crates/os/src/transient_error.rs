@@ -20,6 +20,8 @@ impl fmt::Display for TransientError {
     }
 }
 
+impl std::error::Error for TransientError {}
+
 #[cfg(test)]
 mod tests {
     use std::io;

@@ -22,6 +22,12 @@ pub fn read_machine_unix_ms() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64)
 }
 
+/// The same in seconds, as certificates have it.
+#[must_use]
+pub fn read_machine_unix_s() -> i64 {
+    (read_machine_unix_ms() / 1_000).cast_signed()
+}
+
 /// Time since this function was first called.
 #[must_use]
 pub fn read_monotonic_clock() -> Duration {

@@ -23,6 +23,9 @@ pub const SSO_PREFIX: &str = "sso:";
 /// Precedes the name of a pipeline that brings a token of its own issuer.
 pub const PIPELINE_PREFIX: &str = "pipeline:";
 
+/// The name of whoever can read the encryption key on a master's machine.
+pub const LOCAL_OPERATOR: &str = "local:operator";
+
 /// The name of every caller on a cluster without accounts.
 pub const ANYBODY: &str = "anonymous";
 
@@ -184,7 +187,7 @@ impl Access {
     pub fn find_orphaned_token(&self, accounts: &[String]) -> Option<&Arc<str>> {
         let is_removed = |account: &Arc<str>| {
             let listed_as = if account.starts_with(SSO_PREFIX) { SSO_PREFIX } else { account };
-            !accounts.is_empty() && accounts.iter().all(|name| name != listed_as)
+            !accounts.is_empty() && listed_as != LOCAL_OPERATOR && accounts.iter().all(|name| name != listed_as)
         };
         self.tokens.iter().find(|(_, token)| self.account_of(token).is_some_and(is_removed)).map(|(name, _)| name)
     }

@@ -294,10 +294,7 @@ pub enum Command {
     Enrollment(EnrollmentChange),
     Settings(SettingsChange),
     /// Has every master ignore an address that its file may have for another one.
-    SupersedeAddress {
-        old: Member,
-        new: Member,
-    },
+    SupersedeAddress(Member),
 }
 
 /// The user-supplied description of a run. A field that is `None` is left unchanged when the entry is applied, so that

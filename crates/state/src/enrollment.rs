@@ -9,6 +9,7 @@ use akrida_model::limits::MASTERS_MAX;
 use serde::{Deserialize, Serialize};
 
 use crate::access::SecretHash;
+use crate::cluster_version::RELEASE_0_5;
 use crate::command::Refusal;
 use crate::member::{Address, Member};
 use crate::{ClusterState, limits};
@@ -330,10 +331,13 @@ impl ClusterState {
         Ok(())
     }
 
-    /// A master that leaves the group loses its access in the same entry, whoever leads by then.
+    /// A master that leaves the group loses its access and its address in the same entry, whoever leads by then.
     pub(super) fn set_members(&mut self, wanted: &[Member]) {
         let has_left = |member: &&Member| member.has_joined() && wanted.iter().all(|other| other.name != member.name);
-        for member in self.members.iter().filter(has_left) {
+        for member in Vec::from_iter(self.members.iter().filter(has_left).cloned()) {
+            if self.cluster_version >= RELEASE_0_5 {
+                self.supersede_address(&member);
+            }
             if self.enrollment.nodes.get(&member.name).is_some_and(|node| node.role == NodeRole::Master) {
                 Arc::make_mut(&mut self.enrollment).nodes.remove(&member.name);
             }

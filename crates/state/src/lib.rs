@@ -170,7 +170,7 @@ pub struct ClusterState {
     enrollment: Arc<enrollment::Enrollment>,
     #[serde(default)]
     settings: shared_settings::SharedSettings,
-    /// Addresses in the masters' files that an operator has replaced with `cluster add`.
+    /// Addresses in the masters' files from which an operator has removed or moved a master.
     #[serde(default)]
     superseded: Vec<Member>,
 }
@@ -335,8 +335,8 @@ impl ClusterState {
             }
             Command::Enrollment(change) => self.change_enrollment(change).map(|()| Vec::new()),
             Command::Settings(change) => self.change_settings(change).map(|()| Vec::new()),
-            Command::SupersedeAddress { old, new } => {
-                self.supersede_address(old, new);
+            Command::SupersedeAddress(old) => {
+                self.supersede_address(old);
                 Ok(Vec::new())
             }
             Command::NoteRequest => Ok(Vec::new()),

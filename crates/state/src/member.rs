@@ -61,17 +61,17 @@ impl Member {
 }
 
 impl ClusterState {
-    /// The entries of configuration files that no longer count.
+    /// The entries of configuration files that yield to the address of a listed master with their name.
     #[must_use]
     pub fn superseded_addresses(&self) -> &[Member] {
         &self.superseded
     }
 
-    pub(super) fn supersede_address(&mut self, old: &Member, new: &Member) {
-        self.superseded.retain(|known| !known.is_at(old) && !known.is_at(new));
+    pub(super) fn supersede_address(&mut self, old: &Member) {
+        self.superseded.retain(|known| !known.is_at(old));
         if self.superseded.len() >= MASTER_ADDRESSES_MAX {
             self.superseded.remove(0);
         }
-        self.superseded.extend((!old.is_at(new)).then(|| old.clone()));
+        self.superseded.push(old.clone());
     }
 }

@@ -55,7 +55,7 @@ impl Command {
             Self::Lease(_) => since(RELEASE_0_5, "recorded leases"),
             Self::Enrollment(_) => since(RELEASE_0_5, "join tokens"),
             Self::Settings(_) => since(RELEASE_0_5, "shared settings"),
-            Self::SupersedeAddress { .. } => since(RELEASE_0_5, "another address than the one in the masters' files"),
+            Self::SupersedeAddress(_) => since(RELEASE_0_5, "another address than the one in the masters' files"),
             Self::RegisterWorker { profile, .. } => profile.find_newer(version),
             Self::LoseWorker { .. }
             | Self::ReadmitWorker { .. }

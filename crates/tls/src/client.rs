@@ -109,7 +109,7 @@ fn build_with(options: &TlsOptions, roots: RootCertStore) -> Result<Arc<ClientCo
         // makes, the usual check takes it for no server's.
         Some(file) => {
             let known = Arc::new(InFile(certificates(file)?));
-            let verifier = Verifier { usual: usual_check(roots, &provider)?, known };
+            let verifier = Verifier::new(usual_check(roots, &provider)?, known);
             builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier))
         }
         None => builder.with_root_certificates(roots),

@@ -1,8 +1,16 @@
 //! When certificates expire.
 
+use std::ops::RangeInclusive;
 use std::path::Path;
 
 use x509_parser::pem::Pem;
+
+/// When a certificate (DER) is valid, in seconds since the Unix epoch.
+#[must_use]
+pub fn read_validity(certificate: &[u8]) -> Option<RangeInclusive<i64>> {
+    let (_, certificate) = x509_parser::parse_x509_certificate(certificate).ok()?;
+    Some(certificate.validity().not_before.timestamp()..=certificate.validity().not_after.timestamp())
+}
 
 /// When the first certificate of a file (PEM) expires, in seconds since the Unix epoch.
 ///

@@ -2,7 +2,7 @@
 //! signed it.
 
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError, RwLock};
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -33,8 +33,22 @@ impl KnownCertificates for InFile {
 /// Believes what the usual check does, and who is known.
 #[derive(Debug)]
 pub(super) struct Verifier {
-    pub(super) usual: Arc<WebPkiServerVerifier>,
-    pub(super) known: Arc<dyn KnownCertificates>,
+    usual: RwLock<Arc<WebPkiServerVerifier>>,
+    known: Arc<dyn KnownCertificates>,
+}
+
+impl Verifier {
+    pub(super) fn new(usual: Arc<WebPkiServerVerifier>, known: Arc<dyn KnownCertificates>) -> Self {
+        Self { usual: RwLock::new(usual), known }
+    }
+
+    pub(super) fn replace_usual(&self, usual: Arc<WebPkiServerVerifier>) {
+        *self.usual.write().unwrap_or_else(PoisonError::into_inner) = usual;
+    }
+
+    fn usual(&self) -> Arc<WebPkiServerVerifier> {
+        Arc::clone(&self.usual.read().unwrap_or_else(PoisonError::into_inner))
+    }
 }
 
 impl ServerCertVerifier for Verifier {
@@ -49,8 +63,9 @@ impl ServerCertVerifier for Verifier {
         if self.known.knows(certificate) {
             return Ok(ServerCertVerified::assertion());
         }
-        let check =
-            |name: &ServerName<'_>| self.usual.verify_server_cert(certificate, intermediates, name, ocsp_response, now);
+        let check = |name: &ServerName<'_>| {
+            self.usual().verify_server_cert(certificate, intermediates, name, ocsp_response, now)
+        };
         check(host).or_else(|refused| self.known.names().iter().find_map(|name| check(name).ok()).ok_or(refused))
     }
 
@@ -60,7 +75,7 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.usual.verify_tls12_signature(message, certificate, signed)
+        self.usual().verify_tls12_signature(message, certificate, signed)
     }
 
     fn verify_tls13_signature(
@@ -69,10 +84,10 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.usual.verify_tls13_signature(message, certificate, signed)
+        self.usual().verify_tls13_signature(message, certificate, signed)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.usual.supported_verify_schemes()
+        self.usual().supported_verify_schemes()
     }
 }

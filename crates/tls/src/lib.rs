@@ -4,6 +4,7 @@
 //!
 //! - [`client`]: PEM files, and the settings of the load client
 //! - [`master_client`]: the settings of clients of a master's web port
+//! - [`node_certificate`]: whether other nodes would accept the certificate of this one
 //! - [`expiry`]: when a certificate expires
 //! - [`fault`]: what a TLS error means
 
@@ -12,6 +13,7 @@ pub mod expiry;
 pub mod fault;
 mod known_certificates;
 pub mod master_client;
+pub mod node_certificate;
 
 use rustls::crypto::CryptoProvider;
 

@@ -8,6 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rustls::ClientConfig;
+use rustls::client::Resumption;
+use rustls::client::danger::ServerCertVerifier;
 
 use crate::client::{TlsError, certificates, roots, usual_check};
 pub use crate::known_certificates::KnownCertificates;
@@ -19,21 +21,45 @@ use crate::known_certificates::{InFile, Verifier};
 /// When a file cannot be read or used, or nothing at all would be believed.
 pub fn of_client(files: &[&Path]) -> Result<Arc<ClientConfig>, TlsError> {
     let known = files.iter().copied().map(certificates).collect::<Result<Vec<_>, _>>()?;
-    build(files, Arc::new(InFile(known.concat())))
+    Ok(MasterTrust::new(files, Arc::new(InFile(known.concat())))?.config)
 }
 
-/// A TLS configuration that trusts the system's certificates, those in `files`, and those that `known` accepts.
+/// Trusts the system's certificates, those in some files, and known ones.
+#[derive(Clone, Debug)]
+pub struct MasterTrust {
+    pub config: Arc<ClientConfig>,
+    verifier: Arc<Verifier>,
+}
+
+impl MasterTrust {
+    /// # Errors
+    /// As [`of_client`].
+    pub fn new(files: &[&Path], known: Arc<dyn KnownCertificates>) -> Result<Self, TlsError> {
+        let provider = Arc::new(crate::crypto_provider());
+        let verifier = Arc::new(Verifier::new(usual_check(roots(files.iter().copied())?, &provider)?, known));
+        Ok(Self { config: with_verifier(Arc::clone(&verifier) as _)?, verifier })
+    }
+
+    /// Trusts these files from the next connection on.
+    ///
+    /// # Errors
+    /// As [`of_client`]. The old ones stay then.
+    pub fn reload(&self, files: &[&Path]) -> Result<(), TlsError> {
+        self.verifier.replace_usual(usual_check(roots(files.iter().copied())?, self.config.crypto_provider())?);
+        Ok(())
+    }
+}
+
+/// TLS for HTTP/1.1, without a certificate of the client. No session is resumed, so that every connection is verified.
 ///
 /// # Errors
-/// As [`of_client`].
-pub fn build(files: &[&Path], known: Arc<dyn KnownCertificates>) -> Result<Arc<ClientConfig>, TlsError> {
-    let provider = Arc::new(crate::crypto_provider());
-    let usual = usual_check(roots(files.iter().copied())?, &provider)?;
-    let config = ClientConfig::builder_with_provider(provider)
+/// When TLS is not available.
+pub fn with_verifier(verifier: Arc<dyn ServerCertVerifier>) -> Result<Arc<ClientConfig>, TlsError> {
+    let config = ClientConfig::builder_with_provider(Arc::new(crate::crypto_provider()))
         .with_safe_default_protocol_versions()
         .map_err(TlsError::Unavailable)?;
-    let verifier = Arc::new(Verifier { usual, known });
     let mut config = config.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
     config.alpn_protocols = vec![b"http/1.1".to_vec()];
+    config.resumption = Resumption::disabled();
     Ok(Arc::new(config))
 }

@@ -49,6 +49,8 @@ pub(super) enum LinkError {
     ListenerGone,
     #[error("no random numbers from the system")]
     NoRandom,
+    #[error("it was removed from the cluster")]
+    Revoked,
     #[error("closed gracefully")]
     Finished,
     /// The worker repeats the handshake with a follower, to learn which cluster it belongs to.

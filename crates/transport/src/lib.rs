@@ -11,6 +11,7 @@
 //! - [`peers`]: messages between masters, on the [`runtime`] of links
 //! - [`rejected_peers`]: who was rejected
 //! - [`partition_switch`]: what all of them go through, for drills
+//! - [`linked_workers`], [`probe`]: what links show of the readiness for a failover
 //! - [`tls`]: certificates of nodes
 //! - `counters`: metrics of what went wrong on links
 
@@ -26,10 +27,13 @@ mod error;
 mod handshake;
 mod handshake_permits;
 pub mod limits;
+mod link_reporter;
+pub mod linked_workers;
 pub mod master_link;
 pub mod masters;
 pub mod partition_switch;
 pub mod peers;
+pub mod probe;
 mod queue;
 pub mod rejected_peers;
 pub mod runtime;

@@ -23,6 +23,24 @@ pub const CHUNKS_KEPT_UNUSED: Duration = Duration::from_secs(24 * 3_600);
 /// The same while the disk has less than twice the reserve free: longer than an upload takes.
 pub const CHUNKS_KEPT_UNUSED_SHORT_OF_ROOM: Duration = Duration::from_secs(10 * 60);
 
+/// How often a worker tries a new connection to each master, give or take a quarter.
+pub const WORKER_PROBE_INTERVAL: Duration = Duration::from_secs(25);
+
+/// How long a probe tries to connect to one address.
+pub const PROBE_CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How long a whole probe may take.
+pub const PROBE_DEADLINE: Duration = Duration::from_secs(7);
+
+/// The pause after a failed probe.
+pub const PROBE_RETRY: Duration = Duration::from_secs(2);
+
+/// How many probes fail in a row before that is a problem.
+pub const PROBE_FAILURES_REPORTED: u32 = 2;
+
+/// How long the links of a removed master stay: it must receive notice of its removal.
+pub const REMOVED_MASTER_GRACE: Duration = Duration::from_secs(3);
+
 /// What chunks of files leave free on a disk of this size: the log of a master must be able to grow.
 #[must_use]
 pub const fn disk_reserve_bytes(size_bytes: u64) -> u64 {

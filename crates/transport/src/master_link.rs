@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, Handler, Message, Recipient, WrapFuture};
-use akrida_wire::Leadership;
 use akrida_wire::body::unpack;
 use akrida_wire::frame::{Frame, FrameKind};
 use akrida_wire::handshake::refusal::Refusal;
 use akrida_wire::handshake::{Grant, HandshakeError, Role, WorkerHello};
+use akrida_wire::{Leadership, readiness};
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 
@@ -19,9 +19,10 @@ use crate::addresses::{Claim, Claimed, MasterAddress, resolve};
 use crate::chunk_lines::ChunkLine;
 use crate::connection::{Connection, FrameReader, FrameWriter};
 use crate::error::LinkError;
+use crate::link_reporter::LinkReporter;
 use crate::masters::Group;
 use crate::partition_switch::PartitionSwitch;
-use crate::queue::{FrameQueue, queue};
+use crate::queue::{FrameQueue, FrameSender, queue};
 use crate::uplinker::{Flush, Uplinker};
 use crate::{Downlink, LinkEvent, LinkId, LinkMessage, counters, handshake, limits, stream};
 
@@ -84,6 +85,7 @@ struct Line {
     reader: FrameReader,
     writer: FrameWriter,
     grant: Grant,
+    address: SocketAddr,
     /// Held while it is up.
     _claims: (Claim, Option<Claim>),
 }
@@ -235,7 +237,7 @@ impl Keeper {
             handshake::call(connection, Role::Worker(hello), options.secret.as_ref(), check).await?;
         let claims = (claim, master);
         let (reader, writer) = connection.open(grant.protocol, options.idle);
-        Ok(Line { reader, writer, grant, _claims: claims })
+        Ok(Line { reader, writer, grant, address, _claims: claims })
     }
 
     /// The first master to respond determines which cluster the worker belongs to.
@@ -256,8 +258,8 @@ impl Keeper {
         if !self.emit(LinkEvent::Up { master, uplink: uplinker.clone().recipient() }).await {
             return LinkError::ListenerGone;
         }
-        let chunks = self.group.options.chunks.up(self.link, sender);
-        let error = self.exchange(line, waiting, &uplinker, &chunks).await;
+        let chunks = self.group.options.chunks.up(self.link, sender.clone());
+        let error = self.exchange(line, (&sender, waiting), &uplinker, &chunks).await;
         drop(chunks);
         self.group.attempts.down(self.link);
         if !self.emit(LinkEvent::Down).await {
@@ -269,12 +271,14 @@ impl Keeper {
     async fn exchange(
         &self,
         line: Line,
-        waiting: FrameQueue,
+        (sender, waiting): (&FrameSender, FrameQueue),
         uplinker: &Addr<Uplinker>,
         chunks: &ChunkLine,
     ) -> LinkError {
-        let Line { mut reader, writer, _claims, .. } = line;
-        let finish = Notify::new();
+        let Line { mut reader, writer, grant, address, _claims } = line;
+        let (finish, master_tls_changed) = (Notify::new(), &Notify::new());
+        let (options, master) = (&self.group.options, &self.master);
+        let reporter = LinkReporter { options, master, address, sender, master_tls_changed };
         let mut closing = self.closing.clone();
         let close = async {
             let _ = closing.wait_for(|closing| *closing).await;
@@ -286,7 +290,8 @@ impl Keeper {
         let mut writing = pin!(writer.run(waiting, &finish));
         let ended = tokio::select! {
             error = &mut writing => error,
-            error = self.receive(&mut reader, chunks) => error,
+            error = self.receive(&mut reader, chunks, master_tls_changed) => error,
+            error = reporter.run(), if grant.protocol >= readiness::FIRST_PROTOCOL => error,
             error = close => error,
         };
         if matches!(ended, LinkError::Founded) {
@@ -300,11 +305,15 @@ impl Keeper {
         ended
     }
 
-    async fn receive(&self, reader: &mut FrameReader, chunks: &ChunkLine) -> LinkError {
+    async fn receive(&self, reader: &mut FrameReader, chunks: &ChunkLine, tls_changed: &Notify) -> LinkError {
         let mut is_founded = false;
         loop {
             let heard = match reader.next().await {
                 Ok(frame) if frame.kind == FrameKind::Chunks => chunks.answer(&frame.body).map(|()| None),
+                Ok(frame) if frame.kind == FrameKind::Readiness => {
+                    tls_changed.notify_one();
+                    Ok(None)
+                }
                 Ok(frame) => decode_downlink(&frame).map(Some),
                 Err(error) => Err(error),
             };

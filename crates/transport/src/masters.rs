@@ -9,6 +9,7 @@ use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_model::limits::MASTER_ADDRESSES_MAX;
 use akrida_wire::MasterEndpoint;
 use akrida_wire::handshake::secret::Secret;
+use akrida_wire::readiness::Problem;
 use futures_util::future::join_all;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -40,6 +41,10 @@ pub struct MasterLinksOptions {
     pub idle: Duration,
     /// Where the worker asks for chunks of files: it knows of each link that is up.
     pub chunks: ChunkLines,
+    /// What the worker reports about itself to every master.
+    pub problems: watch::Sender<Vec<Problem>>,
+    /// Is set to the masters of the cluster, whenever one of them lists them.
+    pub announced: watch::Sender<Vec<MasterEndpoint>>,
 }
 
 impl MasterLinksOptions {
@@ -56,6 +61,8 @@ impl MasterLinksOptions {
             connect_timeout: limits::LINK_CONNECT_TIMEOUT,
             idle: limits::LINK_IDLE,
             chunks: ChunkLines::default(),
+            problems: watch::Sender::default(),
+            announced: watch::Sender::default(),
         }
     }
 }
@@ -88,6 +95,7 @@ impl Group {
     /// Handles the list of all masters. After a delay, starts links to those that have none: a master that was added
     /// after this worker was configured may become the leader.
     pub(super) async fn learn(&self, masters: Vec<MasterEndpoint>, listener: Recipient<LinkMessage>) {
+        self.options.announced.send_if_modified(|known| std::mem::replace(known, masters.clone()) != masters);
         // A master may be configured here under another address than the others use. Its link is up by then.
         sleep(limits::MASTER_LEARNED_AFTER).await;
         for MasterEndpoint { name, host, port } in masters {

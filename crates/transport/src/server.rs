@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, ArbiterHandle};
+use akrida_tls::expiry::read_validity;
 use akrida_wire::handshake::acceptor::{Acceptor, Policy};
 use akrida_wire::handshake::refusal::Refusal;
 use akrida_wire::handshake::secret::Secrets;
@@ -14,19 +15,20 @@ use rustls::pki_types::CertificateDer;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
-use tokio_rustls::TlsAcceptor;
 
 use crate::chunks::store::ChunkStore;
 use crate::connection::Connection;
 use crate::connection_permits::{ConnectionPermit, ConnectionPermits};
 use crate::error::LinkError;
 use crate::handshake_permits::{HandshakePermit, Handshakes};
+use crate::linked_workers::LinkedWorkers;
 use crate::partition_switch::PartitionSwitch;
 use crate::peers::Peers;
 use crate::rejected_peers::{Caller, RejectedPeers};
 use crate::runtime::LinkRuntime;
 use crate::session::{Attachments, Line, Session};
-use crate::tls::LinkTls;
+use crate::stream::Stream;
+use crate::tls::{self, LinkTls};
 use crate::{counters, handshake, limits, stream};
 
 /// What a server needs to know.
@@ -52,6 +54,8 @@ pub struct ServerOptions {
     pub partition_switch: PartitionSwitch,
     /// Chunks of files that workers may have; none if this master gives none.
     pub chunks: Option<Arc<ChunkStore>>,
+    /// Where workers are listed while they have a link.
+    pub workers: LinkedWorkers,
 }
 
 impl ServerOptions {
@@ -69,6 +73,7 @@ impl ServerOptions {
             handshake_deadline: limits::HANDSHAKE_DEADLINE,
             partition_switch: PartitionSwitch::default(),
             chunks: None,
+            workers: LinkedWorkers::default(),
         }
     }
 }
@@ -129,10 +134,9 @@ impl LinkServer {
         to: Attachments,
         peers: Option<Peers>,
     ) -> Result<Self, ServerError> {
-        let tls = match &options.tls {
-            None => None,
-            Some(tls) => Some(TlsAcceptor::from(Arc::clone(tls.server.as_ref().ok_or(ServerError::NoCertificate)?))),
-        };
+        if options.tls.as_ref().is_some_and(|tls| tls.current().server.is_none()) {
+            return Err(ServerError::NoCertificate);
+        }
         let (listener, address) = {
             let _entered = runtime.handle().enter();
             let (host, port) = (options.host.clone(), options.port);
@@ -143,8 +147,7 @@ impl LinkServer {
         let places = ConnectionPermits::new(options.connections_max);
         let (under_way, rejected_peers) = (Handshakes::default(), RejectedPeers::default());
         let (known, counted) = (rejected_peers.clone(), places.clone());
-        let admission =
-            Admission { options, tls, sessions, to, peers, places, stop: stopped, under_way, rejected_peers };
+        let admission = Admission { options, sessions, to, peers, places, stop: stopped, under_way, rejected_peers };
         runtime.handle().spawn(listen(listener, Arc::new(admission)));
         Ok(Self { address, rejected_peers: known, places: counted, stop })
     }
@@ -188,7 +191,6 @@ fn usable(listener: StdListener) -> io::Result<(TcpListener, SocketAddr)> {
 /// What each connection that comes in is measured by.
 struct Admission {
     options: ServerOptions,
-    tls: Option<TlsAcceptor>,
     sessions: ArbiterHandle,
     to: Attachments,
     peers: Option<Peers>,
@@ -252,10 +254,20 @@ impl Admission {
         if hangs_up(&tcp).await? {
             return Ok(());
         }
-        let stream = stream::accept(tcp, self.tls.as_ref(), &self.options.partition_switch).await?;
+        let tls = self.options.tls.as_ref();
+        let Stream { io, chain } = stream::accept(tcp, tls, &self.options.partition_switch).await?;
+        if let Some((peers, caller)) = self.peers.as_ref().zip(tls::observe(tls, &chain)) {
+            peers.add(caller);
+        }
         let master = Acceptor::new(self.policy(), handshake::nonce()?);
-        let (connection, master, role) = handshake::receive(Connection::new(stream.io), master, claimed).await?;
-        let admitted = match self.admit(role, stream.certificate.as_ref()) {
+        let (connection, master, role) = match handshake::receive(Connection::new(io), master, claimed).await {
+            // A probe of certificates.
+            Err(LinkError::Closed) if !chain.is_empty() && claimed.is_none() => return Ok(()),
+            received => received?,
+        };
+        let admitted = tls::admit(tls, &chain, role.kind(), role.name())
+            .and_then(|revocation| Ok((self.admit(role, chain.first())?, revocation)));
+        let (admitted, revocation) = match admitted {
             Ok(admitted) => admitted,
             Err(refusal) => return Err(handshake::refuse(connection, refusal).await),
         };
@@ -263,13 +275,16 @@ impl Admission {
         match admitted {
             Admitted::Peer(peer, peers) => {
                 let (reader, writer) = connection.open_to_master(version, self.options.idle);
-                peers.take(peer, reader, writer);
+                peers.take(peer, reader, writer, revocation);
             }
             Admitted::Worker(worker, place) => {
                 let (reader, writer) = connection.open(version, self.options.idle);
                 let (to, chunks, stop) = (self.to.clone(), self.options.chunks.clone(), self.stop.clone());
                 let own = self.options.own.clone();
-                let line = Line { reader, writer, to, chunks, own, stop, place };
+                let ends = chain.iter().filter_map(|certificate| Some(*read_validity(certificate)?.end()));
+                let listing = self.options.workers.add(Arc::clone(&worker.id.0), ends.min());
+                let generations = tls.map(LinkTls::generations);
+                let line = Line { reader, writer, to, chunks, own, stop, place, listing, revocation, generations };
                 let is_running = self.sessions.spawn(async move {
                     Session::new(worker, line).start();
                 });

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use actix::{Actor, ActorContext, ActorFutureExt, AsyncContext, Context, Handler, Recipient, WrapFuture};
 use akrida_cluster::limits;
-use akrida_wire::body::pack;
+use akrida_wire::body::{pack, pack_named, unpack};
 use akrida_wire::frame::FrameKind;
 use akrida_wire::handshake::refusal::Refusal;
 use akrida_wire::handshake::{HandshakeError, PeerHello, WorkerHello};
 use akrida_wire::packed_delta::PackedDelta;
+use akrida_wire::readiness::{self, TlsGeneration};
 use akrida_wire::{FromWorker, Leadership, ToWorker};
 use bytes::Bytes;
 use tokio::sync::{Notify, watch};
@@ -19,7 +20,9 @@ use crate::chunks::store::ChunkStore;
 use crate::connection::{FrameReader, FrameWriter};
 use crate::connection_permits::ConnectionPermit;
 use crate::error::LinkError;
+use crate::linked_workers::Listing;
 use crate::queue::{FrameQueue, FrameSender, queue};
+use crate::tls::Revocation;
 use crate::{Attach, Detach, Downlink, Uplink, counters};
 
 /// The recipients of workers' link events and messages.
@@ -57,6 +60,10 @@ pub(super) struct Line {
     pub(super) stop: watch::Receiver<bool>,
     /// Is free again when the session ends.
     pub(super) place: ConnectionPermit,
+    pub(super) listing: Listing,
+    pub(super) revocation: Revocation,
+    /// Changes when this master has loaded other certificates.
+    pub(super) generations: Option<watch::Receiver<u64>>,
 }
 
 impl Session {
@@ -75,7 +82,8 @@ impl Actor for Session {
         let Some((line, waiting)) = self.line.take() else { return };
         let downlink = context.address().recipient();
         let giver = ChunkSender::new(line.chunks.clone(), self.queue.clone());
-        let served = serve(line, waiting, giver, self.worker.clone(), downlink, Arc::clone(&self.cut));
+        let served =
+            serve(line, (self.queue.clone(), waiting), giver, self.worker.clone(), downlink, Arc::clone(&self.cut));
         context.spawn(served.into_actor(self).map(|(), _, context| context.stop()));
     }
 }
@@ -107,13 +115,14 @@ fn packed(message: Downlink, protocol: u8) -> Option<(FrameKind, Bytes)> {
 /// Attaches the worker, carries messages until the connection ends, and detaches it.
 async fn serve(
     line: Line,
-    waiting: FrameQueue,
+    (sender, waiting): (FrameSender, FrameQueue),
     giver: ChunkSender,
     worker: WorkerHello,
     downlink: Recipient<Downlink>,
     cut: Arc<Notify>,
 ) {
-    let Line { reader, writer, to, own, mut stop, place, .. } = line;
+    let Line { reader, writer, to, own, mut stop, place, listing, revocation, generations, .. } = line;
+    let generations = generations.filter(|_| writer.protocol() >= readiness::FIRST_PROTOCOL);
     let WorkerHello { id, incarnation, cluster } = worker.clone();
     let attach = Attach { worker: id.clone(), incarnation, downlink: downlink.clone() };
     if to.attach.send(attach).await.is_err() {
@@ -124,7 +133,9 @@ async fn serve(
     let never = Notify::new();
     let ended = tokio::select! {
         error = writer.run(waiting, &never) => error,
-        error = receive(reader, &giver, &worker, &to.uplink, &mut died) => error,
+        error = receive(reader, (&giver, &listing), &worker, &to.uplink, &mut died) => error,
+        () = revocation => LinkError::Revoked,
+        error = announce_certificates(generations, &sender) => error,
         () = cut.notified() => LinkError::TooSlow,
         refusal = turns_out_to_be_strange(own, cluster) => HandshakeError::Refuse(refusal).into(),
         _ = stop.wait_for(|stop| *stop) => LinkError::Finished,
@@ -139,10 +150,20 @@ async fn serve(
         error => tracing::warn!(worker = %id, %error, "link to worker has ended"),
     }
     // Its place is free before its end is known, so that a worker that comes back at once finds it.
-    drop(place);
+    drop((place, listing));
     if to.detach.send(Detach { worker: id, incarnation, downlink, died }).await.is_err() {
         tracing::debug!("a connection closed after the coordinator stopped");
     }
+}
+
+/// Tells the worker of each reload, so that it tries the new certificates while its link still works.
+async fn announce_certificates(generations: Option<watch::Receiver<u64>>, sender: &FrameSender) -> LinkError {
+    let Some(mut generations) = generations else { return pending().await };
+    while generations.changed().await.is_ok() {
+        let generation = *generations.borrow_and_update();
+        sender.push(FrameKind::Readiness, pack_named(&TlsGeneration { generation })).await;
+    }
+    pending().await
 }
 
 /// Ends once this master belongs to another cluster than the worker. Before it belonged to any, it took every worker in.
@@ -160,13 +181,13 @@ async fn turns_out_to_be_strange(mut own: watch::Receiver<PeerHello>, cluster: O
 /// `goodbye` when the worker sends `Goodbye`.
 async fn receive(
     mut reader: FrameReader,
-    giver: &ChunkSender,
+    (giver, listing): (&ChunkSender, &Listing),
     worker: &WorkerHello,
     uplink: &Recipient<Uplink>,
     goodbye: &mut bool,
 ) -> LinkError {
     loop {
-        let message = match next(&mut reader, giver).await {
+        let message = match next(&mut reader, giver, listing).await {
             Ok(message) => message,
             Err(error) => return error,
         };
@@ -184,8 +205,8 @@ async fn receive(
     }
 }
 
-/// The next message for the leader. Questions about chunks are answered here.
-async fn next(reader: &mut FrameReader, giver: &ChunkSender) -> Result<FromWorker, LinkError> {
+/// The next message for the leader. Questions about chunks are answered here, and reports are kept.
+async fn next(reader: &mut FrameReader, giver: &ChunkSender, listing: &Listing) -> Result<FromWorker, LinkError> {
     loop {
         let frame = reader.next().await?;
         match frame.kind {
@@ -195,6 +216,9 @@ async fn next(reader: &mut FrameReader, giver: &ChunkSender) -> Result<FromWorke
                 return Ok(message);
             }
             FrameKind::Chunks => giver.receive(&frame.body)?,
+            FrameKind::Readiness if frame.body.len() <= readiness::WORKER_REPORT_BYTES_MAX => {
+                listing.report(unpack(&frame.body)?);
+            }
             other => return Err(LinkError::NotAllowed(other)),
         }
     }

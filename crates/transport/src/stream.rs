@@ -27,7 +27,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send> Io for T {}
 pub(super) struct Stream {
     pub(super) io: Box<dyn Io>,
     /// What the other side showed, if it was asked for one.
-    pub(super) certificate: Option<CertificateDer<'static>>,
+    pub(super) chain: Vec<CertificateDer<'static>>,
 }
 
 /// Connects to an address of a host. The code that calls sets the deadline of the TLS handshake.
@@ -45,26 +45,28 @@ pub(super) async fn connect(
     let tcp = timeout(connect_timeout, connecting).await.map_err(|_| LinkError::ConnectTimeout(connect_timeout))??;
     tune(&tcp)?;
     let tcp = SwitchedStream::new(tcp, partition_switch);
-    let Some(tls) = tls else { return Ok(Stream { io: Box::new(tcp), certificate: None }) };
+    let Some(tls) = tls else { return Ok(Stream { io: Box::new(tcp), chain: Vec::new() }) };
     let name = ServerName::try_from(host.to_owned())
         .map_err(|error| LinkError::Tls(std::io::Error::new(std::io::ErrorKind::InvalidInput, error)))?;
-    let secured = TlsConnector::from(std::sync::Arc::clone(&tls.client)).connect(name, tcp);
-    Ok(Stream { io: Box::new(secured.await.map_err(LinkError::Tls)?), certificate: None })
+    let secured = TlsConnector::from(tls.current().client).connect(name, tcp).await.map_err(LinkError::Tls)?;
+    let chain = secured.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
+    Ok(Stream { io: Box::new(secured), chain })
 }
 
 /// Takes a connection that came in.
 pub(super) async fn accept(
     tcp: TcpStream,
-    tls: Option<&TlsAcceptor>,
+    tls: Option<&LinkTls>,
     partition_switch: &PartitionSwitch,
 ) -> Result<Stream, LinkError> {
     tune(&tcp)?;
     let tcp = SwitchedStream::new(tcp, partition_switch);
-    let Some(tls) = tls else { return Ok(Stream { io: Box::new(tcp), certificate: None }) };
-    let secured = tls.accept(tcp).await.map_err(LinkError::Tls)?;
-    let shown = secured.get_ref().1.peer_certificates().and_then(<[_]>::first);
-    let certificate = shown.map(|certificate| certificate.clone().into_owned());
-    Ok(Stream { io: Box::new(secured), certificate })
+    let Some(server) = tls.and_then(|tls| tls.current().server) else {
+        return Ok(Stream { io: Box::new(tcp), chain: Vec::new() });
+    };
+    let secured = TlsAcceptor::from(server).accept(tcp).await.map_err(LinkError::Tls)?;
+    let chain = secured.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
+    Ok(Stream { io: Box::new(secured), chain })
 }
 
 fn tune(tcp: &TcpStream) -> std::io::Result<()> {

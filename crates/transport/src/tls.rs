@@ -2,13 +2,20 @@
 
 use std::fmt;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::pin::Pin;
+use std::sync::{Arc, PoisonError, RwLock};
 
 use akrida_tls::client::{TlsError, certificates, private_key};
-use rustls::client::verify_server_name;
+use akrida_tls::node_certificate::read_roots;
+use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::secret::RoleKind;
+use rustls::client::{Resumption, verify_server_name};
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
-use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use rustls::{ClientConfig, ServerConfig};
+use tokio::sync::watch;
+
+use crate::peers::PeerAddress;
 
 /// The files of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,13 +30,33 @@ pub struct LinkTlsOptions {
     pub mutual: bool,
 }
 
-/// What the links of a node encrypt with.
+/// Ends when a node that was admitted loses its access.
+pub type Revocation = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// Decides who may connect among those whose certificates the CA has signed.
+pub trait CertificateGate: fmt::Debug + Send + Sync {
+    /// Sees a caller's certificate before its hello. Returns its address if it is a master that may connect.
+    fn observe(&self, certificate: &CertificateDer<'_>) -> Option<PeerAddress>;
+
+    /// # Errors
+    /// Why the certificate is not, or no longer, that of this node.
+    fn admit(&self, certificate: &CertificateDer<'_>, role: RoleKind, name: &str) -> Result<Revocation, String>;
+}
+
+/// What the links of a node encrypt with. Clones share it.
 #[derive(Clone)]
 pub struct LinkTls {
+    options: Arc<LinkTlsOptions>,
+    loaded: Arc<RwLock<Loaded>>,
+    generation: watch::Sender<u64>,
+    gate: Option<Arc<dyn CertificateGate>>,
+}
+
+#[derive(Clone)]
+pub(super) struct Loaded {
     pub(super) client: Arc<ClientConfig>,
     /// `None` without a certificate of its own.
     pub(super) server: Option<Arc<ServerConfig>>,
-    pub(super) mutual: bool,
 }
 
 impl LinkTls {
@@ -38,8 +65,59 @@ impl LinkTls {
     /// # Errors
     /// When a file cannot be read or used; the error names it.
     pub fn load(options: &LinkTlsOptions) -> Result<Self, TlsError> {
+        let loaded = Arc::new(RwLock::new(Loaded::read(options)?));
+        Ok(Self { options: Arc::new(options.clone()), loaded, generation: watch::Sender::new(0), gate: None })
+    }
+
+    /// Reads them again, for new connections.
+    ///
+    /// # Errors
+    /// As [`Self::load`]. The old ones stay then.
+    pub fn reload(&self) -> Result<(), TlsError> {
+        *self.loaded.write().unwrap_or_else(PoisonError::into_inner) = Loaded::read(&self.options)?;
+        self.generation.send_modify(|generation| *generation += 1);
+        Ok(())
+    }
+
+    #[must_use]
+    pub fn with_gate(self, gate: Arc<dyn CertificateGate>) -> Self {
+        Self { gate: Some(gate), ..self }
+    }
+
+    /// Counts the reloads.
+    #[must_use]
+    pub fn generations(&self) -> watch::Receiver<u64> {
+        self.generation.subscribe()
+    }
+
+    pub(super) fn current(&self) -> Loaded {
+        self.loaded.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+}
+
+/// Lets the gate see a caller's chain, if there is one.
+pub(super) fn observe(tls: Option<&LinkTls>, chain: &[CertificateDer<'_>]) -> Option<PeerAddress> {
+    tls?.gate.as_ref()?.observe(chain.first()?)
+}
+
+/// Asks the gate, if there is one, about the node that has shown this chain.
+pub(super) fn admit(
+    tls: Option<&LinkTls>,
+    chain: &[CertificateDer<'_>],
+    role: RoleKind,
+    name: &str,
+) -> Result<Revocation, Refusal> {
+    match (tls.and_then(|tls| tls.gate.as_ref()), chain.first()) {
+        (Some(gate), Some(leaf)) => gate.admit(leaf, role, name).map_err(|reason| Refusal::Other(reason.into())),
+        _ => Ok(Box::pin(std::future::pending())),
+    }
+}
+
+impl Loaded {
+    /// Sessions are not resumed: that would skip the check of certificates.
+    fn read(options: &LinkTlsOptions) -> Result<Self, TlsError> {
         let provider = Arc::new(akrida_tls::crypto_provider());
-        let roots = Arc::new(roots(options)?);
+        let roots = Arc::new(read_roots(&options.ca_file)?);
         let client = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(&[&rustls::version::TLS13])
             .map_err(TlsError::Unavailable)?
@@ -49,10 +127,11 @@ impl LinkTls {
                 return Err(TlsError::HalfIdentity);
             }
             let client = Arc::new(client.with_no_client_auth());
-            return Ok(Self { client, server: None, mutual: options.mutual });
+            return Ok(Self { client, server: None });
         };
         let unfit = |reason| TlsError::BadIdentity { certificate: certificate.clone(), key: key.clone(), reason };
-        let client = client.with_client_auth_cert(certificates(certificate)?, private_key(key)?).map_err(unfit)?;
+        let mut client = client.with_client_auth_cert(certificates(certificate)?, private_key(key)?).map_err(unfit)?;
+        client.resumption = Resumption::disabled();
         let server = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(&[&rustls::version::TLS13])
             .map_err(TlsError::Unavailable)?;
@@ -62,23 +141,16 @@ impl LinkTls {
         } else {
             server.with_no_client_auth()
         };
-        let server = server.with_single_cert(certificates(certificate)?, private_key(key)?).map_err(unfit)?;
-        Ok(Self { client: Arc::new(client), server: Some(Arc::new(server)), mutual: options.mutual })
+        let mut server = server.with_single_cert(certificates(certificate)?, private_key(key)?).map_err(unfit)?;
+        server.send_tls13_tickets = 0;
+        Ok(Self { client: Arc::new(client), server: Some(Arc::new(server)) })
     }
 }
 
 impl fmt::Debug for LinkTls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("LinkTls").field("mutual", &self.mutual).finish_non_exhaustive()
+        f.debug_struct("LinkTls").field("mutual", &self.options.mutual).finish_non_exhaustive()
     }
-}
-
-fn roots(options: &LinkTlsOptions) -> Result<RootCertStore, TlsError> {
-    let mut roots = RootCertStore::empty();
-    for certificate in certificates(&options.ca_file)? {
-        roots.add(certificate).map_err(|reason| TlsError::BadRoot { file: options.ca_file.clone(), reason })?;
-    }
-    Ok(roots)
 }
 
 pub(super) fn is_for(certificate: &CertificateDer<'_>, host: &str) -> bool {

@@ -31,6 +31,8 @@ pub(super) struct ConcurrencyLimits {
     pub(super) hosts: Arc<Semaphore>,
     pub(super) custom_routes: Arc<Admission>,
     pub(super) last_fault: Arc<Mutex<LastFault>>,
+    /// Requests to join or to renew a certificate, which anybody can send.
+    joins: Arc<Semaphore>,
     /// Documents that may be made.
     documents: Arc<Semaphore>,
     /// Changes of the masters' scenario: one, because each begins with what the one before has left.
@@ -49,6 +51,7 @@ impl ConcurrencyLimits {
             hosts,
             custom_routes,
             last_fault: Arc::default(),
+            joins: Arc::new(Semaphore::new(limits::WEB_JOINS_AT_ONCE_MAX)),
             documents,
             scenario: Arc::new(Semaphore::new(1)),
         }
@@ -104,7 +107,7 @@ impl AppState {
     ) -> Self {
         let mut connector = awc::Connector::new().timeout(CLIENT_CONNECT_WAIT);
         if let Some(https) = &setup.https {
-            connector = connector.rustls_0_23(Arc::clone(&https.to_masters));
+            connector = connector.rustls_0_23(https.to_masters());
         }
         // Each request has a deadline of its own.
         let client = awc::Client::builder().connector(connector).disable_timeout().disable_redirects().finish();
@@ -137,6 +140,14 @@ impl AppState {
     /// As [`Self::made_apart`].
     pub(super) async fn document_turn(&self) -> Result<OwnedSemaphorePermit, Failure> {
         turn(&self.turns.documents, self.setup.hold).await
+    }
+
+    /// Waits until a machine may join, or renew its certificate.
+    ///
+    /// # Errors
+    /// When too many others do for too long.
+    pub(super) async fn join_turn(&self) -> Result<OwnedSemaphorePermit, Failure> {
+        turn(&self.turns.joins, self.setup.hold).await.map_err(|_| Failure::busy("too many machines are joining"))
     }
 
     /// Waits until the masters' scenario may be changed. Take the turn before the scenario is read, and drop it once the

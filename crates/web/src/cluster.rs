@@ -3,7 +3,7 @@
 use actix_web::web::{Data, Payload, Query};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::limits::WEB_START_WAIT;
-use akrida_api::{AddMember, Done, NamedMember, NamedWorker, Transfer};
+use akrida_api::{AddMember, Done, NEEDS_LEADER, NamedMember, NamedWorker, Transfer};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_config::network::host_name;
 use akrida_config::written::master_name;
@@ -41,9 +41,12 @@ pub(super) async fn status(request: HttpRequest, scope: Query<Scope>, app: Data<
             return Ok(answer);
         }
     }
+    if !is_leader && !scope.local && request.headers().contains_key(NEEDS_LEADER) {
+        return Err(Failure::no_leader());
+    }
     let mut status = app.cluster().status().await?;
-    status.access_digest = Some(app.security.access_digest.own.clone());
-    status.warnings.extend(app.security.access_digest.compare(&request));
+    status.access_digest = Some(app.security.policy().digest.own.clone());
+    status.warnings.extend(app.security.policy().digest.compare(&request));
     if !is_leader && !scope.local {
         let name = &app.setup.name;
         status.warnings.push(format!("no leader responds; this is the view of {name}, which may be stale"));

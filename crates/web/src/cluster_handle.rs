@@ -23,6 +23,7 @@ use akrida_transport::partition_switch::PartitionSwitch;
 use bytes::Bytes;
 
 use crate::library_control::LibraryControl;
+use crate::setup_control::SetupControl;
 
 /// An answer that takes a while. It comes, or [`ControlError::TimedOut`] does: it never waits without end.
 pub type Answering<'a, T> = Pin<Box<dyn Future<Output = Result<T, ControlError>> + Send + 'a>>;
@@ -119,6 +120,14 @@ pub trait MasterControl: Send + Sync + 'static {
     /// When this master has none.
     fn library(&self) -> Result<&dyn LibraryControl, ControlError> {
         Err(ControlError::Impossible("this master has no named scenarios".to_owned()))
+    }
+
+    /// Its join tokens, certificates and shared settings.
+    ///
+    /// # Errors
+    /// When this master has none.
+    fn setup(&self) -> Result<&dyn SetupControl, ControlError> {
+        Err(ControlError::Impossible("this master has no join tokens or shared settings".to_owned()))
     }
 
     /// The sessions and API tokens, as this master has applied them. It never blocks or makes a request.
@@ -274,6 +283,9 @@ pub enum ControlError {
     /// It cannot be done, for a reason that a repetition does not fix; nothing has changed.
     #[error("{0}")]
     Impossible(String),
+    /// What was sent is wrong; nothing has changed.
+    #[error("{0}")]
+    Invalid(String),
     /// Parts of the data files that a run needs are on no master that answers; nothing has changed.
     #[error("chunks of this run's data files are missing; upload them first")]
     FilesLacking,

@@ -38,9 +38,9 @@ impl Failure {
         Self::new(StatusCode::UNAUTHORIZED, NOT_LET_IN, reason)
     }
 
-    /// Passwords were wrong too often; in so many seconds there is one more attempt.
-    pub(super) fn too_many_attempts(seconds: u64) -> Self {
-        let reason = format!("too many failed logins; retry in {seconds} s");
+    /// Passwords or tokens were wrong too often; in so many seconds there is one more attempt.
+    pub(super) fn too_many_attempts(what: &str, seconds: u64) -> Self {
+        let reason = format!("too many {what}; retry in {seconds} s");
         let failure = Self::new(StatusCode::TOO_MANY_REQUESTS, "too_many_attempts", reason);
         Self { retry_after_s: Some(seconds), ..failure }
     }
@@ -94,6 +94,7 @@ impl From<ControlError> for Failure {
         let (status, word) = match error {
             ControlError::Refused(refusal) => return refused(&refusal),
             ControlError::Impossible(_) => (StatusCode::CONFLICT, "impossible"),
+            ControlError::Invalid(_) => return Self::bad_request(reason),
             ControlError::FilesLacking => (StatusCode::CONFLICT, FILES_LACKING),
             ControlError::OtherContent => (StatusCode::UNPROCESSABLE_ENTITY, "other_content"),
             ControlError::NotLeader | ControlError::Unavailable => return Self::no_leader(),

@@ -35,7 +35,7 @@ static WARNED: Mutex<Option<Instant>> = Mutex::new(None);
 pub(super) async fn send(app: &AppState, leader: &WebAddress, relayed: &Relayed) -> Result<HttpResponse, Unanswered> {
     let mut request = app.client.request(relayed.method.clone(), url(app, leader, relayed));
     request = request.insert_header((FORWARDED_BY, &*app.setup.name));
-    request = request.insert_header((access_digest::HEADER, &*app.security.access_digest.own));
+    request = request.insert_header((access_digest::HEADER, app.security.policy().digest.own.clone()));
     for header in relayed.caller.headers(relayed.path(), app.cluster().access().relay_key()) {
         request = request.insert_header(header);
     }

@@ -14,6 +14,7 @@ mod base_path;
 mod chunks;
 mod cluster;
 pub mod cluster_handle;
+mod cluster_setup;
 mod connections;
 mod custom_routes;
 mod documents;
@@ -51,6 +52,7 @@ mod series;
 mod serious_lines;
 mod server;
 mod setup;
+mod setup_control;
 mod statistics;
 mod swarm_form;
 mod to_leader;
@@ -65,8 +67,10 @@ pub use health::is_ready;
 pub use https::Https;
 pub use library_control::LibraryControl;
 pub use security::password::hash as hash_password;
+pub use security::policy::{AccessControl, AccessPolicy, AccessSettings};
 pub use security::{new_relay_key, new_secret};
 pub use server::{WebServer, start};
+pub use setup_control::SetupControl;
 
 pub use crate::setup::{
     BuildSpec, CustomRoutes, Document, DocumentSource, LocustPage, MakeDocument, OutlineScenario, ReadMetrics,

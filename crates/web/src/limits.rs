@@ -144,3 +144,9 @@ pub const WEB_CUSTOM_KEYS_MAX: usize = 1_024;
 
 /// How often the view of a run is made for the feeds that name it, at most.
 pub const WEB_NAMED_VIEW_EVERY: Duration = Duration::from_millis(500);
+
+/// The body of a request to join, or to renew a certificate.
+pub const WEB_JOIN_BYTES_MAX: usize = 8 * 1024;
+
+/// Such requests that are handled at once.
+pub const WEB_JOINS_AT_ONCE_MAX: usize = 32;

@@ -43,6 +43,7 @@ pub(super) fn configure(config: &mut ServiceConfig, front_end: Option<&Path>) {
         .service(looked_at("/icon.svg", |route| route.to(ui::icon)))
         .service(looked_at("/assets/{name}", |route| route.to(ui::asset)));
     of_cluster(config);
+    crate::cluster_setup::configure(config);
     config.configure(documents::configure);
     // Scripts for older versions of Locust stop and reset with GET.
     config

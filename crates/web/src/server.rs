@@ -64,10 +64,8 @@ fn listen(listener: TcpListener, setup: WebSetup) -> io::Result<(Server, SocketA
     let turns = ConcurrencyLimits::new();
     let https = setup.https.clone();
     let (specs, statistics) = (Arc::default(), Arc::default());
-    let security = Security::new(&setup.users, &setup.oidc, setup.trusted_proxies.clone()).map_err(io::Error::other)?;
-    let security = Arc::new(security);
-    let oidc = Arc::clone(&security.oidc);
-    actix_rt::spawn(async move { oidc.follow_keys().await });
+    let security = Arc::new(Security::new(setup.access.clone()));
+    actix_rt::spawn(setup.access.clone().follow_keys());
     let broadcaster = Arc::new(Broadcaster::new(&setup));
     actix_rt::spawn(feed::follow(Arc::downgrade(&broadcaster), setup.cluster.placed_views(), setup.cluster.clone()));
     let app = move || {

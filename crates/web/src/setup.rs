@@ -7,8 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::{ClusterStatus, RunParams, StartRun};
-use akrida_config::credentials::WebUser;
-use akrida_config::network::TrustedProxy;
 use akrida_model::bundle::Bundle;
 use akrida_model::http::route::{RouteRequest, RouteResponse};
 use akrida_results::view::{HistoryPoint, RunView};
@@ -19,6 +17,7 @@ use serde_json::Value;
 use crate::cluster_handle::ClusterHandle;
 use crate::https::Https;
 use crate::limits;
+use crate::security::policy::AccessControl;
 
 /// Builds a run's specification from a client's request, or returns what is wrong with it. It may take long.
 pub type BuildSpec = Arc<dyn Fn(&StartRun) -> Result<RunSpec, String> + Send + Sync>;
@@ -150,11 +149,8 @@ pub struct WebSetup {
     pub recent_log: fn() -> Vec<String>,
     /// Returns this master's metrics.
     pub metrics: ReadMetrics,
-    /// The accounts that have a password. Without these and without issuers, authentication is disabled.
-    pub users: Vec<WebUser>,
-    pub oidc: akrida_config::oidc::OidcConfig,
-    /// Whose word about a client is believed.
-    pub trusted_proxies: Vec<TrustedProxy>,
+    /// Whom it admits.
+    pub access: AccessControl,
     /// What it speaks HTTPS with, as all masters do then; HTTP without.
     pub https: Option<Https>,
     /// What stands before every path in addresses for people, such as `/locust`; "" for nothing.

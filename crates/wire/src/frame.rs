@@ -53,10 +53,12 @@ pub enum FrameKind {
     MasterSide = 16,
     /// A master's wall clock, in milliseconds since the Unix epoch.
     Clock = 17,
+    /// A report of [`super::readiness`]. Which one follows from who sends it to whom.
+    Readiness = 18,
 }
 
 impl FrameKind {
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 18] = [
         Self::Hello,
         Self::Challenge,
         Self::Proof,
@@ -74,6 +76,7 @@ impl FrameKind {
         Self::Chunks,
         Self::MasterSide,
         Self::Clock,
+        Self::Readiness,
     ];
 
     fn from_byte(byte: u8) -> Option<Self> {

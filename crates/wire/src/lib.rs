@@ -10,6 +10,7 @@
 //! - [`master_side`]: between the host of master-side code, the leader and workers
 //! - [`hooks`]: about setup and teardown
 //! - [`excess`]: detects oversized worker messages
+//! - [`readiness`]: what nodes report about the next failover
 //! - [`refused`]: who was rejected
 
 pub mod body;
@@ -21,6 +22,7 @@ pub mod hooks;
 pub mod limits;
 pub mod master_side;
 pub mod packed_delta;
+pub mod readiness;
 pub mod refused;
 
 use std::sync::Arc;

@@ -117,13 +117,15 @@ pub(crate) enum Subcommand {
         #[command(subcommand)]
         command: SchedulesCommand,
     },
-    /// Show the status of a cluster, or change its masters
+    /// Create a cluster, show its status, or change its masters and settings
     Cluster {
         #[command(flatten)]
         masters: MastersArgs,
         #[command(subcommand)]
         command: ClusterCommand,
     },
+    /// Make this machine a master or worker of a cluster, with a token
+    Join(super::setup_args::JoinArgs),
     /// Check whether this host and a cluster are ready for a test, and suggest fixes
     Doctor {
         #[command(flatten)]

@@ -27,7 +27,7 @@ use akrida_state::master_side::{HostId, HostKind};
 use akrida_state::request::{Reply, RequestKey};
 use akrida_state::worker::WorkerProfile;
 use akrida_state::{ClusterState, Entry};
-use akrida_web::CustomRoutes;
+use akrida_web::{AccessControl, AccessPolicy, AccessSettings, CustomRoutes};
 use bytes::Bytes;
 use serde_json::json;
 use tokio::sync::watch;
@@ -434,9 +434,9 @@ impl Master {
             make_document: akrida::compose::web_parts::make_document(),
             recent_log: || vec!["ERROR it burns".to_owned(), "a line".to_owned()],
             metrics: Arc::new(|| Box::pin(async { b"a_metric 1\n".to_vec() })),
-            users: users.to_vec(),
-            oidc: akrida_config::oidc::OidcConfig::default(),
-            trusted_proxies: Vec::new(),
+            access: AccessControl::new(
+                AccessPolicy::new(AccessSettings { users: users.to_vec(), ..AccessSettings::default() }).unwrap(),
+            ),
             https: None,
             base_path: base_path.into(),
             hold,

@@ -6,6 +6,8 @@ use utoipa::openapi::schema::ArrayBuilder;
 use super::of_core::{anything, bytes, drill_note};
 use super::run_summary;
 use super::writer::Writer;
+use crate::enrollment::{CreateJoinToken, Join, JoinTokenCreated, JoinTokenListed, Joined, NodeListed, Renew};
+use crate::settings::{ApplySettings, SettingsApplied, SettingsShown};
 use crate::{
     AddMember, AuditListed, BYTES, BeginSso, Chunks, ClusterStatus, DescribeRun, Done, DrillCheckpoint, DrillVerdict,
     EditRun, Fault, FaultBegins, FinishSso, Identity, JSON, JudgeDrill, KeepScenario, Login, LoginMethods, MSGPACK,
@@ -23,6 +25,7 @@ pub(super) fn write(api: &mut Writer) {
     queue(api);
     scenario(api);
     cluster(api);
+    setup(api);
     access(api);
     api.get("getDocument", paths::OPENAPI, "This document.").gives_as(200, JSON, anything());
 }
@@ -132,7 +135,9 @@ fn cluster(api: &mut Writer) {
         .takes::<Transfer>()
         .gives::<Done>(200);
     api.post("addMaster", paths::CLUSTER_ADD, "Adds a master.").takes::<AddMember>().gives::<Done>(200);
-    api.post("removeMaster", paths::CLUSTER_REMOVE, "Removes a master.").takes::<NamedMember>().gives::<Done>(200);
+    api.post("removeMaster", paths::CLUSTER_REMOVE, "Removes a master, or a node that has joined with a token.")
+        .takes::<NamedMember>()
+        .gives::<Done>(200);
     api.post("replaceMaster", paths::CLUSTER_REPLACE, "Replaces a master that lost its data directory.")
         .takes::<NamedMember>()
         .gives::<Done>(200);
@@ -150,6 +155,28 @@ fn cluster(api: &mut Writer) {
     api.post("causeFault", paths::FAULTS, "Injects a fault into a master or worker, for a drill.")
         .takes::<Fault>()
         .gives::<FaultBegins>(200);
+}
+
+fn setup(api: &mut Writer) {
+    api.post("joinCluster", paths::CLUSTER_JOIN, "Lets a machine join with a token, which is all the login it needs.")
+        .takes::<Join>()
+        .fails(&[429])
+        .gives::<Joined>(200);
+    api.post("renewCertificate", paths::CLUSTER_RENEW, "Renews the certificate of a node, which signs the request.")
+        .takes::<Renew>()
+        .gives::<Joined>(200);
+    api.get("listNodes", paths::CLUSTER_NODES, "Lists the nodes that have joined with a token.").lists::<NodeListed>();
+    api.get("listJoinTokens", paths::CLUSTER_TOKENS, "Lists the join tokens.").lists::<JoinTokenListed>();
+    api.post("createJoinToken", paths::CLUSTER_TOKENS, "Creates a join token, which is returned only once.")
+        .takes::<CreateJoinToken>()
+        .gives::<JoinTokenCreated>(201);
+    api.post("revokeJoinToken", paths::CLUSTER_TOKENS_REVOKE, "Revokes a join token, named by its id.")
+        .takes::<NamedToken>()
+        .gives::<Done>(200);
+    api.get("getSettings", paths::CLUSTER_CONFIG, "The settings that all masters share.").gives::<SettingsShown>(200);
+    api.post("applySettings", paths::CLUSTER_CONFIG, "Replaces the settings that all masters share.")
+        .takes::<ApplySettings>()
+        .gives::<SettingsApplied>(200);
 }
 
 fn access(api: &mut Writer) {

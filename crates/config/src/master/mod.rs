@@ -25,6 +25,8 @@ pub struct MasterConfig {
     pub node: NodeConfig,
     /// All masters of the cluster in the order of the file, this one among them; only this one if it is alone.
     pub nodes: Vec<NodeConfig>,
+    /// Whether `akrida cluster init` or `akrida join` has set it up. It then learns of the other masters from the log.
+    pub has_joined: bool,
     /// Where it listens for masters and workers.
     pub bind: SocketBind,
     /// Its web UI.
@@ -80,7 +82,7 @@ impl MasterConfig {
     /// Whether there is no other master.
     #[must_use]
     pub fn is_alone(&self) -> bool {
-        self.nodes.len() == 1
+        self.nodes.len() == 1 && !self.has_joined
     }
 
     /// After how much silence a worker counts as lost: the missed heartbeats or `worker_timeout`, whichever is longer.

@@ -13,12 +13,14 @@ use crate::ConfigContext;
 use crate::credentials::{Credentials, WebTlsFiles};
 use crate::logging::{LoggingConfig, LoggingOverrides};
 use crate::monitoring::{MonitoringConfig, ObservedPorts};
-use crate::network::{SocketBind, is_every_address, is_same_host};
+use crate::network::{SocketBind, is_every_address, is_loopback, is_same_host};
 use crate::written::{MasterFile, RawLogging, RawMasterNode, RawMonitoring, master_name};
 
 /// A master's settings from the command line and the environment. They override the file.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct MasterOverrides {
+    /// Whether its certificate is of the cluster's own CA.
+    pub has_joined: bool,
     /// The name of this master.
     pub node: Option<String>,
     /// Where it listens for masters and workers.
@@ -121,11 +123,12 @@ impl MasterFile {
         let must_log_in = overrides.web_login;
         let (node, nodes) = self.masters(position, overrides.node, (&bind, &web), surroundings.host_name);
         let root = overrides.data_dir.or(self.data_dir).unwrap_or_else(|| surroundings.data_root.to_owned());
-        let monitoring = self.monitoring.of_master(overrides.ports, &node, &nodes);
+        let monitoring = self.monitoring.of_master(overrides.ports, &node, &nodes, overrides.has_joined);
         let mut config = MasterConfig {
             data_dir: root.join(&node.name),
             node,
             nodes,
+            has_joined: overrides.has_joined,
             bind,
             web,
             election: Election {
@@ -302,12 +305,19 @@ fn refuse_ports_taken_twice(config: &MasterConfig) -> Result<(), MasterError> {
 impl RawMonitoring {
     /// Masters on different hosts serve metrics by default. A port that was not explicitly requested must not prevent
     /// this master, or another one on its host, from starting.
-    fn of_master(self, ports: ObservedPorts, own: &NodeConfig, nodes: &[NodeConfig]) -> MonitoringConfig {
+    fn of_master(
+        self,
+        ports: ObservedPorts,
+        own: &NodeConfig,
+        nodes: &[NodeConfig],
+        has_joined: bool,
+    ) -> MonitoringConfig {
         let is_unset = self.metrics_enabled.is_none() && ports.metrics.is_none();
         let asked = self.with_defaults(ports);
         let (local, remote): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| is_same_host(&node.host, &own.host));
         let is_taken = local.iter().any(|node| [node.port, node.web_port].contains(&asked.metrics_port));
-        let is_default = is_unset && !remote.is_empty() && !is_taken;
+        let has_other_hosts = !remote.is_empty() || has_joined && !is_loopback(&own.host);
+        let is_default = is_unset && has_other_hosts && !is_taken;
         MonitoringConfig {
             metrics_enabled: asked.metrics_enabled || is_default,
             is_metrics_port_optional: is_default,

@@ -13,7 +13,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use tokio::time::{Instant, sleep};
 
 use super::cluster::{LocalCluster, Process, free_ports};
-use super::shipped_balancer::{BalancerKind, without_haproxy_user, write_nginx_main};
+use super::shipped_balancer::{BalancerKind, adapt, without_haproxy_user, write_nginx_main};
 
 const START_WAIT: Duration = Duration::from_secs(10);
 
@@ -40,7 +40,7 @@ impl LocalBalancer {
         let addresses = Vec::from_iter(masters.iter().map(ToString::to_string));
         let addresses = addresses.try_into().map_err(|_| anyhow!("the shipped configurations have three masters"))?;
         let ports = free_ports(3)?;
-        let text = kind.adapt(directory, &addresses, [ports[0], ports[1], ports[2]]);
+        let text = adapt(kind, directory, &addresses, [ports[0], ports[1], ports[2]]);
         make_certificate(directory)?;
         let root = directory.to_string_lossy();
         // Each is a single process, so that a kill leaves none behind.

@@ -28,7 +28,6 @@ const FREEZE: &str = "sleep \"$0\"; kill -STOP \"$1\"; sleep \"$2\"; kill -CONT 
 /// What a master may be ordered to suffer.
 pub(crate) struct Drills {
     name: String,
-    is_enabled: bool,
     is_supervised: bool,
     is_to_start_again: Arc<AtomicBool>,
     coordinator: Addr<CoordinatorActor>,
@@ -43,16 +42,11 @@ impl Drills {
     ) -> Self {
         Self {
             name: config.node.name.clone(),
-            is_enabled: config.drills.is_enabled,
             is_supervised: supervisor::is_there(config.drills.is_supervised),
             is_to_start_again: Arc::default(),
             coordinator,
             partition_switch,
         }
-    }
-
-    pub(crate) fn is_enabled(&self) -> bool {
-        self.is_enabled
     }
 
     /// What everything goes through that reaches or leaves this master.
@@ -66,8 +60,8 @@ impl Drills {
     }
 
     /// Begins with a fault shortly after the answer.
-    pub(crate) async fn suffer(&self, fault: Fault) -> Result<FaultBegins, ControlError> {
-        if !self.is_enabled {
+    pub(crate) async fn suffer(&self, fault: Fault, is_enabled: bool) -> Result<FaultBegins, ControlError> {
+        if !is_enabled {
             let reason =
                 format!("{} does not allow drills: its configuration needs master.drills.enabled: true", self.name);
             return Err(ControlError::Impossible(reason));

@@ -10,19 +10,20 @@ mod files;
 mod host_router;
 pub mod keys;
 mod membership;
+mod readiness;
 pub mod restore;
 mod runs;
+mod setup;
 mod startup;
 mod status;
 
 use std::net::TcpListener;
 use std::sync::Arc;
 
-use actix::{Addr, Arbiter};
 use akrida_cluster::exit::Exit;
 use akrida_config::MasterConfig;
 use akrida_config::limits::WEB_HOLD;
-use akrida_coordinator::CoordinatorActor;
+use akrida_enrollment::identity::Identity;
 use akrida_kind::Test;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_to_stderr;
@@ -32,36 +33,33 @@ use akrida_push::pod_marks::PodMarks;
 use akrida_report::live::LogLines;
 use akrida_run::locust_log;
 use akrida_storage::status::Phase;
-use akrida_storage::store::{Identity, LogStore};
 use akrida_storage::{RaftHandle, RaftThread};
 use akrida_telemetry::monitoring::Watched;
-use akrida_transport::partition_switch::PartitionSwitch;
-use akrida_transport::peers::{PeerOptions, Peers};
+use akrida_transport::peers::Peers;
 use akrida_transport::runtime::LinkRuntime;
-use akrida_transport::server::{LinkServer, ServerOptions};
+use akrida_transport::server::LinkServer;
 use akrida_transport::session::Attachments;
-use akrida_web::{BuildSpec, ClusterHandle, Https, WebServer, WebSetup};
+use akrida_web::{BuildSpec, ClusterHandle, WebServer, WebSetup};
 use anyhow::{Context, bail};
+use tokio::task::JoinHandle;
 
-use self::control::{Control, PeerStatus};
+use self::control::Control;
 use self::duties::files_reconciler::FilesReconciler;
 use self::duties::reconciler::Reconciler;
 use self::duties::watched::Watching;
-use self::duties::webhooks::{WebhookSender, Webhooks};
-use self::files::Files;
-use self::host_router::HostRouter;
-use self::membership::members;
 use self::membership::members::member_of;
 use self::runs::autostart_run::RunMode;
 pub use self::runs::autostart_run::purpose;
 use self::runs::{distribution, large_files, orphans};
+use self::setup::settings::Settings;
 use self::startup::embedded_worker::EmbeddedWorker;
-use self::startup::links::{self, RaftInbound, RaftOutbound};
+use self::startup::group::{Group, Parts};
 use self::startup::placement::FILES;
 use self::startup::placement::Placement;
-use self::startup::{coordinator, welcome};
+use self::startup::welcome;
+use crate::certificates::Certificates;
 use crate::role::MasterRole;
-use crate::{hangup, limits, link_security, monitoring, node_start, web_parts};
+use crate::{hangup, limits, monitoring, node_start, web_parts};
 
 /// Runs a master until it is asked to shut down.
 pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
@@ -74,10 +72,10 @@ pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
     }
     actix_rt::System::new().block_on(async {
         let mut signals = Signals::listen()?;
-        let https = link_security::https(&role.config)?;
-        hangup::listen(https.clone())?;
+        let certificates = Arc::new(Certificates::of_master(&role.config)?);
+        hangup::listen(certificates.https())?;
         part.start_host(&role.config.node.name);
-        let master = Master::start(role, https, &part).await?;
+        let master = Master::start(role, certificates, &part).await?;
         let exit = tokio::select! {
             exit = work(test, role, &mut part, &master, &mut signals) => exit,
             () = master.removed() => {
@@ -115,7 +113,7 @@ async fn work(
             () = signals.next() => return Ok(part.left()),
         }
     }
-    part.bring(&master.control, build_spec(&role.config, &master.control, part)).await?;
+    part.bring(&master.control, build_spec(&master.control, part)).await?;
     locust_log::log_web_interface(&role.options, &welcome::find_url(&role.config.web, master.web.address().port()));
     if !role.runs_users {
         return part.play(&master.control, signals, None).await;
@@ -144,70 +142,32 @@ struct Master {
     _watching: Watching,
     reconciler: Reconciler,
     _files_upkeep: FilesReconciler,
-    _webhooks: WebhookSender,
+    readiness: JoinHandle<()>,
     _home: Placement,
     /// Dropped last: everything above speaks through it.
     _runtime: LinkRuntime,
 }
 
 impl Master {
-    async fn start(role: &MasterRole, https: Option<Https>, part: &RunMode) -> anyhow::Result<Self> {
+    async fn start(role: &MasterRole, certificates: Arc<Certificates>, part: &RunMode) -> anyhow::Result<Self> {
         check_front_end(&role.config)?;
-        let (webhooks, otlp) = (Webhooks::load(&role.config.webhooks)?, otlp_of_detached_runs(role)?);
-        let pods = role.config.kubernetes.as_ref().map(PodMarks::new).transpose().context("master.kubernetes")?;
-        let (home, store) = Placement::open(role)?;
-        let (config, chunks) = (&home.config, home.files()?);
-        let ports = Ports::open(config, role.optional.web_port)?;
-        let runtime = LinkRuntime::start().context(TransientError::new("cannot start the network thread"))?;
-        let (secrets, tls) = (link_security::secrets(config)?, link_security::tls(config.tls.as_ref())?);
-        let own = links::own_hello(&config.node, identity_in(&*store, config)?, part.command());
-        let inbound = Arc::new(RaftInbound::default());
-        let partition_switch = PartitionSwitch::default();
-        let peer_options = PeerOptions {
-            partition_switch: partition_switch.clone(),
-            secrets: secrets.clone(),
-            tls: tls.clone(),
-            ..PeerOptions::new(own.subscribe(), members::configured_peers(config))
-        };
-        let peers = Peers::start(peer_options, &runtime, Arc::clone(&inbound) as _);
         // As configured: one process makes up a cluster secret at each start.
         let keys = keys::load(&role.config);
-        let (coordinator, published, opened) =
-            coordinator::start(config, store, RaftOutbound(peers.clone()), keys.clone());
-        let opened = opened.await.context("the coordinator did not start")?;
-        let (raft, thread) = opened.context(TransientError::new("cannot start the Raft log thread"))?;
-        let files = Arc::new(Files::new(Arc::clone(&chunks), peers.clone(), raft.status()));
-        let hosts = Arc::new(HostRouter::start(coordinator.clone().recipient(), peers.clone(), raft.status()));
-        inbound.open(raft.clone(), Arc::clone(&files), Arc::clone(&hosts));
-        let server_options = ServerOptions {
-            partition_switch: partition_switch.clone(),
-            secrets,
-            tls,
-            connections_max: config.resources.max_connections as usize,
-            chunks: Some(chunks),
-            ..ServerOptions::new(&config.bind.host, config.bind.port, own.subscribe())
-        };
-        let attachments = attachments(&coordinator);
-        let links = open_links(ports.links, server_options, &runtime, attachments.clone(), &peers)?;
-        let (others, rejected_peers, places) = (peers.clone(), links.rejected_peers(), links.places());
-        let peer_status = PeerStatus {
-            own: own.subscribe(),
-            peers: others,
-            rejected_peers,
-            places,
-            partition_switch,
-            hosts,
-            clocks: Arc::clone(&inbound.clocks),
-        };
-        let control =
-            Control::new(config, coordinator, raft.clone(), published, peer_status, files, part.brings().cloned());
-        control.await_own_worker(part.runs_users());
-        let control = Arc::new(control.with_https(https.clone()).with_role(role, keys));
-        let reconciler = Reconciler::start(Arc::clone(&control), own, build_spec(config, &control, part), otlp, pods);
+        let (settings, otlp) = (Settings::new(&role.config, &keys)?, otlp_of_detached_runs(role)?);
+        let pods = role.config.kubernetes.as_ref().map(PodMarks::new).transpose().context("master.kubernetes")?;
+        let (home, store) = Placement::open(role)?;
+        let config = &home.config;
+        let ports = Ports::open(config, role.optional.web_port)?;
+        let runtime = LinkRuntime::start().context(TransientError::new("cannot start the network thread"))?;
+        let identity = config.tls.as_ref().and_then(|tls| Identity::find(&tls.certificate));
+        let parts = Parts { store, keys, settings, certificates, identity: identity.clone(), port: ports.links };
+        let Group { raft, thread, control, attachments, peers, links, own } =
+            Group::start(role, &home, parts, part, &runtime).await?;
+        let reconciler = Reconciler::start(Arc::clone(&control), own, build_spec(&control, part), otlp, pods);
+        let readiness = actix_rt::spawn(readiness::maintain(Arc::clone(&control), role.config_file.clone(), identity));
         let files_reconciler = FilesReconciler::start(Arc::clone(&control));
-        let webhooks = webhooks.start(Arc::clone(&control));
         let watching = Watching::start(config, Arc::clone(&control));
-        let setup = WebSetup { https, ..web_setup(config, &control, watching.watched(), part) };
+        let setup = web_setup(config, &control, watching.watched(), part);
         let web = akrida_web::start(ports.web, setup).context(TransientError::new("the web port cannot be used"))?;
         let monitoring = monitoring::start(&config.node.name, &config.monitoring, watching.watched())?;
         let address = config.web.display_name.clone().unwrap_or_else(|| web.address().to_string());
@@ -224,7 +184,7 @@ impl Master {
             _watching: watching,
             reconciler,
             _files_upkeep: files_reconciler,
-            _webhooks: webhooks,
+            readiness,
             _home: home,
             _runtime: runtime,
         })
@@ -248,6 +208,8 @@ impl Master {
         self.links.stop();
         // It would call the other masters again.
         drop(self.reconciler);
+        self.readiness.abort();
+        self.control.settings.stop_webhooks();
         self.raft.stop();
         self.peers.stop();
         if actix_rt::task::spawn_blocking(move || self.thread.join()).await.is_err() {
@@ -302,40 +264,6 @@ impl Ports {
     }
 }
 
-/// The identity stored in the data directory; `None` if the directory is new. A directory copied from another master is
-/// rejected: two masters would act as one voter.
-fn identity_in(store: &dyn LogStore, config: &MasterConfig) -> anyhow::Result<Option<Identity>> {
-    let identity = store.identity();
-    if let Some(other) = identity.as_ref().filter(|known| *known.name != *config.node.name) {
-        let (directory, own) = (config.data_dir.display(), &config.node.name);
-        bail!(
-            "data directory {directory} belongs to the master {}, and this is {own}: use an empty directory",
-            other.name
-        );
-    }
-    Ok(identity)
-}
-
-/// Lets other masters and workers in by this port.
-fn open_links(
-    port: TcpListener,
-    options: ServerOptions,
-    runtime: &LinkRuntime,
-    to: Attachments,
-    peers: &Peers,
-) -> anyhow::Result<LinkServer> {
-    let sessions = Arbiter::new().handle();
-    Ok(LinkServer::serve(port, options, runtime, sessions, to, Some(peers.clone()))?)
-}
-
-fn attachments(coordinator: &Addr<CoordinatorActor>) -> Attachments {
-    Attachments {
-        attach: coordinator.clone().recipient(),
-        detach: coordinator.clone().recipient(),
-        uplink: coordinator.clone().recipient(),
-    }
-}
-
 /// On one machine, every run is exported with the other outputs.
 fn otlp_of_detached_runs(role: &MasterRole) -> anyhow::Result<Otlp> {
     let otlp = if role.runs_users { Otlp::Off } else { role.options.outputs.otlp.clone().without_deltas() };
@@ -351,7 +279,7 @@ fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Wa
     WebSetup {
         name: config.node.name.as_str().into(),
         cluster: ClusterHandle::from(Arc::clone(control)),
-        build_spec: build_spec(config, control, part),
+        build_spec: build_spec(control, part),
         renderers: web_parts::renderers(),
         make_document: web_parts::make_document_of(large_files(control)),
         outline_scenario: web_parts::outline_of(large_files(control)),
@@ -361,10 +289,8 @@ fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Wa
         custom_routes: part.custom_routes(),
         recent_log: akrida_telemetry::logging::recent_lines,
         metrics: web_parts::metrics_of(watched),
-        users: config.web.users.clone(),
-        oidc: config.web.oidc.clone(),
-        trusted_proxies: config.web.trusted_proxies.clone(),
-        https: None,
+        access: control.settings.access.clone(),
+        https: control.certificates.https(),
         base_path: config.web.base_path.as_str().into(),
         hold: WEB_HOLD,
         end_wait: limits::WEB_END_WAIT,
@@ -372,15 +298,16 @@ fn web_setup(config: &MasterConfig, control: &Arc<Control>, watched: &Arc<dyn Wa
     }
 }
 
-fn build_spec(config: &MasterConfig, control: &Arc<Control>, part: &RunMode) -> BuildSpec {
-    let build = web_parts::build_spec_of(distribution(config), large_files(control), part.own_file());
+fn build_spec(control: &Arc<Control>, part: &RunMode) -> BuildSpec {
+    let (settings, large_files, own_file) = (control.settings.subscribe(), large_files(control), part.own_file());
     // Pages know nothing of this master's flags for samples and traces, which were checked when they were read.
     let defaults = part.load().parse_capture().unwrap_or_default();
     let of_one_machine = part.runs_users().then(|| part.load());
     Arc::new(move |start| {
         let start = &mut start.clone();
         of_one_machine.iter().for_each(|process| start.params.inherit(process));
-        let mut spec = build(start)?;
+        let policy = distribution(&settings.borrow().config);
+        let mut spec = web_parts::build_spec_of(policy, Arc::clone(&large_files), own_file.clone())(start)?;
         spec.capture = spec.capture.or(&defaults);
         Ok(spec)
     })

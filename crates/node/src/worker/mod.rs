@@ -2,6 +2,7 @@
 
 mod files;
 mod reconnect_budget;
+mod upkeep;
 mod watched;
 pub(crate) mod within_master;
 
@@ -16,6 +17,7 @@ use akrida_cluster::exit::Exit;
 use akrida_cluster::limits;
 use akrida_config::WorkerConfig;
 use akrida_config::worker::Performance;
+use akrida_enrollment::identity::Identity;
 use akrida_http::{HttpOptions, KeptMax};
 use akrida_kind::bundle_file::ReadLarge;
 use akrida_kind::options::RunOptions;
@@ -33,6 +35,8 @@ use tokio::runtime::Handle;
 use tokio::time::{sleep, timeout};
 
 use self::files::WorkerFiles;
+use self::upkeep::Upkeep;
+use crate::certificates::Certificates;
 use crate::limits::DRAIN_IDLE_MAX;
 use crate::role::WorkerRole;
 use crate::{hangup, link_security, node_start};
@@ -44,13 +48,15 @@ pub fn run(test: &Arc<dyn Test>, role: &WorkerRole) -> anyhow::Result<Exit> {
         let mut signals = Signals::listen()?;
         hangup::listen(None)?;
         let incarnation = Incarnation(fastrand::u64(1..));
-        let links_options = links(&role.config, incarnation)?;
+        let certificates = Arc::new(Certificates::of_worker(&role.config)?);
+        let links_options = links(&role.config, incarnation, &certificates)?;
+        let _upkeep = Upkeep::start(Arc::clone(&certificates), find_identity(&role.config), &links_options);
         let files = WorkerFiles::new(role.config.data_dir.clone(), links_options.chunks.clone());
         let source = open_source(test, role).await?;
         let profile = profile(&*source, role);
         let worker = start_worker(engine(source, role, files)?, role, profile, incarnation);
         // Start this before the links: resolving the masters' addresses may take long.
-        let _monitoring = watched::start(&role.config, worker.clone())?;
+        let _monitoring = watched::start(&role.config, worker.clone(), certificates)?;
         let links = MasterLinks::start(links_options, worker.clone().recipient()).await;
         let worker_end = worker.send(AwaitEnd);
         tokio::pin!(worker_end);
@@ -203,7 +209,27 @@ fn prepare(
     ))
 }
 
-fn links(config: &WorkerConfig, incarnation: Incarnation) -> anyhow::Result<MasterLinksOptions> {
+fn find_identity(config: &WorkerConfig) -> Option<Identity> {
+    Identity::find(&config.tls.as_ref()?.certificate)
+}
+
+/// Adds the masters that a worker remembers, if it has joined with a token.
+pub fn add_remembered_masters(config: &mut WorkerConfig) {
+    let remembered = find_identity(config).map(|identity| identity.read_masters()).unwrap_or_default();
+    if config.has_default_master && !remembered.is_empty() {
+        config.masters.clear();
+    }
+    for master in remembered {
+        let address = akrida_config::network::MasterAddress { host: master.host, port: master.port };
+        config.masters.extend((!config.masters.contains(&address)).then_some(address));
+    }
+}
+
+fn links(
+    config: &WorkerConfig,
+    incarnation: Incarnation,
+    certificates: &Certificates,
+) -> anyhow::Result<MasterLinksOptions> {
     let masters: Vec<_> = config
         .masters
         .iter()
@@ -214,7 +240,7 @@ fn links(config: &WorkerConfig, incarnation: Incarnation) -> anyhow::Result<Mast
     }
     Ok(MasterLinksOptions {
         secret: link_security::secret(config.secret.as_ref())?,
-        tls: link_security::tls(config.tls.as_ref())?,
+        tls: certificates.link_tls(),
         reconnect_interval: config.reconnect_interval,
         connect_timeout: config.connection_timeout,
         ..MasterLinksOptions::new(masters, WorkerId(config.node_id.as_str().into()), incarnation)

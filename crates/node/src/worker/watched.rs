@@ -16,7 +16,8 @@ use akrida_telemetry::monitoring::resources::{Limit, Use, Warned};
 use akrida_telemetry::monitoring::{Answering, NodeMetrics, Watched};
 use tokio::task::JoinHandle;
 
-use crate::monitoring::{self, Monitoring, links_expire_unix_s, process_figures};
+use crate::certificates::Certificates;
+use crate::monitoring::{self, Monitoring, process_figures};
 
 /// How often to check how near the worker is to its limits.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -41,12 +42,16 @@ impl Drop for Watching {
 ///
 /// # Errors
 /// When a port cannot be listened on.
-pub(super) fn start(config: &WorkerConfig, worker: Addr<WorkerActor>) -> anyhow::Result<Watching> {
+pub(super) fn start(
+    config: &WorkerConfig,
+    worker: Addr<WorkerActor>,
+    certificates: Arc<Certificates>,
+) -> anyhow::Result<Watching> {
     let watched = WatchedWorker {
         users_max: config.max_users,
         cpu_limit_millis: config.cpu_millis,
         kept_max: super::kept(config.performance),
-        certificate_expires_unix_s: links_expire_unix_s(config.tls.as_ref()),
+        certificates,
         worker,
     };
     let watched = Arc::new(watched);
@@ -84,7 +89,7 @@ struct WatchedWorker {
     users_max: Option<u64>,
     cpu_limit_millis: u32,
     kept_max: KeptMax,
-    certificate_expires_unix_s: Option<i64>,
+    certificates: Arc<Certificates>,
     worker: Addr<WorkerActor>,
 }
 
@@ -149,7 +154,7 @@ impl Watched for WatchedWorker {
                 process: process_figures(
                     snapshot.vitals.memory_limit_bytes,
                     limits_near,
-                    self.certificate_expires_unix_s,
+                    self.certificates.first_expiry_unix_s(),
                 ),
             })))
         })

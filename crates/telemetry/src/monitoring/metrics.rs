@@ -80,6 +80,8 @@ pub struct LeaderMetrics {
     pub workers: Vec<WorkerObservation>,
     /// The other masters.
     pub peers: Vec<PeerObservation>,
+    /// Whether the cluster would survive the loss of any one master, and a rolling restart.
+    pub survives_failover: bool,
     /// How many runs wait in the queue.
     pub queued_runs: u64,
     /// Entries that it has proposed and that are not applied yet.

@@ -9,10 +9,11 @@ use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 
-use super::{PeerContext, PeerFrameKind, PeerInbox};
+use super::{PeerContext, PeerFrameKind, PeerInbox, await_removal};
 use crate::connection::{FrameReader, FrameWriter};
 use crate::error::LinkError;
 use crate::queue::queue;
+use crate::tls::Revocation;
 use crate::{counters, limits};
 
 /// Connections of one other master, the oldest first. They end when this is dropped.
@@ -27,8 +28,8 @@ impl Incoming {
         runtime: &Handle,
         site: &PeerContext,
         peer: PeerHello,
-        reader: FrameReader,
-        writer: FrameWriter,
+        (reader, writer): (FrameReader, FrameWriter),
+        revocation: Revocation,
     ) {
         self.0.retain(|(_, connection)| !connection.is_finished());
         if self.0.len() >= limits::PEER_CONNECTIONS_MAX
@@ -44,6 +45,7 @@ impl Incoming {
             let ended = tokio::select! {
                 error = writer.run(waiting, &never) => error,
                 error = receive(reader, &peer, &*inbox) => error,
+                error = await_removal(revocation) => error,
             };
             drop(open);
             counters::ended(&ended);
@@ -77,6 +79,7 @@ async fn receive(mut reader: FrameReader, peer: &PeerHello, inbox: &dyn PeerInbo
             FrameKind::Chunks => PeerFrameKind::Chunks,
             FrameKind::MasterSide => PeerFrameKind::MasterSide,
             FrameKind::Clock => PeerFrameKind::Clock,
+            FrameKind::Readiness => PeerFrameKind::Readiness,
             other => return LinkError::NotAllowed(other),
         };
         inbox.receive(peer, kind, frame.body);

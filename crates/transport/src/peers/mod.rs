@@ -27,10 +27,12 @@ use tokio::sync::watch;
 use self::incoming::Incoming;
 use self::outgoing::Outgoing;
 use crate::connection::{FrameReader, FrameWriter};
+use crate::error::LinkError;
 use crate::limits;
 use crate::partition_switch::PartitionSwitch;
+use crate::probe::Probe;
 use crate::runtime::LinkRuntime;
-use crate::tls::{self, LinkTls};
+use crate::tls::{self, LinkTls, Revocation};
 
 /// Another master, as it is configured.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +57,8 @@ pub enum PeerFrameKind {
     MasterSide,
     /// A reading of the sender's wall clock.
     Clock,
+    /// A report on the readiness for a failover.
+    Readiness,
 }
 
 /// Receives messages from other masters. Its methods run on the links' thread: they must be fast and never block.
@@ -179,10 +183,19 @@ impl Peers {
         let mut peers = self.0.peers();
         peers.retain(|name, peer| wanted.get(name) == Some(&peer.address));
         wanted.retain(|name, _| !peers.contains_key(name));
-        for (name, address) in wanted {
-            let outgoing = Outgoing::start(&self.0.runtime, &self.0.site, &address);
-            peers.insert(name, Peer { address, outgoing, incoming: Incoming::default() });
+        peers.extend(wanted.into_iter().map(|(name, address)| (name, self.call(address))));
+    }
+
+    /// Adds a master, unless one has its name.
+    pub(super) fn add(&self, address: PeerAddress) {
+        if address.name != self.0.site.options.own.borrow().name {
+            self.0.peers().entry(Arc::clone(&address.name)).or_insert_with(|| self.call(address));
         }
+    }
+
+    fn call(&self, address: PeerAddress) -> Peer {
+        let outgoing = Outgoing::start(&self.0.runtime, &self.0.site, &address);
+        Peer { address, outgoing, incoming: Incoming::default() }
     }
 
     /// All masters are about to exit, so the end of another one is no warning.
@@ -201,6 +214,23 @@ impl Peers {
     pub fn troubles(&self) -> BTreeMap<Arc<str>, String> {
         let peers = self.0.peers();
         peers.iter().filter_map(|(name, peer)| Some((Arc::clone(name), peer.outgoing.trouble()?))).collect()
+    }
+
+    /// Whether this master can send to another one.
+    #[must_use]
+    pub fn is_up(&self, name: &str) -> bool {
+        self.0.peers().get(name).is_some_and(|peer| peer.outgoing.is_up())
+    }
+
+    /// Tries a new connection to another master.
+    ///
+    /// # Errors
+    /// Why it fails.
+    pub async fn probe(&self, name: &str) -> Result<(), String> {
+        let address = self.0.peers().get(name).map(|peer| peer.address.clone());
+        let PeerAddress { host, port, .. } = address.ok_or("its address is unknown")?;
+        let PeerOptions { tls, partition_switch, .. } = &self.0.site.options;
+        Probe { host: &host, port, preferred: None, tls: tls.as_ref(), partition_switch }.run().await
     }
 
     /// Ends all links. No other master is admitted any more.
@@ -226,12 +256,19 @@ impl Peers {
     }
 
     /// Takes over the connection of a master that was admitted.
-    pub(super) fn take(&self, hello: PeerHello, reader: FrameReader, writer: FrameWriter) {
+    pub(super) fn take(&self, hello: PeerHello, reader: FrameReader, writer: FrameWriter, revocation: Revocation) {
         if let Some(peer) = self.0.peers().get_mut(&hello.name) {
             peer.outgoing.wake();
-            peer.incoming.take(&self.0.runtime, &self.0.site, hello, reader, writer);
+            peer.incoming.take(&self.0.runtime, &self.0.site, hello, (reader, writer), revocation);
         }
     }
+}
+
+/// Ends when another master has lost its access, and has had the time to learn that.
+async fn await_removal(revocation: Revocation) -> LinkError {
+    revocation.await;
+    tokio::time::sleep(limits::REMOVED_MASTER_GRACE).await;
+    LinkError::Revoked
 }
 
 impl std::fmt::Debug for Peers {
@@ -255,6 +292,7 @@ impl From<PeerFrameKind> for FrameKind {
             PeerFrameKind::Chunks => Self::Chunks,
             PeerFrameKind::MasterSide => Self::MasterSide,
             PeerFrameKind::Clock => Self::Clock,
+            PeerFrameKind::Readiness => Self::Readiness,
         }
     }
 }

@@ -7,19 +7,21 @@ use std::time::Duration;
 
 use akrida_cluster::limits::PEER_MESSAGE_BYTES_MAX;
 use akrida_wire::frame::FrameKind;
-use akrida_wire::handshake::Role;
 use akrida_wire::handshake::refusal::Refusal;
+use akrida_wire::handshake::secret::RoleKind;
+use akrida_wire::handshake::{HandshakeError, Role};
 use bytes::Bytes;
 use tokio::runtime::Handle;
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{PeerAddress, PeerContext};
+use super::{PeerAddress, PeerContext, await_removal};
 use crate::addresses::resolve;
 use crate::connection::{Connection, FrameReader, FrameWriter};
 use crate::error::LinkError;
 use crate::queue::{FrameSender, queue};
+use crate::tls::{self, Revocation};
 use crate::{counters, handshake, limits, stream};
 
 /// The connections to one other master. They end when this is dropped.
@@ -76,6 +78,10 @@ impl Outgoing {
     pub(super) fn offer(&self, kind: FrameKind, body: Bytes, is_segment: bool) -> bool {
         let lane = if is_segment || body.len() > limits::PEER_URGENT_BYTES_MAX { &self.bulk } else { &self.urgent };
         lane.queue(|queue| queue.offer(kind, body))
+    }
+
+    pub(super) fn is_up(&self) -> bool {
+        lock_slot(&self.urgent.up).is_some()
     }
 
     /// Whether a large message is on its way.
@@ -140,14 +146,14 @@ async fn keep(
     let is_expected = || site.expects_shutdown.load(Ordering::Relaxed);
     loop {
         match call(&site, &address).await {
-            Ok((reader, writer)) => {
+            Ok(line) => {
                 if told.is_news("connected".to_owned()) {
                     tracing::info!(master = %name, "connected to another master");
                 }
                 (attempt, has_told_end, quiet_until) = (0, false, None);
                 set(None);
                 let since = Instant::now();
-                let error = carry(reader, writer, &slot).await;
+                let error = carry(line, &slot).await;
                 counters::ended(&error);
                 if !is_expected() && told.is_news(format!("ended: {error}")) {
                     tracing::warn!(master = %name, %error, "connection to another master has ended");
@@ -193,6 +199,13 @@ fn pause(attempt: u32, chance_permille: u32) -> Duration {
     doubled.min(limits::PEER_RECONNECT_MAX) * (500 + chance_permille / 2) / 1_000
 }
 
+/// A connection that is up.
+struct Line {
+    reader: FrameReader,
+    writer: FrameWriter,
+    revocation: Revocation,
+}
+
 /// Why there is no connection.
 #[derive(Debug)]
 struct ConnectError {
@@ -208,7 +221,7 @@ impl From<LinkError> for ConnectError {
     }
 }
 
-async fn call(site: &PeerContext, address: &PeerAddress) -> Result<(FrameReader, FrameWriter), ConnectError> {
+async fn call(site: &PeerContext, address: &PeerAddress) -> Result<Line, ConnectError> {
     let overdue = || LinkError::HandshakeTimeout(limits::HANDSHAKE_DEADLINE);
     let resolved = timeout(limits::HANDSHAKE_DEADLINE, resolve(&address.host, address.port)).await;
     call_one_of(site, address, resolved.map_err(|_| overdue())??).await
@@ -219,7 +232,7 @@ async fn call_one_of(
     site: &PeerContext,
     address: &PeerAddress,
     candidates: Vec<SocketAddr>,
-) -> Result<(FrameReader, FrameWriter), ConnectError> {
+) -> Result<Line, ConnectError> {
     let overdue = || LinkError::HandshakeTimeout(limits::HANDSHAKE_DEADLINE);
     let mut uncalled = ConnectError { error: LinkError::NoAddressLeft, nobody_listens: !candidates.is_empty() };
     for candidate in candidates {
@@ -235,15 +248,12 @@ async fn call_one_of(
     Err(uncalled)
 }
 
-async fn call_at(
-    site: &PeerContext,
-    address: &PeerAddress,
-    candidate: SocketAddr,
-) -> Result<(FrameReader, FrameWriter), LinkError> {
+async fn call_at(site: &PeerContext, address: &PeerAddress, candidate: SocketAddr) -> Result<Line, LinkError> {
     let options = &site.options;
     let (tls, connect_timeout) = (options.tls.as_ref(), options.connect_timeout);
     let stream = stream::connect(candidate, &address.host, tls, connect_timeout, &options.partition_switch).await?;
     let own = options.own.borrow().clone();
+    let revocation = tls::admit(tls, &stream.chain, RoleKind::Peer, &address.name).map_err(HandshakeError::Refuse)?;
     let check = |grant: &akrida_wire::handshake::Grant| {
         if grant.master.name != address.name {
             let answered = Arc::clone(&grant.master.name);
@@ -253,16 +263,18 @@ async fn call_at(
     };
     let connection = Connection::new(stream.io);
     let (connection, grant) = handshake::call(connection, Role::Peer(own), options.secrets.cluster(), check).await?;
-    Ok(connection.open_to_master(grant.protocol, options.idle))
+    let (reader, writer) = connection.open_to_master(grant.protocol, options.idle);
+    Ok(Line { reader, writer, revocation })
 }
 
 /// Writes what is sent, until the connection ends.
-async fn carry(mut reader: FrameReader, writer: FrameWriter, slot: &Slot) -> LinkError {
+async fn carry(Line { mut reader, writer, revocation }: Line, slot: &Slot) -> LinkError {
     let (sender, waiting) = queue();
     *lock_slot(slot) = Some(sender);
     let never = Notify::new();
     let ended = tokio::select! {
         error = writer.run(waiting, &never) => error,
+        error = await_removal(revocation) => error,
         // The other side sends nothing but pongs here.
         received = reader.next() => received.map_or_else(|error| error, |frame| LinkError::NotAllowed(frame.kind)),
     };

@@ -4,8 +4,10 @@ use std::fmt;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use akrida_config::credentials::WebTlsFiles;
-use akrida_tls::client::{TlsError, certificates, private_key};
+use akrida_tls::client::TlsError;
+use akrida_tls::expiry::read_validity;
 use akrida_tls::master_client::KnownCertificates;
+use akrida_tls::node_certificate::read_identity;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
@@ -52,12 +54,8 @@ impl Identity {
 
 impl CurrentIdentity {
     fn read(files: &WebTlsFiles) -> Result<Self, TlsError> {
-        let WebTlsFiles { certificate, key } = files;
-        let provider = akrida_tls::crypto_provider();
-        let chain = certificates(certificate)?;
-        let (names, expires_unix_s) = (names_of(&chain[0]), expiry_unix_s(&chain[0]));
-        let key = CertifiedKey::from_der(chain, private_key(key)?, &provider)
-            .map_err(|reason| TlsError::BadIdentity { certificate: certificate.clone(), key: key.clone(), reason })?;
+        let key = read_identity(&files.certificate, &files.key)?;
+        let (names, expires_unix_s) = (names_of(&key.cert[0]), read_validity(&key.cert[0]).map(|valid| *valid.end()));
         Ok(Self { key: Arc::new(key), before: None, names, expires_unix_s })
     }
 
@@ -75,11 +73,6 @@ fn names_of(certificate: &CertificateDer<'_>) -> Vec<ServerName<'static>> {
         _ => None,
     };
     names.value.general_names.iter().filter_map(name).collect()
-}
-
-fn expiry_unix_s(certificate: &CertificateDer<'_>) -> Option<i64> {
-    let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
-    Some(certificate.validity().not_after.timestamp())
 }
 
 impl fmt::Debug for Identity {

@@ -10,12 +10,12 @@ mod identity;
 mod port;
 
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use akrida_config::credentials::WebTlsFiles;
 use akrida_tls::client::TlsError;
-use akrida_tls::master_client;
+use akrida_tls::master_client::MasterTrust;
 use rustls::ClientConfig;
 
 use identity::Identity;
@@ -26,7 +26,8 @@ pub(super) use port::listen;
 pub struct Https {
     identity: Arc<Identity>,
     /// For requests to other masters.
-    pub(super) to_masters: Arc<ClientConfig>,
+    trust: MasterTrust,
+    trusted_files: Vec<PathBuf>,
 }
 
 impl Https {
@@ -37,7 +38,14 @@ impl Https {
     pub fn load(files: &WebTlsFiles, authority: Option<&Path>) -> Result<Self, TlsError> {
         let identity = Arc::new(Identity::load(files.clone())?);
         let believed: Vec<&Path> = authority.into_iter().chain([files.certificate.as_path()]).collect();
-        Ok(Self { to_masters: master_client::build(&believed, Arc::clone(&identity) as _)?, identity })
+        let trust = MasterTrust::new(&believed, Arc::clone(&identity) as _)?;
+        Ok(Self { trust, trusted_files: believed.into_iter().map(Path::to_owned).collect(), identity })
+    }
+
+    /// For requests to other masters.
+    #[must_use]
+    pub fn to_masters(&self) -> Arc<ClientConfig> {
+        Arc::clone(&self.trust.config)
     }
 
     /// Reads the files again. New connections get the new certificate; after an error they get the old one.
@@ -45,7 +53,8 @@ impl Https {
     /// # Errors
     /// As [`Https::load`].
     pub fn renew(&self) -> Result<(), TlsError> {
-        self.identity.renew()
+        self.identity.renew()?;
+        self.trust.reload(&Vec::from_iter(self.trusted_files.iter().map(PathBuf::as_path)))
     }
 
     /// When the certificate expires that new connections get, in seconds since the Unix epoch.

@@ -7,7 +7,7 @@ use std::time::Instant;
 use akrida_config::credentials::{Proof, WebUser};
 use akrida_config::limits::WEB_USERS_MAX;
 use akrida_config::oidc::OidcConfig;
-use akrida_state::access::{RelayKey, Role, SSO_PREFIX};
+use akrida_state::access::{LOCAL_OPERATOR, RelayKey, Role, SSO_PREFIX};
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit, Mac};
@@ -81,6 +81,9 @@ impl Accounts {
 
     /// The most that a token of this account may do.
     pub(super) fn limit_token(&self, account: &str, token: &str, key: Option<&RelayKey>) -> Option<Role> {
+        if account == LOCAL_OPERATOR {
+            return Some(Role::Operator);
+        }
         if !account.starts_with(SSO_PREFIX) {
             return self.role_of(account);
         }

@@ -10,14 +10,14 @@ use akrida_api::{FORWARDED_BY, Identity, paths};
 use akrida_config::limits;
 use akrida_oidc::{Pipelines, Principal, Rejection};
 use akrida_os::wall_clock::now_unix_ms;
-use akrida_state::access::{AccessChange, Role, SecretHash, TOKEN_PREFIX};
+use akrida_state::access::{AccessChange, LOCAL_OPERATOR, Role, SecretHash, TOKEN_PREFIX};
 use akrida_state::audit::Author;
 use tokio::time::timeout;
 
 use super::client_address::Client;
-use super::credential::{Credential, hash_of};
+use super::credential::{Credential, hash_of, same};
 use super::rules::{self, Need};
-use super::{Caller, login, read_only};
+use super::{Caller, Denied, login, read_only};
 use crate::app_state::AppState;
 use crate::cluster_handle::Role as MasterRole;
 use crate::failure::Failure;
@@ -36,7 +36,7 @@ pub(crate) async fn admit(
     match app.caller(request.request(), need).await {
         Ok(caller) => {
             if caller.credential.is_some() {
-                app.security.access_digest.compare(request.request());
+                app.security.policy().digest.compare(request.request());
             }
             request.extensions_mut().insert(caller);
             next.call(request).await.map(ServiceResponse::map_into_left_body)
@@ -65,9 +65,14 @@ impl AppState {
     /// Who makes a request, if they may.
     async fn caller(&self, request: &HttpRequest, need: Need) -> Result<Caller, Failure> {
         let access = self.cluster().access();
-        let client = Client::from_request(request, self.is_https(), &self.security.proxies, access.relay_key());
+        let client = Client::from_request(
+            request,
+            self.is_https(),
+            &self.security.policy().settings.trusted_proxies,
+            access.relay_key(),
+        );
         let Need::Somebody(needed) = need else { return Ok(Caller::anybody(client)) };
-        if !self.security.asks() {
+        if !self.security.policy().asks() {
             return Ok(Caller::anybody(client));
         }
         let credential = Credential::from_request(request, client.is_https);
@@ -110,12 +115,16 @@ impl AppState {
         was_forwarded: bool,
     ) -> Result<Identity, Failure> {
         let known = match credential {
+            Credential::Token(token) if self.is_local_token(token) => {
+                Some(Identity::new(LOCAL_OPERATOR, Role::Operator))
+            }
+            _ if self.security.policy().settings.is_incomplete => return Err(Denied::Incomplete.into()),
             Credential::Password { user, password } => {
                 let role = self.security.check(user, password, &client).await?;
                 Some(Identity::new(user, role))
             }
             Credential::Token(token) if Pipelines::is_jwt(token) => {
-                return match self.security.oidc.pipelines.verify(token).await {
+                return match self.security.policy().oidc.pipelines.verify(token).await {
                     Ok(Principal { name, role }) => Ok(Identity::new(&name, role)),
                     Err(rejection) => self.reject_at_leader(credential, &rejection, client, was_forwarded).await,
                 };
@@ -139,6 +148,10 @@ impl AppState {
         })
     }
 
+    fn is_local_token(&self, token: &str) -> bool {
+        self.security.policy().settings.local_token.iter().any(|local| same(local.as_bytes(), token.as_bytes()))
+    }
+
     /// The owner of this session or token, as this master has applied it. `None` once it has expired by this master's
     /// clock, unless that clock jumped recently: the log expires it once the leader's clock has been steady for a
     /// while.
@@ -150,13 +163,14 @@ impl AppState {
         if matches!(credential, Credential::Token(_)) {
             let (name, token) = access.token(&hash).filter(|(_, token)| !(is_right && token.is_over(now_ms)))?;
             let role_max = access.account_of(token).map_or(Some(token.role), |account| {
-                self.security.accounts.limit_token(account, secret, access.relay_key())
+                self.security.policy().accounts.limit_token(account, secret, access.relay_key())
             })?;
             return Some(Identity::new(&format!("{TOKEN_PREFIX}{name}"), token.role.min(role_max)));
         }
         if credential.is_read_only() {
             let key = access.relay_key().unwrap_or(&self.security.local_key);
-            let user = read_only::verify(&self.security.accounts, key, secret, now_ms, self.cluster().outage()?)?;
+            let user =
+                read_only::verify(&self.security.policy().accounts, key, secret, now_ms, self.cluster().outage()?)?;
             return Some(Identity::read_only(&user));
         }
         let session = access.session(&hash)?;
@@ -217,11 +231,15 @@ impl AppState {
     /// Whether a user who was admitted before still may be here.
     pub(crate) fn still_welcomes(&self, caller: &Caller) -> bool {
         match &caller.credential {
-            Some(Credential::Token(token)) if Pipelines::is_jwt(token) => self.security.oidc.pipelines.is_valid(token),
+            Some(Credential::Token(token)) if self.is_local_token(token) => true,
+            Some(Credential::Token(token)) if Pipelines::is_jwt(token) => {
+                self.security.policy().oidc.pipelines.is_valid(token)
+            }
             Some(credential @ (Credential::Session(secret) | Credential::Token(secret))) => {
                 self.known(credential, hash_of(secret)).is_some()
             }
-            Some(Credential::Password { .. }) | None => true,
+            Some(Credential::Password { user, .. }) => self.security.policy().accounts.role_of(user).is_some(),
+            None => !self.security.policy().asks(),
         }
     }
 }

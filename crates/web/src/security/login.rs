@@ -33,7 +33,7 @@ pub(super) struct Opened {
 /// Who makes the request.
 pub(crate) async fn identity(request: HttpRequest, app: Data<AppState>) -> HttpResponse {
     let caller = Caller::from_request(&request);
-    let (may_sign_out, is_read_only) = (app.security.asks(), caller.is_read_only());
+    let (may_sign_out, is_read_only) = (app.security.policy().asks(), caller.is_read_only());
     let (name, address) = (caller.who.to_string(), (!may_sign_out).then(|| caller.client.to_string()));
     HttpResponse::Ok().json(Identity { name, role: caller.role, may_sign_out, is_read_only, address })
 }
@@ -92,7 +92,8 @@ impl AppState {
         self.security.check(&user, &password, &client).await?;
         let access = self.cluster().access();
         let key = access.relay_key().unwrap_or(&self.security.local_key);
-        let secret = read_only::issue(&self.security.accounts, key, &user, now_unix_ms()).ok_or(Denied::Wrong)?;
+        let secret =
+            read_only::issue(&self.security.policy().accounts, key, &user, now_unix_ms()).ok_or(Denied::Wrong)?;
         // The audit is part of the replicated state, which cannot be written.
         tracing::info!(who = %user, from = %client, "opened a read-only session without a quorum");
         Ok(HttpResponse::Ok().json(Opened { secret, identity: Identity::read_only(&user) }))

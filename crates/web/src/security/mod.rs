@@ -8,6 +8,7 @@
 //! - `rules`: what a request needs
 //! - `credential`: what a request brings
 //! - `guard`: puts the two together, before anything else happens
+//! - `policy`: whom the settings admit
 //! - `accounts`, `password`: those of the configuration, and how their passwords are checked
 //! - `attempts`: how often a client may be wrong
 //! - `origin`: from which page of a browser a request comes; `client_address`: from which machine
@@ -29,6 +30,7 @@ pub(super) mod login;
 pub(super) mod origin;
 mod owner;
 pub(super) mod password;
+pub(super) mod policy;
 mod read_only;
 mod rejection;
 pub(super) mod rules;
@@ -38,12 +40,7 @@ pub(super) mod tokens;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use accounts::Accounts;
-use akrida_config::credentials::WebUser;
 use akrida_config::limits::WEB_HOLD;
-use akrida_config::network::TrustedProxy;
-use akrida_config::oidc::OidcConfig;
-use akrida_oidc::Oidc;
 use akrida_state::access::{RelayKey, Role, Session};
 use akrida_wire::refused::RefusedCallers;
 use attempts::Attempts;
@@ -51,6 +48,7 @@ pub(super) use caller::Caller;
 use client_address::Client;
 pub(super) use credential::is_session_cookie;
 pub use credential::new_secret;
+use policy::{AccessControl, AccessPolicy};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::timeout;
 
@@ -59,10 +57,9 @@ use crate::{limits, metrics};
 
 /// What all threads of a web port know about who may do what.
 pub(super) struct Security {
-    accounts: Arc<Accounts>,
-    pub(super) access_digest: access_digest::AccessDigest,
-    proxies: Vec<TrustedProxy>,
-    pub(super) oidc: Arc<Oidc>,
+    access: AccessControl,
+    /// Wrong join tokens, by the client's network.
+    joins: Mutex<Attempts>,
     attempts: Mutex<Attempts>,
     /// Those for which no issuer has vouched, and that were audited.
     rejections: Mutex<Attempts>,
@@ -84,6 +81,8 @@ pub(super) enum Denied {
     TooMany { seconds: u64 },
     /// Too many others are signing in.
     Busy,
+    /// This master does not know the accounts of its cluster yet.
+    Incomplete,
 }
 
 /// What masters prove themselves with to each other, drawn again.
@@ -93,46 +92,60 @@ pub fn new_relay_key() -> RelayKey {
 }
 
 impl Security {
-    /// # Errors
-    /// When the hash of a password is none, or an issuer's certificates cannot be used.
-    pub(super) fn new(users: &[WebUser], oidc: &OidcConfig, proxies: Vec<TrustedProxy>) -> Result<Self, String> {
-        Ok(Self {
-            accounts: Arc::new(Accounts::new(users).map_err(|error| error.to_string())?.with_issuers(oidc)),
-            access_digest: access_digest::AccessDigest::new(users, oidc),
-            proxies,
-            oidc: Arc::new(Oidc::new(oidc)?),
+    pub(super) fn new(access: AccessControl) -> Self {
+        Self {
+            access,
+            joins: Mutex::default(),
             rejections: Mutex::default(),
             attempts: Mutex::default(),
             refused: Mutex::default(),
             started: Instant::now(),
             turns: Semaphore::new(limits::PASSWORD_CHECKS_AT_ONCE_MAX),
             local_key: new_relay_key(),
-        })
+        }
     }
 
-    /// Whether authentication is enabled.
-    pub(super) fn asks(&self) -> bool {
-        !self.accounts.is_empty()
+    pub(super) fn policy(&self) -> Arc<AccessPolicy> {
+        self.access.current()
+    }
+
+    /// # Errors
+    /// When too many join tokens of this client were wrong.
+    pub(super) fn allow_join(&self, client: &Client) -> Result<(), Failure> {
+        let joins = self.joins.lock().unwrap_or_else(PoisonError::into_inner);
+        let allowed = joins.allow(&client.to_string(), client.network(), self.started.elapsed());
+        allowed.map_err(|wait| Failure::too_many_attempts("wrong join tokens", wait.as_secs() + 1))
+    }
+
+    /// Each address is an account of its own, so that nobody can keep others from joining.
+    pub(super) fn count_wrong_join(&self, client: &Client) {
+        self.log_refusal("(a join token)", client, "wrong");
+        let mut joins = self.joins.lock().unwrap_or_else(PoisonError::into_inner);
+        // Past the limit, there is nothing more to count.
+        let _ = joins.begin(&client.to_string(), client.network(), self.started.elapsed());
     }
 
     /// The name that is safe to log for a rejected user. The input may be anything, even a password.
     fn name_to_log<'t>(&self, typed: &'t str) -> &'t str {
-        if self.accounts.role_of(typed).is_some() { typed } else { "(unknown)" }
+        if self.policy().accounts.role_of(typed).is_some() { typed } else { "(unknown)" }
     }
 
     /// What a user may do who has this session; nothing if their password, or the provider's settings, have changed since.
     fn role_in(&self, secret: &str, session: &Session, key: Option<&RelayKey>) -> Option<Role> {
-        let role = session.sso.map(|grant| grant.role).or_else(|| self.accounts.role_of(&session.user));
-        role.filter(|_| key.is_some_and(|key| self.accounts.opened(&session.user, secret, key)))
+        let role = session.sso.map(|grant| grant.role).or_else(|| self.policy().accounts.role_of(&session.user));
+        role.filter(|_| key.is_some_and(|key| self.policy().accounts.opened(&session.user, secret, key)))
     }
 
     /// The secret of a new session of a user whom the configuration admits.
     fn new_session(&self, user: &str, key: &RelayKey) -> Option<String> {
-        self.accounts.new_session(user, key)
+        self.policy().accounts.new_session(user, key)
     }
 
     /// What a user may do, if they know their password.
     async fn check(&self, user: &str, password: &str, client: &Client) -> Result<Role, Denied> {
+        if self.policy().settings.is_incomplete {
+            return Err(Denied::Incomplete);
+        }
         let checked = self.role_by(user, password, client).await;
         checked.inspect_err(|denied| {
             metrics::signed_in(denied.as_str());
@@ -153,13 +166,13 @@ impl Security {
         let network = client.network();
         // A locked-out client does not wait for a permit: the delay would reveal whether the password is correct.
         self.attempts().allow(user, network, self.started.elapsed()).map_err(Denied::until)?;
-        let known = self.accounts.role_by_earlier_check(user, password);
+        let known = self.policy().accounts.role_by_earlier_check(user, password);
         let _turn = if known.is_none() { Some(self.turn().await?) } else { None };
         // Not sooner: many right ones at once would count as wrong while they wait.
         let now = self.started.elapsed();
         self.attempts().begin(user, network, now).map_err(Denied::until)?;
         // Another one may have shown meanwhile that it is right.
-        let role = match known.or_else(|| self.accounts.role_by_earlier_check(user, password)) {
+        let role = match known.or_else(|| self.policy().accounts.role_by_earlier_check(user, password)) {
             Some(role) => role,
             None => self.role_by_password(user, password).await?,
         };
@@ -176,8 +189,8 @@ impl Security {
     }
 
     async fn role_by_password(&self, user: &str, password: &str) -> Result<Role, Denied> {
-        let (accounts, name, given) = (Arc::clone(&self.accounts), user.to_owned(), password.to_owned());
-        let checked = actix_web::web::block(move || accounts.role_by_password(&name, &given)).await;
+        let (policy, name, given) = (self.policy(), user.to_owned(), password.to_owned());
+        let checked = actix_web::web::block(move || policy.accounts.role_by_password(&name, &given)).await;
         let role = checked.map_err(|_| Denied::Busy)?.ok_or(Denied::Wrong)?;
         // Programs that send their password with each request have signed in once.
         metrics::signed_in("ok");
@@ -200,7 +213,7 @@ impl Denied {
         match self {
             Self::Wrong => "wrong",
             Self::TooMany { .. } => "too_many",
-            Self::Busy => "busy",
+            Self::Busy | Self::Incomplete => "busy",
         }
     }
 }
@@ -209,7 +222,8 @@ impl From<Denied> for Failure {
     fn from(denied: Denied) -> Self {
         match denied {
             Denied::Wrong => Self::not_let_in("wrong user name or password"),
-            Denied::TooMany { seconds } => Self::too_many_attempts(seconds),
+            Denied::TooMany { seconds } => Self::too_many_attempts("failed logins", seconds),
+            Denied::Incomplete => Self::busy("this master does not have the shared settings of its cluster yet"),
             Denied::Busy => Self::busy("too many concurrent logins"),
         }
     }

@@ -31,15 +31,24 @@ const OPEN: [&str; 10] = [
     paths::LOGIN_METHODS,
 ];
 
-/// The changes by which people sign in.
-const LOGINS: [&str; 3] = [paths::LOGIN, paths::SSO_BEGIN, paths::SSO_FINISH];
+/// The changes that bring their own proof: people sign in, and machines join or renew their certificates.
+const LOGINS: [&str; 5] =
+    [paths::LOGIN, paths::SSO_BEGIN, paths::SSO_FINISH, paths::CLUSTER_JOIN, paths::CLUSTER_RENEW];
 
 /// The path prefix of the web UI's assets.
 const FILES: &str = "/assets/";
 
 /// What shows secrets, or who did what, or takes a master the time to write all of its state.
-const LOOKED_AT_BY_OPERATORS: [&str; 6] =
-    [paths::CLUSTER_SNAPSHOT, paths::CLUSTER_DIGEST, paths::TOKENS, paths::SESSIONS, paths::AUDIT, paths::CHUNK];
+const LOOKED_AT_BY_OPERATORS: [&str; 8] = [
+    paths::CLUSTER_CONFIG,
+    paths::CLUSTER_TOKENS,
+    paths::CLUSTER_SNAPSHOT,
+    paths::CLUSTER_DIGEST,
+    paths::TOKENS,
+    paths::SESSIONS,
+    paths::AUDIT,
+    paths::CHUNK,
+];
 
 /// The changes that a tester may ask for, beside opening [`paths::RUN_HOST`], which steers a run. Whether the run or the
 /// scenario is their own is decided in the state.

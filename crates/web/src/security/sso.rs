@@ -11,6 +11,7 @@ use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::access::{AccessChange, RelayKey, SsoGrant};
 
 use super::credential::{hash_of, new_secret};
+use super::policy::AccessPolicy;
 use super::{Caller, login};
 use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
@@ -25,13 +26,16 @@ const ACTION: &str = "sign in with single sign-on";
 
 /// Tells the login page what to offer.
 pub(crate) async fn methods(app: Data<AppState>) -> HttpResponse {
-    let sso_login_url = app.security.oidc.provider.as_ref().map(|provider| provider.config.redirect_url.to_string());
-    HttpResponse::Ok().json(LoginMethods { has_passwords: app.security.accounts.has_passwords(), sso_login_url })
+    let sso_login_url =
+        app.security.policy().oidc.provider.as_ref().map(|provider| provider.config.redirect_url.to_string());
+    HttpResponse::Ok()
+        .json(LoginMethods { has_passwords: app.security.policy().accounts.has_passwords(), sso_login_url })
 }
 
 pub(crate) async fn begin(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed { key: None, ..Relayed::changing(&request, payload, WEB_BODY_BYTES_MAX).await? };
-    let (provider, BeginSso { next }) = (app.provider()?, relayed.parsed()?);
+    let policy = app.security.policy();
+    let (provider, BeginSso { next }) = (find_provider(&policy)?, relayed.parsed()?);
     let local = async || {
         let attempt = Attempt::begin(&new_secret(), &app.relay_key()?, now_unix_ms());
         let url = async { provider.check_return_address(&next).map(|()| provider.authorization_url(&attempt))?.await };
@@ -45,17 +49,18 @@ pub(crate) async fn begin(request: HttpRequest, payload: Payload, app: Data<AppS
 
 pub(crate) async fn finish(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed { key: None, ..Relayed::changing(&request, payload, WEB_BODY_BYTES_MAX).await? };
-    let (provider, returned) = (app.provider()?, relayed.parsed()?);
+    let policy = app.security.policy();
+    let (provider, returned) = (find_provider(&policy)?, relayed.parsed()?);
     let local = async || app.open_sso_session(provider, &relayed.caller, &returned).await;
     login::set_cookie(&relayed, app.at_leader(&relayed, WEB_HOLD, local).await?)
 }
 
-impl AppState {
-    fn provider(&self) -> Result<&Provider, Failure> {
-        let not_configured = || Failure::new(StatusCode::CONFLICT, "no_sso", "single sign-on is not configured");
-        self.security.oidc.provider.as_ref().ok_or_else(not_configured)
-    }
+fn find_provider(policy: &AccessPolicy) -> Result<&Provider, Failure> {
+    let not_configured = || Failure::new(StatusCode::CONFLICT, "no_sso", "single sign-on is not configured");
+    policy.oidc.provider.as_ref().ok_or_else(not_configured)
+}
 
+impl AppState {
     /// There is none until the first leader has generated it, which it does immediately.
     pub(super) fn relay_key(&self) -> Result<RelayKey, ControlError> {
         self.cluster().access().relay_key().cloned().ok_or(ControlError::Unavailable)

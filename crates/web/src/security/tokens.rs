@@ -100,8 +100,12 @@ impl AppState {
     async fn token_made(&self, relayed: &Relayed, wanted: &MakeToken) -> Local {
         let (mut token, days) = (new_token(), self.limit_days(&relayed.caller.who, wanted.days)?);
         if relayed.caller.who.starts_with(SSO_PREFIX) {
-            token =
-                self.security.accounts.seal_sso_token(&token, &self.relay_key()?).ok_or(ControlError::Unavailable)?;
+            token = self
+                .security
+                .policy()
+                .accounts
+                .seal_sso_token(&token, &self.relay_key()?)
+                .ok_or(ControlError::Unavailable)?;
         }
         let change = AccessChange::MakeToken {
             name: wanted.name.as_str().into(),
@@ -121,7 +125,8 @@ impl AppState {
             let reason = "neither a pipeline nor a token of single sign-on can create tokens; sign in to create one";
             return Err(Failure::new(StatusCode::FORBIDDEN, "role", reason));
         }
-        let provider = self.security.oidc.provider.as_ref().filter(|_| who.starts_with(SSO_PREFIX));
+        let policy = self.security.policy();
+        let provider = policy.oidc.provider.as_ref().filter(|_| who.starts_with(SSO_PREFIX));
         match (provider.map(|provider| provider.config.token_lifetime_days), wanted) {
             (Some(most), Some(days)) if days > most => {
                 Err(Failure::bad_request(format!("with single sign-on, a token is valid for at most {most} days")))
@@ -137,7 +142,7 @@ impl AppState {
         let count = names().filter(|name| *name == user).count() as u64;
         let bare = user.strip_prefix(SSO_PREFIX).unwrap_or(user);
         let is_meant = |name: &&str| name.strip_prefix(SSO_PREFIX).is_some_and(|name| name.eq_ignore_ascii_case(bare));
-        match names().find(is_meant).filter(|_| count == 0 && self.security.accounts.role_of(user).is_none()) {
+        match names().find(is_meant).filter(|_| count == 0 && self.security.policy().accounts.role_of(user).is_none()) {
             Some(meant) => Err(Failure::bad_request(format!("nobody is signed in under this name, but {meant} is"))),
             None => Ok(count),
         }

@@ -28,7 +28,8 @@ use akrida_storage::store::StoredSnapshot;
 use akrida_storage::store::backup::{self, Origin};
 use akrida_transport::partition_switch::PartitionSwitch;
 use akrida_web::{
-    Answering, ControlError, Health, Leadership, LibraryControl, MasterControl, MemberChange, Role, WebAddress,
+    Answering, ControlError, Health, Leadership, LibraryControl, MasterControl, MemberChange, Role, SetupControl,
+    WebAddress,
 };
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
@@ -108,12 +109,13 @@ impl MasterControl for Control {
                 troubles: self.peer_status.peers.troubles(),
                 refused: self.peer_status.rejected_peers.recent(),
             };
+            let (settings, nodes) = (self.settings.current(), self.list_configured(&self.published.members.borrow()));
             let configured = status::Configured {
                 own: &self.node,
-                nodes: &self.nodes,
-                workers: self.expect_workers,
+                nodes: &nodes,
+                workers: settings.config.workers.expect_workers,
                 clock_unix_ms: read_machine_unix_ms(),
-                drills_enabled: self.drills.is_enabled(),
+                drills_enabled: settings.config.drills.is_enabled,
                 is_standalone: self.is_standalone,
             };
             let mut status = status::cluster_status(raft, &configured, seen, &links);
@@ -122,13 +124,17 @@ impl MasterControl for Control {
             }
             status.warnings.extend(self.resource_usage.warnings());
             status.warnings.extend(self.data_in_place.warning());
-            status
-                .warnings
-                .extend(status.retention.and_then(|limits| warn_of_retention(&self.node.name, self.retention, limits)));
+            status.warnings.extend(
+                status
+                    .retention
+                    .and_then(|limits| warn_of_retention(&self.node.name, settings.config.retention, limits)),
+            );
             status.warnings.extend(self.compare_clocks().to_warning(&self.node.name));
-            status
-                .warnings
-                .extend(self.certificates.warnings(&self.node.name, (read_machine_unix_ms() / 1_000).cast_signed()));
+            let of_certificates = self.certificates.find_problems().into_iter();
+            status.warnings.extend(of_certificates.map(|problem| format!("{}; {}", problem.cause, problem.remedy)));
+            let workers = status.workers.iter().filter(|worker| worker.is_present());
+            let workers = workers.map(|worker| (worker.name.as_str(), worker.version.as_str()));
+            status.readiness = (!self.is_standalone).then(|| self.judge_readiness(workers));
             if self.is_draining.load(Ordering::Relaxed) {
                 status.warnings.push(format!("{} is shutting down", self.node.name));
             }
@@ -207,7 +213,7 @@ impl MasterControl for Control {
 
     fn kept_options(&self) -> Answering<'_, BTreeMap<String, serde_json::Value>> {
         // As in Locust, a single master that is restarted goes by its command line again.
-        let since_unix_ms = if self.nodes.len() == 1 { self.started_unix_ms } else { 0 };
+        let since_unix_ms = if self.settings.current().config.is_alone() { self.started_unix_ms } else { 0 };
         Box::pin(async move {
             let found = self.inspect(move |snapshot| {
                 let runs = snapshot.state.runs().filter(|run| run.started_unix_ms() >= since_unix_ms);
@@ -264,6 +270,10 @@ impl MasterControl for Control {
         Ok(self)
     }
 
+    fn setup(&self) -> Result<&dyn SetupControl, ControlError> {
+        Ok(self)
+    }
+
     fn access(&self) -> Arc<Access> {
         self.access_now()
     }
@@ -282,11 +292,11 @@ impl MasterControl for Control {
     }
 
     fn change_members(&self, change: MemberChange, key: Option<RequestKey>) -> Answering<'_, ()> {
-        Box::pin(self.changes.make(change, key))
+        Box::pin(self.change_nodes(change, key))
     }
 
     fn suffer(&self, fault: Fault) -> Answering<'_, FaultBegins> {
-        Box::pin(self.drills.suffer(fault))
+        Box::pin(self.drills.suffer(fault, self.settings.current().config.drills.is_enabled))
     }
 
     fn note_drill(&self, run: RunId, drill: DrillNote, key: Option<RequestKey>) -> Answering<'_, ()> {

@@ -69,7 +69,7 @@ impl Control {
         self.inspect(|snapshot| snapshot.state.cluster_version() >= RELEASE_0_3).await
     }
 
-    /// Once in each term that it leads, brings the stored scenarios under the current key.
+    /// Once in each term that it leads, brings all stored secrets under the current key.
     pub(in crate::master) async fn keep_encrypted(self: Arc<Self>) {
         let mut done_in = None;
         loop {
@@ -86,6 +86,8 @@ impl Control {
     }
 
     async fn reencrypt(&self) -> Result<(), ControlError> {
+        self.reencrypt_authority().await?;
+        self.reencrypt_settings().await?;
         for (name, stored) in self.inspect(|snapshot| Vec::from_iter(snapshot.state.stored_scenarios())).await? {
             let (plain, scenario) =
                 (self.keys.decrypt_bundle(&stored), name.clone().unwrap_or_else(|| Arc::clone(&stored.name)));

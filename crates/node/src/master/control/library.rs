@@ -26,8 +26,9 @@ use akrida_web::{Answering, ControlError, LibraryControl};
 use bytes::Bytes;
 use tokio::time::sleep;
 
+use super::Control;
 use super::answers::apart;
-use super::{Control, PEER_VERSION_POLL, PEER_VERSION_WAIT};
+use super::membership::{PEER_VERSION_POLL, PEER_VERSION_WAIT};
 
 impl Control {
     async fn inspect_run<T: Send + 'static>(

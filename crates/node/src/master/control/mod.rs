@@ -6,71 +6,63 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use actix::Addr;
-use akrida_cluster::membership::roster;
 use akrida_cluster::peer_clocks::{Agreement, PeerClocks};
-use akrida_config::master::retention::RetentionConfig;
 use akrida_config::{MasterConfig, NodeConfig};
 use akrida_coordinator::master_side::HostLink;
 use akrida_coordinator::messages::{CoordinatorSnapshot, Dismiss, Inspect, Propose};
 use akrida_coordinator::{CoordinatorActor, Published};
 use akrida_encryption::Keyring;
 use akrida_model::bundle::Bundle;
-use akrida_model::ids::{Incarnation, RaftId};
+use akrida_model::ids::Incarnation;
 use akrida_os::wall_clock::{now_unix_ms, read_machine_unix_ms};
 use akrida_state::access::Access;
-use akrida_state::cluster_version;
 use akrida_state::command::Command;
-use akrida_state::member::Member;
+use akrida_state::enrollment::Enrollment;
 use akrida_state::request::{Reply, RequestKey};
 use akrida_storage::RaftHandle;
-use akrida_storage::status::{MemberStatus, RaftStatus};
+use akrida_storage::status::RaftStatus;
 use akrida_telemetry::logging;
 use akrida_transport::connection_permits::ConnectionPermits;
 use akrida_transport::partition_switch::PartitionSwitch;
 use akrida_transport::peers::{PeerAddress, Peers};
 use akrida_transport::rejected_peers::RejectedPeers;
-use akrida_web::{ControlError, Https, WebAddress, WebSetup};
+use akrida_web::{ControlError, WebSetup};
 use akrida_wire::handshake::PeerHello;
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use super::coordinator_client::{answered, control_error};
 use super::drills::Drills;
 use super::files::Files;
 use super::host_router::HostRouter;
 use super::membership::changes::Changes;
-use super::membership::members;
+use super::readiness::Findings;
+use super::setup::gate::Gate;
+use super::setup::settings::{Effective, Settings};
 use super::status::data_in_place::DataInPlace;
 use super::status::quorum::{self, QuorumWatch};
 use super::status::resource_usage::ResourceUsage;
 use super::status::steady_clock::{Steadiness, SteadyClock};
-use crate::master::status::certificates::Certificates;
+use crate::certificates::Certificates;
 use crate::role::MasterRole;
 
 mod answers;
 mod encryption;
 mod library;
+mod membership;
 
 /// How long the coordinator or the raft thread may take to answer before the master counts as stuck.
 const STUCK_AFTER: Duration = Duration::from_secs(10);
 
-/// How long the link to a removed master is kept: it must receive notice of its removal.
-const CALLED_LONGER: Duration = Duration::from_secs(10);
-
 /// How long a master that ends waits for another one to lead.
 const HAND_OVER_WAIT: Duration = Duration::from_secs(3);
-
-/// How long the start of a hosted run waits for masters that have not yet announced the version they support.
-const PEER_VERSION_WAIT: Duration = Duration::from_secs(2);
-
-/// How often those masters are checked for during that wait.
-const PEER_VERSION_POLL: Duration = Duration::from_millis(20);
 
 /// A running master, as its web port and its regular work use it.
 pub(crate) struct Control {
     node: NodeConfig,
     nodes: Vec<NodeConfig>,
-    expect_workers: usize,
+    pub(crate) settings: Settings,
+    pub(crate) findings: Findings,
     started_unix_ms: u64,
     coordinator: Addr<CoordinatorActor>,
     raft: RaftHandle,
@@ -93,11 +85,8 @@ pub(crate) struct Control {
     quorum: Mutex<QuorumWatch>,
     coordinator_answered: Mutex<Instant>,
     clock: Mutex<SteadyClock>,
-    pub(crate) certificates: Certificates,
-    /// The names of the configured accounts.
-    pub(crate) accounts: Vec<String>,
+    pub(crate) certificates: Arc<Certificates>,
     pub(crate) keys: Keyring,
-    pub(crate) retention: RetentionConfig,
     /// Whether the log is on a disk.
     keeps_data: bool,
     /// Whether its only worker is in this process.
@@ -116,6 +105,17 @@ pub(crate) struct PeerStatus {
     pub(crate) places: ConnectionPermits,
     pub(crate) hosts: Arc<HostRouter>,
     pub(crate) clocks: Arc<Mutex<PeerClocks>>,
+    pub(crate) gate: Arc<Gate>,
+    /// The other masters that one which has joined with a token knew when it started.
+    pub(crate) remembered: Vec<PeerAddress>,
+}
+
+/// What a master has loaded before it speaks with others.
+pub(crate) struct Loaded {
+    pub(crate) settings: Settings,
+    pub(crate) findings: Findings,
+    pub(crate) certificates: Arc<Certificates>,
+    pub(crate) files: Arc<Files>,
 }
 
 /// Since when a master has known of no leader.
@@ -143,7 +143,7 @@ impl Control {
         raft: RaftHandle,
         published: Published,
         peer_status: PeerStatus,
-        files: Arc<Files>,
+        Loaded { settings, findings, certificates, files }: Loaded,
         brought: Option<Arc<Bundle>>,
     ) -> Self {
         let peers = peer_status.peers.clone();
@@ -152,7 +152,8 @@ impl Control {
         Self {
             node: config.node.clone(),
             nodes: config.nodes.clone(),
-            expect_workers: config.workers.expect_workers,
+            settings,
+            findings,
             started_unix_ms: now_unix_ms(),
             coordinator,
             raft,
@@ -166,11 +167,9 @@ impl Control {
             brought,
             called: Mutex::default(),
             keys: Keyring::default(),
-            retention: config.retention,
             keeps_data: false,
             is_standalone: false,
-            accounts: config.web.list_accounts(),
-            certificates: Certificates::read(config.tls.as_ref()),
+            certificates,
             is_draining: AtomicBool::new(false),
             awaits_own_worker: AtomicBool::new(false),
             without_leader_since: Mutex::new(Some(Since::Start)),
@@ -189,9 +188,22 @@ impl Control {
         &self.files
     }
 
-    pub(crate) fn with_https(mut self, https: Option<Https>) -> Self {
-        self.certificates.https = https;
-        self
+    pub(crate) fn published(&self) -> &Published {
+        &self.published
+    }
+
+    pub(crate) fn coordinator(&self) -> &Addr<CoordinatorActor> {
+        &self.coordinator
+    }
+
+    /// Who has joined with a token, as this master has applied it.
+    pub(crate) fn enrollment(&self) -> Arc<Enrollment> {
+        Arc::clone(&self.published.enrollment.borrow())
+    }
+
+    /// The configuration in effect, unless this master has yet to adopt newer shared settings.
+    pub(crate) fn current_settings(&self) -> Option<Arc<Effective>> {
+        self.settings.current_as_of(&self.published.settings.borrow())
     }
 
     pub(crate) fn with_role(self, role: &MasterRole, keys: Keyring) -> Self {
@@ -313,63 +325,6 @@ impl Control {
         group.members.iter().any(|member| member.id != group.id && member.is_voter && member.is_healthy)
     }
 
-    /// Calls the masters that the state names, and as the leader names those of the group.
-    pub(crate) async fn reconcile_members(&self) {
-        let Ok(known) = self.inspect(|snapshot| snapshot.state.members().to_vec()).await else { return };
-        self.peer_status.peers.set(self.to_be_called(members::all_peers(&self.nodes, &known), Instant::now()));
-        let status = self.raft.status().borrow().clone();
-        let Some(group) = status.group.filter(|group| group.leads && !group.is_changing) else { return };
-        let wanted = roster::reconcile(&group.members, &members::configured(&self.nodes), &known);
-        if wanted != known {
-            // On failure, the next reconciliation finds the difference again.
-            let _ = self.propose(Command::ChangeMembers { seen: known, wanted }).await;
-        }
-        self.raise_version(&group.members).await;
-    }
-
-    /// Lets new commands be used once every master of the group knows them. Returns whether it raised the version.
-    async fn raise_version(&self, group: &[MemberStatus]) -> bool {
-        let (own, present) = (self.peer_status.own.borrow().clone(), self.peer_status.peers.present());
-        let newest_of = |member: &MemberStatus| {
-            let mut heard = present.iter().chain([&own]);
-            heard.find(|master| Some(&master.name) == member.name.as_ref()).map(|master| master.newest_version)
-        };
-        let common = cluster_version::find_common(group.iter().map(newest_of));
-        let is_raised = self.inspect(|snapshot| snapshot.state.cluster_version()).await.is_ok_and(|used| used < common)
-            && self.propose(Command::RaiseVersion(common)).await.is_ok();
-        if is_raised {
-            tracing::info!(version = common, "all masters support this cluster version; it is now in use");
-        }
-        is_raised
-    }
-
-    /// Raises the version now, so that the first run of a new cluster does not depend on the reconciler's timing. Waits
-    /// briefly for a master that has not connected yet.
-    async fn await_newest_version(&self) -> bool {
-        let deadline = Instant::now() + PEER_VERSION_WAIT;
-        while self.inspect(|snapshot| snapshot.state.cluster_version() < cluster_version::NEWEST).await == Ok(true) {
-            let Some(group) = self.raft.status().borrow().group.clone().filter(|group| group.leads) else {
-                return true;
-            };
-            if self.raise_version(&group.members).await {
-                continue;
-            }
-            let has_old_master = self.there().iter().any(|master| master.newest_version < cluster_version::NEWEST);
-            if has_old_master || Instant::now() >= deadline {
-                return false;
-            }
-            sleep(PEER_VERSION_POLL).await;
-        }
-        true
-    }
-
-    fn to_be_called(&self, named: Vec<PeerAddress>, now: Instant) -> Vec<PeerAddress> {
-        let mut called = self.called.lock().unwrap_or_else(PoisonError::into_inner);
-        called.extend(named.into_iter().map(|peer| (Arc::clone(&peer.name), (peer, now))));
-        called.retain(|_, (_, since)| now - *since <= CALLED_LONGER);
-        called.values().map(|(peer, _)| peer.clone()).collect()
-    }
-
     /// Whether a run may be started now. After a leader change, that is known only once the workers have contacted the
     /// new leader, which takes a moment.
     pub(crate) async fn may_start(&self) -> Result<(), ControlError> {
@@ -387,7 +342,7 @@ impl Control {
     }
 
     /// The same for a request that takes effect once, however often its key comes.
-    async fn propose_once(&self, command: Command, request: Option<RequestKey>) -> Result<(), ControlError> {
+    pub(crate) async fn propose_once(&self, command: Command, request: Option<RequestKey>) -> Result<(), ControlError> {
         answered(self.coordinator.send(Propose { command, request })).await?.map(drop).map_err(control_error)
     }
 
@@ -413,11 +368,5 @@ impl Control {
 
     fn note_answer(&self) {
         *self.coordinator_answered.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
-    }
-
-    fn address_of(&self, name: &str, id: RaftId) -> Option<WebAddress> {
-        let Member { name, host, web_port, .. } =
-            members::find(name, id, &self.nodes, &self.published.members.borrow())?;
-        Some(WebAddress { name, host, port: web_port })
     }
 }

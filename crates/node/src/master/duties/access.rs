@@ -15,17 +15,20 @@ impl Control {
             return;
         }
         let access = self.access_now();
+        let accounts = self.current_settings().map(|settings| settings.config.web.list_accounts());
         let change = match access.relay_key() {
             None => AccessChange::SetRelayKey(new_relay_key()),
             Some(_) if is_steady && access.has_expired_at(now_ms) => AccessChange::Expire,
             // A clock is steady some minutes after the start, which is time to correct a slip in the configuration.
-            Some(_) => match access.find_orphaned_token(&self.accounts).filter(|_| is_steady) {
-                Some(name) => {
-                    tracing::info!(token = &**name, "revoking a token whose account was removed");
-                    AccessChange::RevokeToken { name: name.clone() }
+            Some(_) => {
+                match accounts.and_then(|accounts| access.find_orphaned_token(&accounts)).filter(|_| is_steady) {
+                    Some(name) => {
+                        tracing::info!(token = &**name, "revoking a token whose account was removed");
+                        AccessChange::RevokeToken { name: name.clone() }
+                    }
+                    None => return,
                 }
-                None => return,
-            },
+            }
         };
         // On failure, the next reconciliation retries.
         let _ = self.propose(Command::Access { change, author: Author::default() }).await;

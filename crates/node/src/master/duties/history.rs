@@ -43,10 +43,11 @@ pub(crate) fn warn_of_retention(name: &str, configured: RetentionConfig, status:
 }
 
 async fn find_change(control: &Control) -> Option<LibraryChange> {
-    let configured = control.retention;
+    let settings = control.settings.current();
     let found = control.inspect(move |snapshot| {
         let state = snapshot.core.map(|_| snapshot.state).filter(|state| state.cluster_version() >= RELEASE_0_4)?;
-        Some((configured.find_change(state.retention()), state.find_unrecorded_run().cloned()))
+        let retention = settings.config.retention.find_change(state.retention());
+        Some((retention.filter(|_| settings.version == state.settings().version), state.find_unrecorded_run().cloned()))
     });
     match found.await.ok()?? {
         (Some(retention), _) => Some(LibraryChange::SetRetention(retention)),

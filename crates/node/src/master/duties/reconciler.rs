@@ -16,6 +16,7 @@ use tokio::time::timeout;
 use super::event_log::EventLog;
 use super::{clocks, history, otlp, pod_marks, schedules};
 use crate::master::control::Control;
+use crate::master::setup::admit_joined_masters;
 use crate::master::status::steady_clock::Steadiness;
 
 /// How often the reconciler runs when nothing changes.
@@ -23,7 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Runs a master's periodic tasks until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Reconciler([JoinHandle<()>; 8]);
+pub(crate) struct Reconciler([JoinHandle<()>; 10]);
 
 impl Reconciler {
     /// Starts on the calling thread's runtime.
@@ -42,7 +43,11 @@ impl Reconciler {
         let comparing = actix_rt::spawn(clocks::exchange(Arc::clone(&control)));
         let recording = actix_rt::spawn(history::maintain(Arc::clone(&control)));
         let marking = actix_rt::spawn(pod_marks::follow(pods, Arc::clone(&control)));
+        let following = actix_rt::spawn(Arc::clone(&control).follow_settings());
+        let admitting = actix_rt::spawn(admit_joined_masters(Arc::clone(&control)));
         Self([
+            following,
+            admitting,
             actix_rt::spawn(reconcile(control, own)),
             watching,
             scheduling,

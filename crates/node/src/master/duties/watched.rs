@@ -29,14 +29,13 @@ pub(crate) struct Watching {
 }
 
 impl Watching {
-    /// Starts on the calling thread's runtime. `https` is what the web port speaks it with.
+    /// Starts on the calling thread's runtime.
     pub(crate) fn start(config: &MasterConfig, control: Arc<Control>) -> Self {
         let leader_changes = Arc::new(AtomicU64::new(0));
         let counting = actix_rt::spawn(count_changes(control.raft_status(), Arc::clone(&leader_changes)));
         let watched = WatchedMaster {
             control,
             leader_changes,
-            workers_expected: config.workers.expect_workers as u64,
             disk: Disk::under(&config.data_dir),
             ready_grace: WebSetup::ready_grace_for(config.election.timeout),
         };
@@ -80,7 +79,6 @@ async fn count_changes(mut status: watch::Receiver<RaftStatus>, changes: Arc<Ato
 struct WatchedMaster {
     control: Arc<Control>,
     leader_changes: Arc<AtomicU64>,
-    workers_expected: u64,
     disk: Disk,
     ready_grace: Duration,
 }
@@ -121,14 +119,15 @@ impl WatchedMaster {
             (of_core.unwrap_or_default(), snapshot.pending, snapshot.state.audit().noted())
         });
         let ((workers, work), pending, audited) = seen.await.ok()?;
-        let workers = workers.into_iter().map(|worker| {
-            let worker = status::worker_status(worker);
-            WorkerObservation {
-                users: worker.users,
-                is_present: worker.is_present(),
-                name: worker.name,
-                state: worker.state,
-            }
+        let workers = Vec::from_iter(workers.into_iter().map(status::worker_status));
+        let present = workers.iter().filter(|worker| worker.is_present());
+        let survives_failover =
+            self.control.judge_readiness(present.map(|worker| (&*worker.name, &*worker.version))).survives;
+        let workers = workers.into_iter().map(|worker| WorkerObservation {
+            users: worker.users,
+            is_present: worker.is_present(),
+            name: worker.name,
+            state: worker.state,
         });
         let others = raft.group.iter().flat_map(|group| &group.members).filter(|member| member.id != raft.id);
         let peer = |member: &akrida_storage::status::MemberStatus| PeerObservation {
@@ -146,7 +145,8 @@ impl WatchedMaster {
         let runs = spawn_blocking(move || runs.into_iter().map(ExportedRun::into_view).collect()).await.ok()?;
         Some(LeaderMetrics {
             runs,
-            workers_expected: self.workers_expected,
+            workers_expected: self.control.settings.current().config.workers.expect_workers as u64,
+            survives_failover,
             workers: workers.collect(),
             peers: others.map(peer).collect(),
 

@@ -73,7 +73,7 @@ async fn subscribe(wanted: BTreeSet<Subscription>, control: Arc<Control>) {
             });
             if let Ok(Some((current, version))) = seen.await {
                 let supported = wanted.iter().filter(|one| one.event.first_version() <= version).cloned().collect();
-                if current != supported {
+                if current != supported && control.current_settings().is_some() {
                     replace(&current, &supported, &control).await;
                 }
             }

@@ -1,6 +1,7 @@
 //! Performs the steps of membership changes (`akrida_cluster::membership`), as operators request them.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use actix::Addr;
 use akrida_api::AddMember;
@@ -16,9 +17,12 @@ use akrida_state::request::RequestKey;
 use akrida_storage::{RaftHandle, ReplaceRefused, Unanswered};
 use akrida_transport::peers::Peers;
 use akrida_web::{ControlError, MemberChange};
-use tokio::time::timeout;
+use tokio::sync::watch::error::RecvError;
+use tokio::time::{sleep, timeout};
 
 use crate::master::coordinator_client::answered;
+
+const LINK_POLL: Duration = Duration::from_millis(50);
 
 /// Changes the members of a group.
 pub(crate) struct Changes {
@@ -87,9 +91,16 @@ impl Changes {
 
     async fn await_goal(&self, goal: &Goal) -> Completion {
         let mut status = self.raft.status();
-        let reached = status.wait_for(|status| goal.is_reached(status.group.as_ref(), &status.joiners));
+        let reached = async {
+            status.wait_for(|status| goal.is_reached(status.group.as_ref(), &status.joiners)).await?;
+            // A joiner that only calls this master would become a member that never learns so.
+            while matches!(goal, Goal::Joiner(name) if !self.peers.is_up(name)) {
+                sleep(LINK_POLL).await;
+            }
+            Ok::<_, RecvError>(())
+        };
         match timeout(CHANGE_WAIT, reached).await {
-            Ok(Ok(_)) => Completion::Done,
+            Ok(Ok(())) => Completion::Done,
             Ok(Err(_)) => Completion::Failed(ChangeError::Unavailable),
             Err(_) => Completion::Failed(ChangeError::TimedOut),
         }

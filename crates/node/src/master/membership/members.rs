@@ -24,7 +24,7 @@ pub(crate) fn all_peers(nodes: &[NodeConfig], members: &[Member]) -> Vec<PeerAdd
     by_name.into_values().collect()
 }
 
-fn peer(name: &str, host: &str, port: u16) -> PeerAddress {
+pub(crate) fn peer(name: &str, host: &str, port: u16) -> PeerAddress {
     PeerAddress { name: name.into(), host: host.into(), port }
 }
 
@@ -38,6 +38,25 @@ pub(crate) fn member_of(node: &NodeConfig, id: RaftId) -> Member {
 /// Finds the address of the master with this name and id: in the configuration, or else in the state.
 pub(crate) fn find(name: &str, id: RaftId, nodes: &[NodeConfig], known: &[Member]) -> Option<Member> {
     roster::find(name, id, &configured(nodes), known)
+}
+
+/// The masters of a configuration, with the listed address in place of each superseded one of another master.
+pub(crate) fn apply_moves(
+    nodes: &[NodeConfig],
+    own: &str,
+    superseded: &[Member],
+    listed: &[Member],
+) -> Vec<NodeConfig> {
+    let moved = |node: &NodeConfig| {
+        let is_superseded = node.name != own && superseded.iter().any(|old| old.is_at(&member_of(node, old.id)));
+        match listed.iter().find(|member| is_superseded && *member.name == *node.name) {
+            Some(new) => {
+                NodeConfig { host: new.host.to_string(), port: new.port, web_port: new.web_port, ..node.clone() }
+            }
+            None => node.clone(),
+        }
+    };
+    nodes.iter().map(moved).collect()
 }
 
 /// The masters of the configuration, whose ids it does not know.

@@ -13,6 +13,7 @@ use akrida_coordinator::{CoordinatorActor, NoLog, OpenLog, Published};
 use akrida_encryption::Keyring;
 use akrida_storage::store::LogStore;
 use akrida_storage::{RaftHandle, RaftOptions, RaftThread, or_end_process};
+use akrida_transport::peers::PeerAddress;
 use futures_util::FutureExt;
 use tokio::sync::oneshot;
 
@@ -23,12 +24,13 @@ type Opened = oneshot::Receiver<std::io::Result<(RaftHandle, RaftThread)>>;
 /// Starts the coordinator, which opens the log once it is ready to receive the log's events.
 pub(crate) fn start(
     config: &MasterConfig,
+    remembered: &[PeerAddress],
     store: Box<dyn LogStore>,
     outbound: RaftOutbound,
     keys: Keyring,
 ) -> (Addr<CoordinatorActor>, Published, Opened) {
     let (sender, opened) = oneshot::channel();
-    let options = raft_options(config);
+    let options = raft_options(config, remembered);
     let open_log: OpenLog = Box::new(move |events: Recipient<LogMessage>| {
         let started = akrida_storage::start(options, store, Box::new(outbound), events);
         let log = started.as_ref().map(|(handle, _)| Box::new(handle.clone()) as _);
@@ -41,8 +43,10 @@ pub(crate) fn start(
     (start_actor(actor.with_keys(keys)), published, opened)
 }
 
-fn raft_options(config: &MasterConfig) -> RaftOptions {
-    let names = config.nodes.iter().map(|node| node.name.as_str().into()).collect();
+/// The first of the masters founds a cluster, and so a master that has joined one comes after those that it remembers.
+fn raft_options(config: &MasterConfig, remembered: &[PeerAddress]) -> RaftOptions {
+    let remembered = remembered.iter().map(|master| master.name.clone());
+    let names = remembered.chain(config.nodes.iter().map(|node| node.name.as_str().into())).collect();
     RaftOptions {
         election_timeout: config.election.timeout,
         heartbeat_interval: config.election.heartbeat_interval,
@@ -52,7 +56,7 @@ fn raft_options(config: &MasterConfig) -> RaftOptions {
 
 /// What the configuration asks of a leader. A worker counts as lost only when its users have surely stopped: after its
 /// lease, the time that they may take to stop, and the time that an election may have kept the lease from being renewed.
-fn settings(config: &MasterConfig) -> Settings {
+pub(crate) fn settings(config: &MasterConfig) -> Settings {
     let lease_is_over = config.worker_timeout + limits::DRAIN_MAX + config.election.timeout * 2;
     Settings {
         rebalance_every: config.rebalance_interval,

@@ -20,6 +20,7 @@ use tokio::sync::watch;
 
 use crate::master::files::Files;
 use crate::master::host_router::HostRouter;
+use crate::master::readiness::ReportInbox;
 
 /// This master's hello. It has the identity from the data directory before any peer receives it: a link established
 /// without that would carry messages of another cluster. `command` is a hash of the run that the master is to
@@ -46,6 +47,7 @@ pub(crate) struct RaftInbound {
     /// The last known incarnation of each other master.
     lives: Mutex<BTreeMap<Arc<str>, Incarnation>>,
     pub(crate) clocks: Arc<Mutex<PeerClocks>>,
+    pub(crate) reports: Arc<ReportInbox>,
 }
 
 impl RaftInbound {
@@ -80,6 +82,7 @@ impl PeerInbox for RaftInbound {
             PeerFrameKind::Chunks => {
                 return self.files.get().into_iter().for_each(|files| files.receive(&peer.name, &body));
             }
+            PeerFrameKind::Readiness => return self.reports.receive(peer, &body),
             PeerFrameKind::Clock => {
                 let mut clocks = self.clocks.lock().unwrap_or_else(PoisonError::into_inner);
                 return unpack(&body)

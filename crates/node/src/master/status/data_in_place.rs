@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use akrida_config::MasterConfig;
 use akrida_storage::store::LOG;
+use akrida_wire::readiness::Problem;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
@@ -44,6 +45,13 @@ impl DataInPlace {
     /// What an operator should do, if the log is not in its place.
     pub(crate) fn warning(&self) -> Option<String> {
         self.warning.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn find_problem(&self) -> Option<Problem> {
+        let warning = self.warning()?;
+        warning
+            .rsplit_once(" exits: ")
+            .map(|(cause, remedy)| Problem::blocking("cannot_restart", format!("{cause} exits"), remedy))
     }
 
     /// Checks the file periodically. An unresponsive disk blocks only one thread of the blocking pool.

@@ -1,6 +1,5 @@
 //! Builds what `akrida cluster status` shows, from what the master knows.
 
-pub(crate) mod certificates;
 pub(crate) mod data_in_place;
 pub(crate) mod disk;
 pub(crate) mod quorum;
@@ -204,6 +203,7 @@ pub(crate) fn cluster_status(
         is_standalone: configured.is_standalone,
         retention: Some(seen.retention),
         access_digest: None,
+        readiness: None,
     }
 }
 

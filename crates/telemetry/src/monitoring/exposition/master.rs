@@ -57,6 +57,8 @@ impl MetricSet {
         let states = states.iter().map(|(state, count)| ([("state", *state)], *count as f64));
         self.gauges("locust_workers", "Workers by state.", states);
         self.webhooks(&leader.webhooks);
+        let help = "1 if the cluster would survive the loss of any one master, and a rolling restart.";
+        self.flag("locust_cluster_survives_failover", help, leader.survives_failover);
         self.exporter_workers(&leader.workers);
         self.active_runs(leader);
         for exported in &leader.runs {

@@ -1,0 +1,125 @@
+//! What this master reports about itself to the others.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use akrida_config::MasterConfig;
+use akrida_encryption::{Keyring, compute_mac};
+use akrida_enrollment::to_hex;
+use akrida_os::wall_clock::read_machine_unix_ms;
+use akrida_readiness::{ENCRYPTION_KEY, WORKER_SECRET};
+use akrida_state::access::RelayKey;
+use akrida_state::cluster_version::RELEASE_0_5;
+use akrida_transport::linked_workers::LinkedWorker;
+use akrida_transport::peers::PeerFrameKind;
+use akrida_wire::body::pack_named;
+use akrida_wire::readiness::{MasterReport, Problem};
+use tokio::time::sleep;
+
+use super::lock;
+use crate::master::control::Control;
+
+const POLL: Duration = Duration::from_millis(100);
+
+/// An unchanged report is repeated so often.
+const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Those of the settings of one version, under one key.
+pub(super) struct Fingerprints {
+    of: (u64, RelayKey),
+    values: BTreeMap<String, u64>,
+}
+
+/// The list of workers is the only costly part, so it is made only when it has changed.
+pub(super) async fn send_regularly(control: &Control) {
+    let (peers, workers) = (&control.peer_status().peers, &control.findings.workers);
+    let (mut last, mut sent) = (None, BTreeMap::new());
+    loop {
+        let state = Some((control.build_report(&BTreeMap::new()), workers.count_changes()));
+        if state != last {
+            (last, sent) = (state, BTreeMap::new());
+        }
+        let mut due = peers.present();
+        sent.retain(|_, at: &mut Instant| at.elapsed() < REPEAT_INTERVAL);
+        due.retain(|peer| {
+            peer.newest_version >= RELEASE_0_5 && peers.is_up(&peer.name) && !sent.contains_key(&peer.incarnation)
+        });
+        if !due.is_empty() {
+            let body = pack_named(&MasterReport {
+                clock_unix_ms: read_machine_unix_ms(),
+                ..control.build_report(&workers.list())
+            });
+            due.retain(|peer| peers.send(&peer.name, PeerFrameKind::Readiness, body.clone()));
+            sent.extend(due.iter().map(|peer| (peer.incarnation, Instant::now())));
+        }
+        sleep(POLL).await;
+    }
+}
+
+impl Control {
+    pub(super) fn build_report(&self, workers: &BTreeMap<Arc<str>, LinkedWorker>) -> MasterReport {
+        let (peers, settings) = (&self.peer_status().peers, self.settings.current());
+        let (mut unreachable, mut web_unreachable) = (peers.troubles(), BTreeMap::new());
+        let probed = lock(&self.findings.probed).clone();
+        for peer in peers.present().into_iter().filter(|peer| peer.newest_version >= RELEASE_0_5) {
+            let known = probed.get(&peer.name).filter(|known| known.incarnation == peer.incarnation);
+            unreachable
+                .extend(known.and_then(|known| known.link.find_error()).map(|why| (Arc::clone(&peer.name), why)));
+            let why = known.map_or_else(|| Some("no answer yet".to_owned()), |known| known.web.find_error());
+            web_unreachable.extend(why.map(|why| (peer.name, why)));
+        }
+        let find_error = |(name, link): (&Arc<str>, &LinkedWorker)| {
+            Some((Arc::clone(name), link.report.as_ref()?.reconnect_error.clone()?))
+        };
+        MasterReport {
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            clock_unix_ms: 0,
+            problems: self.find_own_problems(&settings.config),
+            settings_version: settings.version,
+            fingerprints: self.find_fingerprints(settings.version, &settings.config),
+            unreachable,
+            web_unreachable,
+            workers: workers.keys().cloned().collect(),
+            reconnect_errors: workers.iter().filter_map(find_error).collect(),
+        }
+    }
+
+    fn find_own_problems(&self, config: &MasterConfig) -> Vec<Problem> {
+        let (mut problems, name) = (self.certificates.find_problems(), &config.node.name);
+        problems.extend(self.settings.find_problems());
+        problems.extend(lock(&self.findings.of_disk).iter().cloned());
+        problems.extend(self.data_in_place().find_problem());
+        if config.worker_timeout <= config.election.timeout {
+            let cause = format!("the worker_timeout of {name} ends before an election does, so users would stop");
+            problems.push(Problem::blocking("lease_too_short", cause, "set it to more than twice election.timeout"));
+        }
+        problems
+    }
+
+    /// Keyed with what every replica has, so that masters with different encryption keys can be compared too.
+    fn find_fingerprints(&self, version: u64, config: &MasterConfig) -> BTreeMap<String, u64> {
+        let Some(key) = self.access_now().relay_key().cloned() else { return BTreeMap::new() };
+        let (mut known, of) = (lock(&self.findings.fingerprints), (version, key));
+        known.take_if(|known| known.of != of);
+        known
+            .get_or_insert_with(|| Fingerprints { values: compute_fingerprints(config, &self.keys, &of.1), of })
+            .values
+            .clone()
+    }
+}
+
+fn compute_fingerprints(config: &MasterConfig, keys: &Keyring, key: &RelayKey) -> BTreeMap<String, u64> {
+    let mut values = config.expose_shared_values();
+    // The paths of equal files may differ.
+    values.retain(|name, _| !name.ends_with(".ca") && !name.ends_with(".token_file"));
+    values.extend(keys.prove("comparison").map(|proof| (ENCRYPTION_KEY.to_owned(), to_hex(&proof))));
+    values.extend(config.worker_secret.as_ref().map(|secret| (WORKER_SECRET.to_owned(), secret.expose().to_owned())));
+    let hash = |name: &str, value: &str| {
+        compute_mac(&key.0, &format!("{name}={value}"))
+            .into_iter()
+            .take(8)
+            .fold(0, |sum, byte| sum << 8 | u64::from(byte))
+    };
+    values.iter().map(|(name, value)| (name.clone(), hash(name, value))).collect()
+}

@@ -1,0 +1,1 @@
+../../../config/worker.yml
