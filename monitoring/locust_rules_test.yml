@@ -26,12 +26,14 @@ tests:
       - { series: 'locust_memory_limit_bytes{job="locust-worker",instance="w1:9090"}', values: '2e9x60' }
       - { series: 'locust_cert_expiry_timestamp_seconds{job="locust-master",instance="m1:9090"}', values: '40000000x60' }
       - { series: 'locust_stats_merge_lag_seconds{job="locust-master",instance="m1:9090"}', values: '2x60' }
+      - { series: 'locust_cluster_survives_failover{job="locust-master",instance="m1:9090"}', values: '1x60' }
       - { series: 'locust_logins_total{job="locust-master",instance="m1:9090",result="wrong"}', values: '0+1x60' }
       - { series: 'locust_frames_rejected_total{job="locust-master",instance="m1:9090",reason="protocol"}', values: '0 1x60' }
       - { series: 'locust_tls_handshake_failures_total{job="locust-master",instance="m1:9090"}', values: '0x60' }
     alert_rule_test:
       - { eval_time: 14m, alertname: LocustMasterDown, exp_alerts: [] }
       - { eval_time: 14m, alertname: LocustMasterMissing, exp_alerts: [] }
+      - { eval_time: 14m, alertname: LocustFailoverAtRisk, exp_alerts: [] }
       - { eval_time: 14m, alertname: LocustNoLeader, exp_alerts: [] }
       - { eval_time: 14m, alertname: LocustTwoLeaders, exp_alerts: [] }
       - { eval_time: 14m, alertname: LocustLeaderFlapping, exp_alerts: [] }
@@ -337,6 +339,23 @@ tests:
             exp_annotations:
               summary: "m1:9090 rejects connections"
               description: "50 links failed in 10 minutes: another program, another version, or a certificate."
+  # Three clusters would not survive: one with all its masters, a lone master, and one whose master is missing.
+  - interval: 1m
+    input_series:
+      - { series: 'locust_cluster_survives_failover{job="locust-master",namespace="a"}', values: '0x10' }
+      - { series: 'locust_raft_peer_healthy{job="locust-master",namespace="a",peer="m2"}', values: '1x10' }
+      - { series: 'locust_cluster_survives_failover{job="locust-master",namespace="b"}', values: '0x10' }
+      - { series: 'locust_cluster_survives_failover{job="locust-master",namespace="c"}', values: '0x10' }
+      - { series: 'locust_raft_peer_healthy{job="locust-master",namespace="c",peer="m2"}', values: '0x10' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: LocustFailoverAtRisk, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: LocustFailoverAtRisk
+        exp_alerts:
+          - exp_labels: { namespace: a, severity: warning }
+            exp_annotations:
+              summary: "The cluster would not survive the loss of a master, or a rolling restart"
+              description: "'akrida cluster status' names the cause and the remedy."
   # A certificate ends in ten days.
   - interval: 15s
     input_series:
@@ -348,7 +367,7 @@ tests:
           - exp_labels: { job: locust-master, instance: "m1:9090", severity: warning }
             exp_annotations:
               summary: "The certificate of m1:9090 expires in 10d 0h 0m 0s"
-              description: "Replace it, and restart one node at a time."
+              description: "Replace its files; the node reloads them. If the cluster renews it, the node's log says why that fails."
   # Only the later of two runs fails. After three minutes it becomes the oldest, and its gauges lose their labels.
   - interval: 15s
     input_series:

@@ -23,6 +23,17 @@ spec:
             summary: "Master {{ $labels.peer }} takes no part"
             description: "It does not respond to the leader. It is down, unreachable, or waiting to be replaced with an empty disk."
 
+        - alert: LocustFailoverAtRisk
+          # Not for a lone master, which has no peers, nor while LocustMasterMissing says why.
+          expr: >-
+            min by (namespace) (locust_cluster_survives_failover{job="locust-master"}) == 0
+            and min by (namespace) (locust_raft_peer_healthy{job="locust-master"}) == 1
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: "The cluster would not survive the loss of a master, or a rolling restart"
+            description: "'akrida cluster status' names the cause and the remedy."
+
         - alert: LocustNoLeader
           expr: >-
             (max by (namespace) (locust_raft_is_leader{job="locust-master"})
@@ -178,7 +189,7 @@ spec:
           labels: { severity: warning }
           annotations:
             summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-            description: "Replace it, and restart one node at a time."
+            description: "Replace its files; the node reloads them. If the cluster renews it, the node's log says why that fails."
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
