@@ -109,7 +109,7 @@ export type Member = Sent<Api.MemberStatus>;
 export type Worker = Sent<Api.WorkerStatus, "run" | "users_max">;
 
 export type Cluster = Omit<
-  Sent<Api.ClusterStatus, "drills_enabled" | "cluster_version" | "is_standalone">,
+  Sent<Api.ClusterStatus, "drills_enabled" | "cluster_version" | "is_standalone" | "readiness">,
   "members" | "workers" | "active_runs" | "queue"
 > & {
   members: Member[];

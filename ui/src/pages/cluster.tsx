@@ -9,6 +9,7 @@ import { Drills } from "../parts/drills";
 import { Facts } from "../parts/facts";
 import { Leaders } from "../parts/leaders";
 import { ASKING, Notice, Waiting } from "../parts/notice";
+import { Readiness } from "../parts/readiness";
 import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
 import { quorumOf } from "../quorum";
@@ -78,8 +79,12 @@ export function ClusterPage({ cluster, feed, state }: Props) {
       isText: true,
     },
   ];
+  // A sentence that no master confirms any longer must not stay on the screen.
+  const readiness = cluster.problem === null ? known.readiness : null;
+  const warnings = known.warnings.filter((text) => !readiness?.problems.some(({ cause }) => text.includes(cause)));
   return (
     <>
+      {readiness && <Readiness readiness={readiness} />}
       <Facts
         of={[
           ["Leader", (isLed && (master?.leader ?? known.leader?.name)) || "none"],
@@ -91,9 +96,9 @@ export function ClusterPage({ cluster, feed, state }: Props) {
       />
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
       {cluster.problem !== null && <Waiting looked={cluster} />}
-      {known.warnings.length > 0 && (
+      {warnings.length > 0 && (
         <Notice kind={quorumOf(known).isLost ? "problem" : "warning"}>
-          {known.warnings.map((warning) => (
+          {warnings.map((warning) => (
             <span class="warning-line" key={warning}>
               {warning}
             </span>
