@@ -51,8 +51,12 @@ impl Coordinator {
         !session.link_has_ended && now.mono_us.saturating_sub(session.heard_us) < overdue.as_micros() as u64
     }
 
-    /// How many workers reach this leader.
+    /// How many workers reach this leader. One that waits for its name does: a handover would restart its wait.
     pub(crate) fn count_reaching(&self, now: Now) -> usize {
-        self.sessions.values().filter(|session| self.has_recent_heartbeat(session, now)).count()
+        let retry_us = (limits::NOT_NOW_RETRY + limits::HEARTBEAT_GRACE).as_micros() as u64;
+        let is_waiting = |put_off_us| now.mono_us.saturating_sub(put_off_us) < retry_us;
+        let reaches =
+            |one: &&Session| self.has_recent_heartbeat(one, now) || one.rival_put_off_us.is_some_and(is_waiting);
+        self.sessions.values().filter(reaches).count()
     }
 }

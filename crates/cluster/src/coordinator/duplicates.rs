@@ -36,6 +36,7 @@ impl Coordinator {
         } else {
             format!("the process that had node id {:?} before may still be running", worker.0)
         };
+        self.sessions.entry(worker.clone()).and_modify(|other| other.rival_put_off_us = Some(at.now.mono_us));
         let refused = ToWorker::NotNow { reason: reason.into() };
         Some(vec![Output::SendTo(worker.clone(), incarnation, refused)])
     }

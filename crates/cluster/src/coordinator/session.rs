@@ -23,6 +23,8 @@ pub(super) struct Session {
     pub(super) is_linked: bool,
     /// Whether its link has closed since its last message.
     pub(super) link_has_ended: bool,
+    /// When another incarnation was last told to wait for this one.
+    pub(super) rival_put_off_us: Option<u64>,
     pub(super) vitals: Option<WorkerHealth>,
     /// The run that it last reported being in.
     pub(super) running: Option<Running>,
@@ -69,6 +71,7 @@ impl Session {
             was_heard: false,
             is_linked: false,
             link_has_ended: false,
+            rival_put_off_us: None,
             vitals: None,
             running: None,
             ready: None,

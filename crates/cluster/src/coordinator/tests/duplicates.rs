@@ -127,3 +127,17 @@ fn nobody_is_warned_of_a_name_whose_first_process_was_not_heard_by_this_leader()
     leader.commit_all();
     assert_eq!(leader.greeted_by("a", 2), None, "the first was given up");
 }
+
+#[test]
+fn a_restarted_worker_reaches_a_new_leader_while_it_waits_for_its_name() {
+    let mut leader =
+        Leader::running_with(&["a"], Settings { heartbeat: 10 * SECOND, ..Settings::default() }, endless());
+    leader.fail_over();
+    for _ in 0..9 {
+        leader.advance(limits::NOT_NOW_RETRY);
+        let (profile, capabilities) = Default::default();
+        leader.hear("a", 2, FromWorker::Hello(Greeting { profile, running: None, greeted_us: 0, capabilities }));
+        assert!(matches!(leader.sent_to.pop(), Some((_, _, ToWorker::NotNow { .. }))));
+        assert_eq!(leader.coordinator.count_reaching(leader.now), 1);
+    }
+}
