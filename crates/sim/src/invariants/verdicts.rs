@@ -35,7 +35,8 @@ impl VerdictWatch {
         ];
         for (reader, verdict) in readers {
             let first = self.0.entry(run.id()).or_insert_with(|| verdict.clone());
-            if *first != verdict {
+            // As it is sent: a check has a field that stays on the master.
+            if rmp_serde::to_vec_named(first).ok() != rmp_serde::to_vec_named(&verdict).ok() {
                 return Err((
                     Invariant::M,
                     format!("run {} is {verdict:?} for {reader}, and {first:?} elsewhere", run.id()),
