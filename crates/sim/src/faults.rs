@@ -5,7 +5,8 @@ use fastrand::Rng;
 use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};
 use crate::disk::GOOD_WRITE_US;
-use crate::event::{Event, Fault, Node};
+use crate::event::{Event, Fault, MasterEvent, Node};
+use crate::settings::draw_settings;
 use crate::world::World;
 
 /// Kinds of faults.
@@ -187,10 +188,13 @@ impl World {
     }
 
     /// A master that is in use; every other time the one that leads.
-    pub(crate) fn master_to_fail(&mut self) -> usize {
-        let leads = |at: &usize| self.masters[*at].process.as_ref().is_some_and(|process| process.replica.leads());
-        let leader = (0..self.masters.len()).find(leads).filter(|_| self.random.bool());
+    fn master_to_fail(&mut self) -> usize {
+        let leader = self.find_leading().filter(|_| self.random.bool());
         leader.unwrap_or_else(|| self.some_master())
+    }
+
+    fn find_leading(&self) -> Option<usize> {
+        self.masters.iter().position(|master| master.process.as_ref().is_some_and(|process| process.replica.leads()))
     }
 
     fn all_nodes(&self) -> Vec<Node> {
@@ -236,14 +240,43 @@ impl World {
         self.schedule.after(self.random.u64(least_us..20 * SECOND), Event::FaultOver(Fault::Cut(cut)));
     }
 
-    /// A worker reaches no master for longer than the shortest timeout, and a master dies meanwhile.
-    pub(crate) fn strand_worker(&mut self, worker: usize, dying: usize) {
-        let worker = Node::Worker(worker);
+    /// Gives all masters the same new settings, or each its own.
+    pub(crate) fn change_settings(&mut self) {
+        if self.faults.are_over {
+            return;
+        }
+        // Until the cluster version lets a leader record its lease, all masters must have the same.
+        let mut processes = self.masters.iter().filter_map(|master| master.process.as_ref());
+        if !processes.any(|process| process.wiring.master().state().leases().longest.is_some()) {
+            return self.schedule.after(SECOND, Event::ChangeSettings);
+        }
+        // Sometimes the settings then stay for so long that a timeout passes, or a leader lowers the recorded lease.
+        let strands = self.random.u32(..3) == 0;
+        let wait_us = if strands { 12 * SECOND..45 * SECOND } else { 10 * MS..8 * SECOND };
+        self.schedule.after(self.random.u64(wait_us), Event::ChangeSettings);
+        if strands {
+            self.strand_worker();
+        }
+        let shared = self.random.bool().then(|| draw_settings(self.settings, &mut self.random));
+        for at in 0..self.masters.len() {
+            let settings = shared.unwrap_or_else(|| draw_settings(self.settings, &mut self.random));
+            self.note(format_args!("master {at} gets lease {:?}, heartbeat {:?}", settings.lease, settings.heartbeat));
+            self.masters[at].settings = Some(settings);
+            let wait_us = self.random.u64(..200 * MS);
+            self.plan_at_master(at, wait_us, MasterEvent::ReloadSettings);
+        }
+        self.oracle.counts.settings_changes += 1;
+    }
+
+    /// A worker reaches no master for longer than the shortest timeout, and the leader dies meanwhile.
+    fn strand_worker(&mut self) {
+        let worker = Node::Worker(self.random.usize(..self.workers.len()));
+        self.note(format_args!("{worker:?} is stranded"));
         let masters = (0..self.masters.len()).map(Node::Master);
         let cut: Vec<_> = masters.flat_map(|master| [(worker, master), (master, worker)]).collect();
         self.network.cut(&cut);
-        self.schedule.after(self.random.u64(9 * SECOND..20 * SECOND), Event::FaultOver(Fault::Cut(cut)));
-        self.crash(Node::Master(dying));
+        self.schedule.after(self.random.u64(12 * SECOND..20 * SECOND), Event::FaultOver(Fault::Cut(cut)));
+        self.find_leading().into_iter().for_each(|at| self.crash(Node::Master(at)));
     }
 
     fn end_fault_later(&mut self, fault: Fault, most_us: u64) {

@@ -72,6 +72,14 @@ impl World {
             backdate(&mut record.command, state);
             bytes = record.to_bytes().into();
         }
+        // The leader proposes it again and again, which must end for the cluster to heal.
+        if let Command::Lease(LeaseChange::SetLongest { terms, .. }) = &mut record.command
+            && self.bug == Some(Bug::ForgetLease)
+            && !self.faults.are_over
+        {
+            terms.lost_after_ms = 0;
+            bytes = record.to_bytes().into();
+        }
         self.oracle.check(self.oracle.timestamps.check(record, state, process.first_led_us.unwrap_or(0)));
         bytes
     }
@@ -122,7 +130,7 @@ impl World {
         self.with_wiring(at, |wiring, host| match (host.bug, event) {
             (Some(Bug::DeafLeader), LogEvent::Follows { .. }) if leads => {}
             (
-                Some(bug @ (Bug::OwnClock | Bug::PartialMerge | Bug::MisattributeRequests | Bug::ForgetLease)),
+                Some(bug @ (Bug::OwnClock | Bug::PartialMerge | Bug::MisattributeRequests)),
                 LogEvent::Committed(entries),
             ) => {
                 for entry in entries {
@@ -183,8 +191,6 @@ fn spoil(entry: Committed, bug: Bug, state: &ClusterState, now: Now) -> Committe
     let mut record = Record::from_bytes(&entry.record).expect("written by a master");
     match &mut record.command {
         _ if bug == Bug::OwnClock => record.time_ms = now.unix_ms,
-        Command::Lease(LeaseChange::SetLongest { terms, .. }) if bug == Bug::ForgetLease => terms.lost_after_ms = 0,
-        _ if bug == Bug::ForgetLease => {}
         Command::MergeDeltas(batch) if bug == Bug::MisattributeRequests => misattribute(batch),
         Command::MergeDeltas(batch) => keep_what_fits(batch, state),
         _ => {}
