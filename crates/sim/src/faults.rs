@@ -6,7 +6,7 @@ use crate::bugs::Bug;
 use crate::clock::{MS, SECOND};
 use crate::disk::GOOD_WRITE_US;
 use crate::event::{Event, Fault, MasterEvent, Node};
-use crate::settings::draw_settings;
+use crate::settings::{draw_settings, draw_shortest};
 use crate::world::World;
 
 /// Kinds of faults.
@@ -257,12 +257,14 @@ impl World {
         if strands {
             self.strand_worker();
         }
-        let shared = self.random.bool().then(|| draw_settings(self.settings, &mut self.random));
+        let draw = if strands { draw_shortest } else { draw_settings };
+        let shared = (strands || self.random.bool()).then(|| draw(self.settings, &mut self.random));
         for at in 0..self.masters.len() {
             let settings = shared.unwrap_or_else(|| draw_settings(self.settings, &mut self.random));
             self.note(format_args!("master {at} gets lease {:?}, heartbeat {:?}", settings.lease, settings.heartbeat));
             self.masters[at].settings = Some(settings);
-            let wait_us = self.random.u64(..200 * MS);
+            // The next leader must have them before its election.
+            let wait_us = if strands { 0 } else { self.random.u64(..200 * MS) };
             self.plan_at_master(at, wait_us, MasterEvent::ReloadSettings);
         }
         self.oracle.counts.settings_changes += 1;
