@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::audit::Author;
 use crate::cluster_version::{RELEASE_0_3, RELEASE_0_5};
 use crate::command::Refusal;
+pub use crate::secret_hash::SecretHash;
 use crate::{ClusterState, limits};
 
 /// Precedes the name of a token where that of an account could stand.
@@ -40,10 +41,6 @@ pub enum Role {
     /// Start, change and stop runs, and change the cluster.
     Operator,
 }
-
-/// SHA-256 of a random secret that the user who signed in keeps.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct SecretHash(pub [u8; 32]);
 
 /// The HMAC key that authenticates the client details which masters forward. Every replica of the state has it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]

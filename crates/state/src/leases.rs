@@ -3,8 +3,6 @@
 use akrida_model::layout;
 use serde::{Deserialize, Serialize};
 
-use crate::ClusterState;
-
 /// A lease, and the timers that go with it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct LeaseTerms {
@@ -53,32 +51,4 @@ layout!(Leases { revision, longest });
 pub enum LeaseChange {
     /// Has no effect unless the revision is still `seen`: a proposal that had timed out must not undo a later one.
     SetLongest { seen: u64, terms: LeaseTerms },
-}
-
-impl ClusterState {
-    #[must_use]
-    pub fn leases(&self) -> Leases {
-        self.leases
-    }
-
-    pub(super) fn change_leases(&mut self, change: &LeaseChange) {
-        let LeaseChange::SetLongest { seen, terms } = *change;
-        if seen == self.leases.revision {
-            self.leases = Leases { revision: seen.saturating_add(1), longest: Some(terms) };
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn of_two_changes_to_one_revision_only_the_first_counts() {
-        let terms = |lease_ms| LeaseTerms { lease_ms, ..LeaseTerms::default() };
-        let mut state = ClusterState::default();
-        state.change_leases(&LeaseChange::SetLongest { seen: 0, terms: terms(60) });
-        state.change_leases(&LeaseChange::SetLongest { seen: 0, terms: terms(3) });
-        assert_eq!(state.leases(), Leases { revision: 1, longest: Some(terms(60)) });
-    }
 }

@@ -3,10 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::ids::RaftId;
-use akrida_model::limits::MASTER_ADDRESSES_MAX;
 use serde::{Deserialize, Serialize};
-
-use crate::ClusterState;
 
 /// A master: a voter of the group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,21 +54,5 @@ impl Member {
     #[must_use]
     pub fn is_at(&self, other: &Self) -> bool {
         self.name == other.name && self.to_address() == other.to_address()
-    }
-}
-
-impl ClusterState {
-    /// The entries of configuration files that yield to the address of a listed master with their name.
-    #[must_use]
-    pub fn superseded_addresses(&self) -> &[Member] {
-        &self.superseded
-    }
-
-    pub(super) fn supersede_address(&mut self, old: &Member) {
-        self.superseded.retain(|known| !known.is_at(old));
-        if self.superseded.len() >= MASTER_ADDRESSES_MAX {
-            self.superseded.remove(0);
-        }
-        self.superseded.push(old.clone());
     }
 }

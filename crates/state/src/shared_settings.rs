@@ -4,9 +4,6 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ClusterState;
-use crate::command::Refusal;
-
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SharedSettings {
@@ -23,19 +20,4 @@ pub struct SettingsChange {
     pub encrypted: Option<Arc<str>>,
     /// The keys that change, for the audit.
     pub summary: Arc<str>,
-}
-
-impl ClusterState {
-    #[must_use]
-    pub fn settings(&self) -> &SharedSettings {
-        &self.settings
-    }
-
-    pub(super) fn change_settings(&mut self, change: &SettingsChange) -> Result<(), Refusal> {
-        if change.seen_version != self.settings.version {
-            return Err(Refusal::SettingsHaveChanged);
-        }
-        self.settings = SharedSettings { version: change.seen_version + 1, encrypted: change.encrypted.clone() };
-        Ok(())
-    }
 }
