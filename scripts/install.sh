@@ -95,7 +95,7 @@ install_all() {
   done
   reload_systemd
   echo "installed $("$source" --version) in $root/"
-  echo "next: edit /etc/akrida/master.yml or worker.yml and akrida.env, then systemctl enable --now akrida-master or akrida-worker"
+  echo "next: 'sudo akrida cluster init' on the first master, which prints the commands for the other machines"
 }
 
 if "$remove"; then remove_all; else install_all; fi

@@ -34,7 +34,7 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
         Some((class, as_run)) => {
             let command = cli::parse(arguments, environment);
             // What the command does not take may be the options of a run.
-            let has_options = as_run.iter().any(|word| word != "--" && word.to_string_lossy().starts_with('-'));
+            let has_options = cli::has_other_options(class, &as_run);
             match command {
                 Err(error) if error.exit() == Exit::Passed => Err(error.into()),
                 Err(_) if has_options => parse_with_test(as_run, environment),

@@ -9,7 +9,7 @@ use akrida_setup::local::LocalAccess;
 use akrida_setup::machine::Machine;
 use akrida_state::enrollment::NodeRole;
 
-use super::{Environment, roles};
+use super::{Environment, node_file};
 
 /// Names the configuration of this machine's master.
 const VARIABLE: &str = "AKRIDA_MASTER_CONFIG";
@@ -32,7 +32,7 @@ pub(super) fn find(file: Option<&Path>, environment: &Environment) -> Result<Opt
     if is_denied && Machine::new(None, "").public_ca_file().exists() {
         return Err(format!("{} cannot be read; use sudo, or name the masters with --masters", file.display()));
     }
-    let written = match roles::read_file(&file, "", environment) {
+    let written = match node_file::read_file(&file, "", environment) {
         Ok(ConfigFile::Master(written)) => written,
         Ok(ConfigFile::Worker(_)) if is_named => {
             return Err(format!("{VARIABLE}: {} is that of a worker", file.display()));

@@ -22,6 +22,7 @@ mod import_args;
 pub mod layers;
 mod local_master;
 mod locustfile_options;
+mod node_file;
 mod opentelemetry;
 mod option_notices;
 pub mod option_table;
@@ -75,6 +76,7 @@ pub use schedule_args::{AddScheduleArgs, SchedulesCommand};
 pub(crate) use setup_args::read_text;
 pub use setup_args::{BalancerArgs, BalancerSource, ConfigCommand, Setup, TokenCommand};
 pub use subcommand::as_user_class;
+pub(crate) use subcommand::has_other_options;
 pub use target_args::TargetArgs;
 
 /// What the program was asked to do.

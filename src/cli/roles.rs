@@ -4,7 +4,6 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::time::Duration;
 
-use akrida_config::limits::CONFIG_BYTES_MAX;
 use akrida_config::logging::LoggingConfig;
 use akrida_config::master::defaults;
 use akrida_config::master::resolve::MasterError;
@@ -16,13 +15,12 @@ use akrida_kind::option_problem::{Origin, Problem};
 use akrida_kind::options::{Log, ProjectOptions, RunOptions, StartMode};
 use akrida_node::role::{MasterRole, OptionalDefaults, WorkerRole};
 use akrida_node::worker::add_remembered_masters;
-use akrida_os::file::read_up_to;
 use akrida_state::limits::LOST_AFTER;
-use akrida_text::text_file;
 
 use super::flags::Flags;
 use super::flags::cluster::ClusterFlags;
 use super::layers::{Effective, is_cluster_file};
+pub use super::node_file::read_file;
 use super::{Environment, Invocation};
 
 /// That of ZeroMQ. Scripts start a master and its workers at once, and wait only seconds for the run.
@@ -53,20 +51,6 @@ const LOOPBACK: &str = "127.0.0.1";
 pub(super) fn cluster_file(flags: &Flags, environment: &Environment) -> Result<Option<ConfigFile>, Vec<Problem>> {
     let Some(file) = flags.scenario.config.as_deref().filter(|file| is_cluster_file(file)) else { return Ok(None) };
     read_file(file, "config", environment).map(Some)
-}
-
-/// Reads a configuration file of masters or workers, which the option `option` names, or none if that is empty.
-///
-/// # Errors
-/// Everything that is wrong with it.
-pub fn read_file(file: &Path, option: &str, environment: &Environment) -> Result<ConfigFile, Vec<Problem>> {
-    let problem =
-        |message: String| vec![Problem::new(Origin::CommandLine, option, format!("{}: {message}", file.display()))];
-    let bytes = read_up_to(&environment.current_dir.join(file), CONFIG_BYTES_MAX)
-        .map_err(|error| problem(format!("cannot be read: {error}")))?;
-    let text = text_file::decode(&bytes).map_err(|error| problem(format!("line {}: {error}", error.line)))?;
-    let read = environment.with_surroundings(|surroundings| akrida_config::read(file, &text, surroundings));
-    read.map_err(|problems| problems.into_iter().map(Problem::from).collect())
 }
 
 /// Determines the role from the option with the highest precedence, or else from the configuration file.
@@ -198,7 +182,8 @@ pub(super) fn with_role(
                 options.locust.processes = options.locust.processes.min(cores);
             }
             let listen = flags.cluster.listen.clone();
-            Ok(Invocation::Worker(Box::new(WorkerRole { config, scenario, listen, options })))
+            let config_file = flags.scenario.config.clone().filter(|file| is_cluster_file(file));
+            Ok(Invocation::Worker(Box::new(WorkerRole { config, config_file, scenario, listen, options })))
         }
     })
 }

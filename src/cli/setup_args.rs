@@ -53,7 +53,7 @@ pub struct MachineArgs {
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
     /// Keep all files in this directory, and start no service [default: /etc/akrida and /var/lib/akrida]
-    #[arg(long, value_name = "FOLDER")]
+    #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
 }
 

@@ -48,6 +48,15 @@ pub fn as_user_class(arguments: &[OsString]) -> Option<(&'static str, Vec<OsStri
     Some((name, arguments))
 }
 
+/// Whether the arguments have an option that a subcommand does not take.
+pub(crate) fn has_other_options(subcommand: &str, arguments: &[OsString]) -> bool {
+    let command = command();
+    let own = command.find_subcommand(subcommand).into_iter().flat_map(clap::Command::get_arguments);
+    let own = Vec::from_iter(own.filter_map(|option| Some(format!("--{}", option.get_long()?))));
+    let mut names = arguments.iter().map(|word| word.to_string_lossy().split('=').take(1).collect::<String>());
+    names.any(|name| name != "--" && name != "-" && name.starts_with('-') && !own.contains(&name))
+}
+
 /// Whether the first argument after the program's name is that of a subcommand.
 pub(super) fn is_named_by(arguments: &[OsString]) -> bool {
     arguments.get(1).is_some_and(|first| first == "help" || command().find_subcommand(first).is_some())

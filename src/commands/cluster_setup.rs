@@ -18,10 +18,14 @@ use crate::cli::{ConfigCommand, TokenCommand, read_text};
 pub(super) async fn manage_tokens(client: &ClusterClient, command: TokenCommand) -> anyhow::Result<()> {
     match command {
         TokenCommand::Create { role, lifetime, balancer } => {
+            let is_new_balancer = balancer.is_some();
             let created = client
                 .create_join_token(&CreateJoinToken { role, lifetime_s: lifetime.as_secs().max(1), balancer })
                 .await?;
             print_to_stderr(&format!("Use this token with: {}\n", format_command(&created.master, role, "TOKEN")));
+            if is_new_balancer {
+                print_to_stderr("Add that machine's address to trusted_proxies with 'akrida cluster config'.\n");
+            }
             print_all(format!("{}\n", created.token.0))
         }
         TokenCommand::List { json: true } => {

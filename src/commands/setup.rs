@@ -33,6 +33,8 @@ async fn configure_balancer(machine: &Machine, source: BalancerSource, arguments
     if install {
         kind.installed_file()?;
     }
+    let (has_joined, is_own) = (!matches!(source, BalancerSource::Login(_)), certificate.is_some());
+    let is_refresh = matches!(source, BalancerSource::Certificate(_));
     let mut site = match source {
         BalancerSource::Token(master, token) => {
             balancer::join(machine, &master, &token, arguments.machine.name.as_deref(), replace).await?
@@ -53,7 +55,16 @@ async fn configure_balancer(machine: &Machine, source: BalancerSource, arguments
     }
     site.host = host.unwrap_or(site.host);
     let text = kind.render(&site);
-    if install { kind.install(&text) } else { print_all(text) }
+    if install { kind.install(&text) } else { print_all(text) }?;
+    if let Some(files) = site.certificate.filter(|_| has_joined && is_own) {
+        balancer::remember_certificate(machine, &site.host, &files)?;
+    }
+    match kind.find_installed().filter(|_| !install) {
+        Some(file) => print_to_stderr(&format!("{file} is unchanged; add --install to replace it.\n")),
+        None if is_refresh => balancer::confirm(machine).await?,
+        None => {}
+    }
+    Ok(())
 }
 
 /// For a balancer whose certificates the operator brings.

@@ -22,6 +22,13 @@ export type ApiError = {
   "reason": string;
 };
 
+export type ApplySettings = {
+  "file"?: string;
+  "is_dry_run"?: boolean;
+  "text": SecretText | null;
+  "variables"?: Record<string, SecretText>;
+};
+
 export type AuditListed = {
   "detail": string;
   "from": string;
@@ -64,6 +71,7 @@ export type ClusterStatus = {
   "members"?: Array<MemberStatus>;
   "name": string;
   "queue"?: Array<QueueEntry>;
+  "readiness"?: Readiness | null;
   "ready"?: boolean;
   "retention"?: RetentionStatus | null;
   "role": MasterRole;
@@ -72,6 +80,12 @@ export type ClusterStatus = {
   "version"?: string;
   "warnings"?: Array<string>;
   "workers"?: Array<WorkerStatus>;
+};
+
+export type CreateJoinToken = {
+  "balancer"?: string | null;
+  "lifetime_s": number;
+  "role": string;
 };
 
 export type DescribeRun = {
@@ -131,6 +145,43 @@ export type Identity = {
   "role": "viewer" | "tester" | "operator";
 };
 
+export type Join = {
+  "cluster_version": number;
+  "is_dry_run"?: boolean;
+  "location"?: MasterLocation | null;
+  "name": string;
+  "replaces"?: boolean;
+  "request": string;
+  "role": string;
+  "secret": SecretText;
+};
+
+export type JoinTokenCreated = {
+  "id": string;
+  "master": MasterLocation;
+  "token": SecretText;
+};
+
+export type JoinTokenListed = {
+  "expires_unix_ms": number;
+  "id": string;
+  "role": string;
+  "state": string;
+  "used_by"?: string | null;
+};
+
+export type Joined = {
+  "balancer"?: string | null;
+  "ca": string;
+  "certificate"?: string | null;
+  "clock_unix_ms": number;
+  "encryption_key"?: SecretText | null;
+  "masters": Array<MasterLocation>;
+  "priority": number;
+  "reachable": Array<string>;
+  "was_enrolled": boolean;
+};
+
 export type JudgeDrill = {
   "attached_ms"?: number | null;
   "before_fault": string;
@@ -176,6 +227,13 @@ export type MakeToken = {
   "role": "viewer" | "tester" | "operator";
 };
 
+export type MasterLocation = {
+  "host": string;
+  "name": string;
+  "port": number;
+  "web_port": number;
+};
+
 export type MasterRole = "leader" | "follower" | "candidate" | "waiting";
 
 export type MemberStatus = {
@@ -205,6 +263,12 @@ export type NamedUser = {
 
 export type NamedWorker = {
   "name": string;
+};
+
+export type NodeListed = {
+  "joined_unix_ms": number;
+  "name": string;
+  "role": string;
 };
 
 export type OccurrenceListed = {
@@ -258,6 +322,25 @@ export type RankedWorker = {
 } & object & {
   "name": string;
   "tags": Array<string>;
+};
+
+export type Readiness = {
+  "problems": Array<ReadinessProblem>;
+  "summary": string;
+  "survives": boolean;
+};
+
+export type ReadinessProblem = {
+  "cause": string;
+  "code": string;
+  "is_blocking": boolean;
+  "remedy": string;
+};
+
+export type Renew = {
+  "name": string;
+  "request": string;
+  "role": string;
 };
 
 export type RepeatRun = {
@@ -396,6 +479,8 @@ export type ScheduleName = {
   "name": string;
 };
 
+export type SecretText = string;
+
 export type SessionListed = {
   "from": string;
   "since_unix_ms": number;
@@ -406,6 +491,24 @@ export type SessionListed = {
 export type SessionsEnded = {
   "done": boolean;
   "ended"?: number;
+};
+
+export type SettingChanged = {
+  "key": string;
+  "new"?: string | null;
+  "old"?: string | null;
+};
+
+export type SettingsApplied = {
+  "changes": Array<SettingChanged>;
+  "pending": Array<string>;
+  "version": number;
+};
+
+export type SettingsShown = {
+  "follows_files": boolean;
+  "text": string;
+  "version": number;
 };
 
 export type SsoBegun = {

@@ -78,6 +78,9 @@ pub struct Renew {
     pub role: NodeRole,
     /// A certificate signing request (PEM).
     pub request: String,
+    /// Whether a load balancer has been configured with the present masters.
+    #[serde(default)]
+    pub is_configured: bool,
 }
 
 /// What a node needs to take part.
@@ -92,6 +95,8 @@ pub struct Joined {
     pub reachable: Vec<String>,
     /// Whether a node of this name and key had joined before.
     pub was_enrolled: bool,
+    /// Whether a worker of this name is connected to the master that was asked.
+    pub is_connected: bool,
     /// That master's clock, in milliseconds since the Unix epoch.
     pub clock_unix_ms: u64,
     /// The host by which people reach the load balancer.

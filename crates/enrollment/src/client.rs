@@ -81,17 +81,18 @@ impl EnrollClient {
     }
 }
 
-/// Gets a node a new certificate and the present masters from the first of these web ports that gives them.
+/// Gets a node a new certificate and the present masters from the first of these web ports that gives them. A balancer
+/// also tells whether it has those masters in its configuration.
 ///
 /// # Errors
 /// Why each has failed, or why the files cannot be written.
-pub async fn renew(identity: &Identity, masters: &[String]) -> anyhow::Result<Joined> {
+pub async fn renew(identity: &Identity, masters: &[String], is_configured: bool) -> anyhow::Result<Joined> {
     let damaged = || format!("{} is incomplete; join again", identity.directory().display());
     let claims = identity.read_issued().with_context(damaged)?.claims;
     let request = identity.read_key()?.as_ref().map(NodeKey::to_request).with_context(damaged)??;
     let (client, mut failures) =
         (EnrollClient::new(&identity.read_ca_fingerprint().with_context(damaged)?)?, Vec::new());
-    let request = Renew { name: claims.name, role: claims.role, request };
+    let request = Renew { name: claims.name, role: claims.role, request, is_configured };
     for master in masters {
         match client.post(master, paths::CLUSTER_RENEW, &request).await {
             Ok(joined) => {

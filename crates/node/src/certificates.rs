@@ -95,7 +95,10 @@ impl Certificates {
             link.follow("the cluster's links", &list_link_files(link_files), || self.reload_link(files, tls));
         }
         if let Some((files, https)) = &self.web {
-            web.follow("the web port", &list_web_files(Some(files), link_files), || reload_web(files, https));
+            let is_shared = link_files.is_some_and(|link| link.certificate == files.certificate);
+            let refusal = link.refusal.clone().filter(|_| is_shared);
+            let reload = || refusal.map_or_else(|| reload_web(files, https), |why| Err(anyhow::Error::msg(why)));
+            web.follow("the web port", &list_web_files(Some(files), link_files), reload);
         }
         let mut state = self.state();
         (state.link, state.web) = (link, web);

@@ -14,5 +14,6 @@ pub mod master;
 mod monitoring;
 mod node_start;
 pub mod role;
+mod start_file;
 pub mod web_parts;
 pub mod worker;

@@ -40,6 +40,8 @@ pub struct OptionalDefaults {
 pub struct WorkerRole {
     /// Its configuration.
     pub config: WorkerConfig,
+    /// The file that it is from.
+    pub config_file: Option<PathBuf>,
     /// The name of the program, if it brings users that are code, or the locustfile that it runs.
     pub scenario: Option<PathBuf>,
     /// The address to which Locust workers connect that run the users of locustfiles.

@@ -5,7 +5,7 @@ use akrida_wire::readiness::Problem;
 use crate::certificates::Expiry;
 use crate::{Observation, list_names};
 
-const REMEDY: &str = "run 'akrida cluster balancer' there again and reload it";
+const REMEDY: &str = "run 'sudo akrida cluster balancer nginx --install' there, or with haproxy";
 
 pub(crate) fn find_problems(cluster: &Observation) -> Vec<Problem> {
     let mut problems = Vec::new();

@@ -112,6 +112,17 @@ fn the_master_that_differs_from_the_rest_is_named_also_if_it_leads() {
 }
 
 #[test]
+fn a_change_of_the_files_counts_before_the_restart_unless_all_masters_have_it() {
+    let change = |cluster: &mut Observation, master| {
+        report_of(cluster, master).restart_fingerprints.insert(ENCRYPTION_KEY.to_owned(), Some(2));
+    };
+    assert_unready("Would not survive a failover: after a restart, m3 would have another", |cluster| {
+        change(cluster, 2)
+    });
+    assert_eq!(judge_after(|cluster| (0..3).for_each(|master| change(cluster, master))).problems, []);
+}
+
+#[test]
 fn one_problem_stands_for_a_thousand_workers() {
     assert_unready("Would not survive a rolling restart: w0 is broken (likewise w1, w2, w3 and 996 more)", |cluster| {
         let broken = |number| WorkerObservation {

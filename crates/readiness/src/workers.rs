@@ -36,7 +36,8 @@ fn check_links(cluster: &Observation) -> Vec<Problem> {
     let mut by_missing: BTreeMap<Vec<&str>, Vec<&str>> = BTreeMap::new();
     for worker in &cluster.workers {
         let missing = reports.iter().filter(|(_, report)| !report.workers.contains(&worker.name));
-        let missing = Vec::from_iter(missing.map(|(name, _)| &***name));
+        let mut missing = Vec::from_iter(missing.map(|(name, _)| &***name));
+        missing.sort_unstable();
         // One without any link is gone, and only its timeout is still running.
         if !missing.is_empty() && missing.len() < reports.len() {
             by_missing.entry(missing).or_default().push(&worker.name);

@@ -1,7 +1,7 @@
 //! `akrida cluster balancer`: the shipped configurations of nginx and HAProxy, filled in.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::{self, Path, PathBuf};
 
 use akrida_api::enrollment::Joined;
 use akrida_enrollment::MASTERS_NAME;
@@ -20,7 +20,11 @@ use crate::machine::{Machine, has_unit, replace_keeping, run, set_mode};
 const SHIPPED_HOST: &str = "locust.company.com";
 
 /// Begins a file that may be replaced without keeping it.
-const HEADER: &str = "# Written by 'akrida cluster balancer'. Run that again when the masters have changed.\n";
+const HEADER: &str =
+    "# Written by 'akrida cluster balancer'. Run that again with --install when the masters have changed.\n";
+
+/// Beside a balancer's certificate: the host, certificate and key that the operator has given instead.
+const OWN_CERTIFICATE: &str = "own-certificate.json";
 
 /// A load balancer with a shipped configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -169,6 +173,12 @@ impl BalancerKind {
         Ok(())
     }
 
+    /// The file that an earlier `install` wrote, if there is one.
+    #[must_use]
+    pub fn find_installed(self) -> Option<&'static str> {
+        self.installed_file().ok().filter(|path| fs::read_to_string(path).is_ok_and(|text| text.starts_with(HEADER)))
+    }
+
     /// # Errors
     /// When the program is not installed.
     pub fn installed_file(self) -> anyhow::Result<&'static str> {
@@ -203,20 +213,50 @@ pub async fn join(
 ///
 /// # Errors
 /// As [`join`].
-pub async fn refresh(machine: &Machine, mut masters: Vec<String>) -> anyhow::Result<Site> {
+pub async fn refresh(machine: &Machine, masters: Vec<String>) -> anyhow::Result<Site> {
+    to_site(machine, &ask(machine, masters, false).await?)
+}
+
+/// Tells the cluster that this balancer has the present masters.
+///
+/// # Errors
+/// As [`join`].
+pub async fn confirm(machine: &Machine) -> anyhow::Result<()> {
+    ask(machine, Vec::new(), true).await.map(drop)
+}
+
+async fn ask(machine: &Machine, mut masters: Vec<String>, is_configured: bool) -> anyhow::Result<Joined> {
     let identity = machine.identity(NodeRole::Balancer);
     if masters.is_empty() {
         masters.extend(identity.read_masters().iter().map(|master| master.with_port(master.web_port)));
     }
-    to_site(machine, &renew(&identity, &masters).await.context(TransientError::new("cannot ask the cluster"))?)
+    renew(&identity, &masters, is_configured).await.context(TransientError::new("cannot ask the cluster"))
+}
+
+/// Has later runs of the command keep the operator's own certificate, and the host that it is for.
+///
+/// # Errors
+/// When that cannot be written.
+pub fn remember_certificate(machine: &Machine, host: &str, files: &CertificateFiles) -> anyhow::Result<()> {
+    let file = machine.identity(NodeRole::Balancer).directory().join(OWN_CERTIFICATE);
+    let (certificate, key) = (path::absolute(&files.certificate)?, path::absolute(&files.key)?);
+    write_atomically(&file, &serde_json::to_string(&(host, certificate, key))?)
 }
 
 fn to_site(machine: &Machine, joined: &Joined) -> anyhow::Result<Site> {
     let identity = machine.identity(NodeRole::Balancer);
+    let file = identity.directory().join(OWN_CERTIFICATE);
+    let (host, certificate, key) = match fs::read(&file) {
+        Ok(bytes) => serde_json::from_slice(&bytes).with_context(|| format!("cannot read {}", file.display()))?,
+        Err(_) => {
+            let host = joined.balancer.clone().context("the cluster knows no host of a balancer")?;
+            (host, identity.certificate_file(), identity.key_file())
+        }
+    };
     Ok(Site {
-        host: joined.balancer.clone().context("the cluster knows no host of a balancer")?,
+        host,
         masters: joined.masters.iter().map(|master| master.with_port(master.web_port)).collect(),
         masters_tls: Some(MastersTls { ca: identity.ca_file(), name: MASTERS_NAME.to_owned() }),
-        certificate: Some(CertificateFiles { certificate: identity.certificate_file(), key: identity.key_file() }),
+        certificate: Some(CertificateFiles { certificate, key }),
     })
 }

@@ -59,6 +59,7 @@ pub(crate) fn render_worker(machine: &Machine, name: &str, tags: &[String]) -> S
     let tags = Vec::from_iter(tags.iter().map(|tag| quote(tag))).join(", ");
     let (name, data) = (quote(name), quote_path(&machine.state_directory().join("worker-files")));
     let tls = render_tls(&machine.identity(NodeRole::Worker));
+    let has_metrics = machine.has_port_for_worker_metrics();
     format!(
         "\
 # This worker keeps the addresses of its masters beside its certificate, and follows their changes.
@@ -67,6 +68,8 @@ worker:
     node_id: {name}
     tags: [{tags}]
   data_dir: {data}
+  monitoring:
+    metrics_enabled: {has_metrics}
   cluster:
 {tls}"
     )

@@ -274,7 +274,7 @@ fn describe(
         "On the second master",
         "On the third master",
         "On every worker",
-        "On the load balancer, with nginx or haproxy",
+        "Last, on the load balancer, with nginx or haproxy",
     ];
     for (place, token) in places.iter().zip(tokens) {
         text += &format!("\n{place}:\n  {}\n", format_command(own, token.role, &token.expose()));

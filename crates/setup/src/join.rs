@@ -81,7 +81,6 @@ pub async fn join(machine: &Machine, options: &JoinOptions) -> anyhow::Result<()
         );
     }
     let location = is_master.then(|| options.placement.to_location(machine, &name, master)).transpose()?;
-    let known_masters = machine.identity(role).read_masters();
     let applicant = Applicant { token, name: name.clone(), location: location.clone(), replaces: options.replaces };
     let application = Application::check(machine, master, applicant).await?;
     let (was_enrolled, data) = (application.cluster.was_enrolled, machine.state_directory().join(&name));
@@ -116,9 +115,11 @@ pub async fn join(machine: &Machine, options: &JoinOptions) -> anyhow::Result<()
         "{name} {} as a {role}.\n",
         if is_repeated { "had already joined" } else { "has joined" }
     ));
-    // After a restore, a worker that runs still waits for the masters that were lost.
-    let has_moved = !known_masters.iter().any(|known| joined.masters.contains(known));
-    if machine.start(role, !is_repeated || !is_master && has_moved)? && is_master {
+    if machine.has_joined(NodeRole::Master) && machine.has_joined(NodeRole::Worker) && !is_repeated {
+        print_to_stderr("A worker shares this machine with a master, so its locustfiles can read the master's keys.\n");
+    }
+    // After a restore, a worker that runs still waits for the cluster that was lost.
+    if machine.start(role, !is_repeated || !is_master && !joined.is_connected)? && is_master {
         await_vote(machine, &name).await?;
     }
     Ok(())

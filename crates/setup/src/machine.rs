@@ -1,11 +1,12 @@
 //! The files and the service of a node on this machine.
 
 use std::fs::{self, DirBuilder, Permissions};
-use std::net::{ToSocketAddrs, UdpSocket};
+use std::net::{Ipv4Addr, TcpListener, ToSocketAddrs, UdpSocket};
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use akrida_config::master::defaults::METRICS_PORT;
 use akrida_config::network::{host_name, is_every_address};
 use akrida_config::written::master_name;
 use akrida_enrollment::identity::{Identity, write_atomically};
@@ -95,6 +96,12 @@ impl Machine {
     pub(crate) fn has_joined(&self, role: NodeRole) -> bool {
         let certificate = config_text::quote_path(&self.identity(role).certificate_file());
         fs::read_to_string(self.config_file(role)).is_ok_and(|text| text.contains(certificate.trim_matches('"')))
+    }
+
+    /// Whether the service of a worker can have the default port for metrics, which a master takes too.
+    pub(crate) fn has_port_for_worker_metrics(&self) -> bool {
+        let is_free = || TcpListener::bind((Ipv4Addr::UNSPECIFIED, METRICS_PORT)).is_ok();
+        self.is_system && !self.has_joined(NodeRole::Master) && (self.has_joined(NodeRole::Worker) || is_free())
     }
 
     /// Fails unless the files of a role may be written: there is no configuration, the package's example, or one of ours.

@@ -47,6 +47,11 @@ impl LinkedWorkers {
         self.table().changes
     }
 
+    #[must_use]
+    pub fn contains(&self, name: &str) -> bool {
+        self.table().links.values().any(|link| *link.name == *name)
+    }
+
     /// The newest link of each worker.
     #[must_use]
     pub fn list(&self) -> BTreeMap<Arc<str>, LinkedWorker> {

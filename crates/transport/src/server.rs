@@ -256,17 +256,21 @@ impl Admission {
         }
         let tls = self.options.tls.as_ref();
         let Stream { io, chain } = stream::accept(tcp, tls, &self.options.partition_switch).await?;
-        if let Some((peers, caller)) = self.peers.as_ref().zip(tls::observe(tls, &chain)) {
-            peers.add(caller);
-        }
-        let master = Acceptor::new(self.policy(), handshake::nonce()?);
+        let (caller, mut policy) = (tls::observe(tls, &chain), self.policy());
+        // The gate decides about it, so that a master which was removed is told so.
+        policy.peers.extend(caller.as_ref().map(|caller| Arc::clone(&caller.name)));
+        let master = Acceptor::new(policy, handshake::nonce()?);
         let (connection, master, role) = match handshake::receive(Connection::new(io), master, claimed).await {
             // A probe of certificates.
             Err(LinkError::Closed) if !chain.is_empty() && claimed.is_none() => return Ok(()),
             received => received?,
         };
-        let admitted = tls::admit(tls, &chain, role.kind(), role.name())
-            .and_then(|revocation| Ok((self.admit(role, chain.first())?, revocation)));
+        let admitted = tls::admit(tls, &chain, role.kind(), role.name()).and_then(|revocation| {
+            if let Some((peers, caller)) = self.peers.as_ref().zip(caller) {
+                peers.add(caller);
+            }
+            Ok((self.admit(role, chain.first())?, revocation))
+        });
         let (admitted, revocation) = match admitted {
             Ok(admitted) => admitted,
             Err(refusal) => return Err(handshake::refuse(connection, refusal).await),

@@ -35,12 +35,12 @@ pub type Revocation = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// Decides who may connect among those whose certificates the CA has signed.
 pub trait CertificateGate: fmt::Debug + Send + Sync {
-    /// Sees a caller's certificate before its hello. Returns its address if it is a master that may connect.
+    /// Sees a caller's certificate before its hello. Returns its address if it is, or was, that of a master.
     fn observe(&self, certificate: &CertificateDer<'_>) -> Option<PeerAddress>;
 
     /// # Errors
     /// Why the certificate is not, or no longer, that of this node.
-    fn admit(&self, certificate: &CertificateDer<'_>, role: RoleKind, name: &str) -> Result<Revocation, String>;
+    fn admit(&self, certificate: &CertificateDer<'_>, role: RoleKind, name: &str) -> Result<Revocation, Refusal>;
 }
 
 /// What the links of a node encrypt with. Clones share it.
@@ -108,7 +108,7 @@ pub(super) fn admit(
     name: &str,
 ) -> Result<Revocation, Refusal> {
     match (tls.and_then(|tls| tls.gate.as_ref()), chain.first()) {
-        (Some(gate), Some(leaf)) => gate.admit(leaf, role, name).map_err(|reason| Refusal::Other(reason.into())),
+        (Some(gate), Some(leaf)) => gate.admit(leaf, role, name),
         _ => Ok(Box::pin(std::future::pending())),
     }
 }

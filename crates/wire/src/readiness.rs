@@ -62,6 +62,8 @@ pub struct MasterReport {
     pub settings_version: u64,
     /// A keyed hash of each setting that all masters must have alike; empty until the cluster has a key for that.
     pub fingerprints: BTreeMap<String, u64>,
+    /// Those that a restart would change, because its files have changed; `None` for a key that would be gone.
+    pub restart_fingerprints: BTreeMap<String, Option<u64>>,
     /// The masters to which it cannot open a new link, and why.
     pub unreachable: BTreeMap<Arc<str>, String>,
     /// The masters to which it could not forward a request, and why.

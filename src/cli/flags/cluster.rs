@@ -57,7 +57,7 @@ pub struct ClusterFlags {
     /// Directory of another front end, such as Locust's, to be served in place of the web UI
     #[arg(long, value_name = "DIR")]
     pub build_path: Option<PathBuf>,
-    /// TLS certificate (PEM) of the web UI; reloaded on SIGHUP
+    /// TLS certificate (PEM) of the web UI; reloaded when it changes
     #[arg(long, value_name = "FILE")]
     pub tls_cert: Option<PathBuf>,
     /// Private key (PEM) of --tls-cert

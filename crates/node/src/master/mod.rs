@@ -192,10 +192,12 @@ impl Master {
 
     /// Waits until this master has learned that it was removed from the cluster.
     fn removed(&self) -> impl Future<Output = ()> + use<> {
-        let mut status = self.control.raft_status();
+        let (mut status, mut refused) = (self.control.raft_status(), self.control.peer_status().peers.watch_removal());
         async move {
-            if status.wait_for(|status| status.phase == Phase::Removed).await.is_err() {
-                std::future::pending::<()>().await;
+            tokio::select! {
+                Ok(_) = status.wait_for(|status| status.phase == Phase::Removed) => {}
+                Ok(_) = refused.wait_for(|is_removed| *is_removed) => {}
+                else => std::future::pending().await,
             }
         }
     }

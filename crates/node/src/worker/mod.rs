@@ -50,7 +50,7 @@ pub fn run(test: &Arc<dyn Test>, role: &WorkerRole) -> anyhow::Result<Exit> {
         let incarnation = Incarnation(fastrand::u64(1..));
         let certificates = Arc::new(Certificates::of_worker(&role.config)?);
         let links_options = links(&role.config, incarnation, &certificates)?;
-        let _upkeep = Upkeep::start(Arc::clone(&certificates), find_identity(&role.config), &links_options);
+        let _upkeep = Upkeep::start(role, Arc::clone(&certificates), find_identity(&role.config), &links_options);
         let files = WorkerFiles::new(role.config.data_dir.clone(), links_options.chunks.clone());
         let source = open_source(test, role).await?;
         let profile = profile(&*source, role);

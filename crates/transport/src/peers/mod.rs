@@ -130,6 +130,8 @@ struct PeerContext {
     inbox: Arc<dyn PeerInbox>,
     /// Whether all masters are about to exit.
     expects_shutdown: AtomicBool,
+    /// Whether another master has said that this one was removed.
+    is_removed: watch::Sender<bool>,
 }
 
 /// What there is of one other master.
@@ -144,7 +146,12 @@ impl Peers {
     #[must_use]
     pub fn start(options: PeerOptions, runtime: &LinkRuntime, inbox: Arc<dyn PeerInbox>) -> Self {
         let addresses = options.addresses.clone();
-        let site = Arc::new(PeerContext { options, inbox, expects_shutdown: false.into() });
+        let site = Arc::new(PeerContext {
+            options,
+            inbox,
+            expects_shutdown: false.into(),
+            is_removed: watch::Sender::default(),
+        });
         let peers = Self(Arc::new(Shared { site, runtime: runtime.handle().clone(), peers: Mutex::default() }));
         peers.set(addresses);
         peers
@@ -201,6 +208,12 @@ impl Peers {
     /// All masters are about to exit, so the end of another one is no warning.
     pub fn expect_shutdown(&self) {
         self.0.site.expects_shutdown.store(true, Ordering::Relaxed);
+    }
+
+    /// Becomes true when another master refuses this one because it was removed while it was away.
+    #[must_use]
+    pub fn watch_removal(&self) -> watch::Receiver<bool> {
+        self.0.site.is_removed.subscribe()
     }
 
     /// The hellos of the other masters that are connected.

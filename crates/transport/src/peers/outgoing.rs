@@ -166,6 +166,9 @@ async fn keep(
             }
             Err(ConnectError { error, nobody_listens }) => {
                 counters::ended(&error);
+                if matches!(error, LinkError::Handshake(HandshakeError::Refused(Refusal::Removed { .. }))) {
+                    site.is_removed.send_replace(true);
+                }
                 if nobody_listens && !std::mem::replace(&mut has_told_end, true) {
                     site.inbox.ended(name);
                 }

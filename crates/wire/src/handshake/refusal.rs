@@ -75,6 +75,9 @@ pub enum Refusal {
     /// Another reason.
     #[error("{0}")]
     Other(Arc<str>),
+    /// The certificate is that of a node which had joined with a token.
+    #[error("{name} was removed from the cluster; stop it, or let it join again with a token")]
+    Removed { name: Arc<str> },
 }
 
 impl Refusal {

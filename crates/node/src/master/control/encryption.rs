@@ -69,7 +69,8 @@ impl Control {
         self.inspect(|snapshot| snapshot.state.cluster_version() >= RELEASE_0_3).await
     }
 
-    /// Once in each term that it leads, brings all stored secrets under the current key.
+    /// Once in each term that it leads, brings all stored secrets under the current key. It waits for the other masters to
+    /// have that key, so that one wrong file does not lock them out.
     pub(in crate::master) async fn keep_encrypted(self: Arc<Self>) {
         let mut done_in = None;
         loop {
@@ -77,6 +78,7 @@ impl Control {
             let term = *self.published.leads.borrow();
             if term.is_some()
                 && term != done_in
+                && self.shares_encryption_key()
                 && self.inspect(|snapshot| snapshot.state.cluster_version() >= RELEASE_0_3).await == Ok(true)
                 && self.reencrypt().await.is_ok()
             {

@@ -37,10 +37,11 @@ impl Control {
     /// Of several with one name, the last counts.
     fn list_peers(&self, nodes: &[NodeConfig], listed: &[Member]) -> Vec<PeerAddress> {
         let enrollment = self.enrollment();
-        let remembered = self.peer_status.remembered.iter().filter(|_| enrollment.authority().is_none()).cloned();
-        let enrolled = enrollment.masters().map(|(name, address)| members::peer(name, &address.host, address.port));
-        let newer = self.peer_status.gate.list_newer_masters(&enrollment);
-        remembered.chain(members::all_peers(nodes, listed)).chain(enrolled).chain(newer).collect()
+        // Until it is listed itself, its state may be from before the other masters joined.
+        let is_listed = listed.iter().any(|member| *member.name == *self.node.name);
+        let remembered = self.peer_status.remembered.iter().filter(|_| !is_listed).cloned();
+        let callers = self.peer_status.gate.list_callers(&enrollment);
+        remembered.chain(members::all_peers(nodes, listed)).chain(callers).collect()
     }
 
     /// Calls the masters that the state names, and as the leader names those of the group.

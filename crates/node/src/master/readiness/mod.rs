@@ -1,5 +1,6 @@
 //! A master's part in the cluster's readiness: it checks itself, reports to the others, and judges what it has heard.
 
+mod compared;
 mod inbox;
 mod probes;
 mod report;
@@ -14,7 +15,7 @@ use akrida_api::readiness::Readiness;
 use akrida_enrollment::identity::Identity;
 use akrida_os::wall_clock::read_machine_unix_s;
 use akrida_readiness::certificates::Expiry;
-use akrida_readiness::{MasterObservation, Observation, WorkerObservation};
+use akrida_readiness::{ENCRYPTION_KEY, MasterObservation, Observation, WorkerObservation};
 use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_storage::status::MemberStatus;
 use akrida_transport::linked_workers::{LinkedWorker, LinkedWorkers};
@@ -37,6 +38,8 @@ pub(crate) struct Findings {
     reports: Arc<ReportInbox>,
     pub(crate) workers: LinkedWorkers,
     of_disk: Mutex<Vec<Problem>>,
+    /// What a restart would change.
+    changes: Mutex<compared::SettingChanges>,
     probed: Mutex<BTreeMap<Arc<str>, Probed>>,
     fingerprints: Mutex<Option<report::Fingerprints>>,
 }
@@ -94,6 +97,7 @@ async fn check_restart(control: &Control, file: Option<PathBuf>) {
             return;
         };
         (check, *lock(&control.findings.of_disk)) = (returned, problems);
+        *lock(&control.findings.changes) = check.list_changes();
         tokio::time::sleep_until(began + RESTART_CHECK_INTERVAL).await;
     }
 }
@@ -139,6 +143,16 @@ impl Control {
             enrollment: self.enrollment(),
             shares_settings: self.published().settings.borrow().encrypted.is_some(),
             now_unix_s,
+        })
+    }
+
+    /// Whether every master that is connected, and is new enough to tell, has this one's encryption key.
+    pub(crate) fn shares_encryption_key(&self) -> bool {
+        let settings = self.settings.current();
+        let own = self.find_fingerprints(settings.version, &settings.config).remove(ENCRYPTION_KEY);
+        self.peer_status().peers.present().iter().filter(|peer| peer.newest_version >= RELEASE_0_5).all(|peer| {
+            let report = self.findings.reports.find(peer).filter(|(report, _)| !report.fingerprints.is_empty());
+            report.is_some_and(|(report, _)| report.fingerprints.get(ENCRYPTION_KEY) == own.as_ref())
         })
     }
 

@@ -5,10 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use akrida_config::MasterConfig;
-use akrida_encryption::{Keyring, compute_mac};
-use akrida_enrollment::to_hex;
 use akrida_os::wall_clock::read_machine_unix_ms;
-use akrida_readiness::{ENCRYPTION_KEY, WORKER_SECRET};
 use akrida_state::access::RelayKey;
 use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_transport::linked_workers::LinkedWorker;
@@ -17,6 +14,7 @@ use akrida_wire::body::pack_named;
 use akrida_wire::readiness::{MasterReport, Problem};
 use tokio::time::sleep;
 
+use super::compared::{compute_fingerprint, list_values};
 use super::lock;
 use crate::master::control::Control;
 
@@ -78,6 +76,7 @@ impl Control {
             problems: self.find_own_problems(&settings.config),
             settings_version: settings.version,
             fingerprints: self.find_fingerprints(settings.version, &settings.config),
+            restart_fingerprints: self.find_restart_fingerprints(),
             unreachable,
             web_unreachable,
             workers: workers.keys().cloned().collect(),
@@ -97,29 +96,21 @@ impl Control {
         problems
     }
 
-    /// Keyed with what every replica has, so that masters with different encryption keys can be compared too.
-    fn find_fingerprints(&self, version: u64, config: &MasterConfig) -> BTreeMap<String, u64> {
+    pub(super) fn find_fingerprints(&self, version: u64, config: &MasterConfig) -> BTreeMap<String, u64> {
         let Some(key) = self.access_now().relay_key().cloned() else { return BTreeMap::new() };
         let (mut known, of) = (lock(&self.findings.fingerprints), (version, key));
         known.take_if(|known| known.of != of);
-        known
-            .get_or_insert_with(|| Fingerprints { values: compute_fingerprints(config, &self.keys, &of.1), of })
-            .values
-            .clone()
+        let known = known.get_or_insert_with(|| {
+            let values = list_values(config, &self.keys);
+            let values = values.iter().map(|(name, value)| (name.clone(), compute_fingerprint(&of.1, name, value)));
+            Fingerprints { values: values.collect(), of }
+        });
+        known.values.clone()
     }
-}
 
-fn compute_fingerprints(config: &MasterConfig, keys: &Keyring, key: &RelayKey) -> BTreeMap<String, u64> {
-    let mut values = config.expose_shared_values();
-    // The paths of equal files may differ.
-    values.retain(|name, _| !name.ends_with(".ca") && !name.ends_with(".token_file"));
-    values.extend(keys.prove("comparison").map(|proof| (ENCRYPTION_KEY.to_owned(), to_hex(&proof))));
-    values.extend(config.worker_secret.as_ref().map(|secret| (WORKER_SECRET.to_owned(), secret.expose().to_owned())));
-    let hash = |name: &str, value: &str| {
-        compute_mac(&key.0, &format!("{name}={value}"))
-            .into_iter()
-            .take(8)
-            .fold(0, |sum, byte| sum << 8 | u64::from(byte))
-    };
-    values.iter().map(|(name, value)| (name.clone(), hash(name, value))).collect()
+    fn find_restart_fingerprints(&self) -> BTreeMap<String, Option<u64>> {
+        let Some(key) = self.access_now().relay_key().cloned() else { return BTreeMap::new() };
+        let hash = |name: &str, value: Option<&str>| Some(compute_fingerprint(&key, name, value?));
+        lock(&self.findings.changes).iter().map(|(name, value)| (name.clone(), hash(name, value.as_deref()))).collect()
+    }
 }

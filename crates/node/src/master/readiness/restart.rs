@@ -1,30 +1,25 @@
 //! Whether a master could start again, and take its place, with its files and its program as they are now.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::fs;
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::SystemTime;
 
-use akrida_config::limits::CONFIG_BYTES_MAX;
-use akrida_config::{ConfigContext, ConfigFile, MasterConfig, MasterOverrides};
+use akrida_config::MasterConfig;
+use akrida_config::network::is_every_address;
 use akrida_os::disk::read_space;
-use akrida_os::file::read_up_to;
-use akrida_text::text_file;
 use akrida_wire::readiness::Problem;
+use nix::sys::statvfs::statvfs;
 use nix::unistd::{AccessFlags, access};
 
+use super::compared::{SettingChanges, list_changes};
 use crate::certificates::Certificates;
 use crate::master::setup::settings;
-
-/// The shipped units read their variables from this file beside the configuration.
-const VARIABLES: &str = "akrida.env";
+use crate::start_file::StartFile;
 
 /// With less, the next snapshot or a run's statistics may fill the disk.
 const FREE_BYTES_MIN: u64 = 32 << 20;
-
-type Variables = BTreeMap<String, String>;
 
 /// Every method reads the disk, and may block.
 pub(crate) struct RestartCheck {
@@ -33,14 +28,17 @@ pub(crate) struct RestartCheck {
     /// `None` without a file that can be read again.
     configuration: Option<ConfigurationCheck>,
     program: Option<ProgramCheck>,
+    /// The data directory and what is in it, as far as this process could once read and write them.
+    accessible: BTreeSet<PathBuf>,
 }
 
 struct ConfigurationCheck {
-    file: PathBuf,
+    file: StartFile,
     node: String,
-    first_variables: Variables,
     /// Without the command line, which stays as it is.
     first: MasterConfig,
+    /// As it was read last, and how it differs from the first.
+    last: Option<(MasterConfig, SettingChanges)>,
 }
 
 struct ProgramCheck {
@@ -52,24 +50,37 @@ struct ProgramCheck {
 impl RestartCheck {
     pub(crate) fn begin(config: &MasterConfig, file: Option<&Path>) -> Self {
         let node = config.node.name.clone();
-        let configuration = file.filter(|file| file.is_file()).and_then(|file| {
-            let first_variables = read_variables(file);
-            let first = read_config(file, &node, &first_variables, &first_variables).ok()?;
-            Some(ConfigurationCheck { file: file.to_owned(), node: node.clone(), first_variables, first })
+        let configuration = file.and_then(StartFile::open).and_then(|file| {
+            let first = file.read_master(&node).ok()?;
+            Some(ConfigurationCheck { file, node: node.clone(), first, last: None })
         });
         let program =
             std::env::current_exe().ok().map(|path| ProgramCheck { modified: read_modified(&path), path, fault: None });
-        Self { node, data_dir: config.data_dir.clone(), configuration, program }
+        Self { node, data_dir: config.data_dir.clone(), configuration, program, accessible: BTreeSet::new() }
+    }
+
+    /// What a restart would change of the settings that masters compare, as of the last check.
+    pub(super) fn list_changes(&self) -> SettingChanges {
+        self.configuration.as_ref().and_then(|check| Some(check.last.as_ref()?.1.clone())).unwrap_or_default()
+    }
+
+    /// Open files outlast a change of their owner.
+    fn find_denied(&mut self) -> Option<PathBuf> {
+        let entries = fs::read_dir(&self.data_dir).into_iter().flatten().flatten().map(|entry| entry.path());
+        self.accessible.extend(entries.chain([self.data_dir.clone()]).filter(|path| is_writable(path)));
+        self.accessible.retain(|path| path.exists());
+        self.accessible.iter().find(|path| !is_writable(path)).cloned()
     }
 
     pub(crate) fn find_problems(&mut self) -> Vec<Problem> {
+        let denied = self.find_denied();
         let node = &self.node;
         let cannot = |why: String, remedy| {
             Problem::blocking("cannot_restart", format!("{node} could not restart: {why}"), remedy)
         };
         let mut problems = Vec::new();
         problems.extend(
-            self.configuration.as_ref().and_then(|check| check.run().err()).map(|why| cannot(why, "correct its files")),
+            self.configuration.as_mut().and_then(|check| check.run().err()).map(|why| cannot(why, "correct its files")),
         );
         problems.extend(
             self.program
@@ -78,16 +89,15 @@ impl RestartCheck {
                 .map(|why| cannot(why, "install the present version again")),
         );
         let directory = self.data_dir.display();
-        if self.data_dir.exists()
-            && access(&self.data_dir, AccessFlags::R_OK | AccessFlags::W_OK | AccessFlags::X_OK).is_err()
-        {
-            problems.push(cannot(
-                format!("it may not write to {directory}"),
-                "give the directory to the user of the service",
-            ));
-        }
-        if read_space(&self.data_dir).is_some_and(|space| space.free_bytes < FREE_BYTES_MIN) {
-            let cause = format!("{node} has less than {} MiB free for {directory}", FREE_BYTES_MIN >> 20);
+        problems.extend(denied.map(|path| {
+            cannot(format!("it may not write to {}", path.display()), "give that to the user of the service")
+        }));
+        // A file system that creates inodes on demand reports none at all.
+        let lacks_inodes = statvfs(&self.data_dir).is_ok_and(|disk| disk.files() > 0 && disk.files_available() == 0);
+        if lacks_inodes || read_space(&self.data_dir).is_some_and(|space| space.free_bytes < FREE_BYTES_MIN) {
+            let left =
+                if lacks_inodes { "no inode".to_owned() } else { format!("less than {} MiB", FREE_BYTES_MIN >> 20) };
+            let cause = format!("{node} has {left} free for {directory}");
             problems.push(Problem::blocking(
                 "disk_full",
                 cause,
@@ -99,23 +109,32 @@ impl RestartCheck {
 }
 
 impl ConfigurationCheck {
-    fn run(&self) -> Result<(), String> {
-        let (first, now) =
-            (&self.first, read_config(&self.file, &self.node, &self.first_variables, &read_variables(&self.file))?);
+    fn run(&mut self) -> Result<(), String> {
+        let (first, now) = (&self.first, self.file.read_master(&self.node)?);
+        if self.last.as_ref().is_none_or(|(last, _)| *last != now) {
+            let changes = if now == *first { SettingChanges::new() } else { list_changes(first, &now) };
+            self.last = Some((now.clone(), changes));
+        }
+        check_named_files(&now)?;
         if now == *first {
             return Ok(());
         }
+        let is_narrowed = |old: &str, new: &str| old != new && !is_every_address(new) && new != now.node.host;
         let place = |config: &MasterConfig| (config.node.host.clone(), config.node.port, config.node.web_port);
         let changes = [
             ("data_dir", now.data_dir != first.data_dir),
             ("address", place(&now) != place(first)),
+            ("bind.host", is_narrowed(&first.bind.host, &now.bind.host)),
+            ("bind.port", now.bind.port != first.bind.port),
+            ("web.host", is_narrowed(&first.web.host, &now.web.host)),
+            ("web.port", now.web.port != first.web.port),
             ("cluster.secret", now.secret != first.secret),
             ("cluster.worker_secret", now.worker_secret != first.worker_secret),
             ("cluster.tls", now.tls.is_some() != first.tls.is_some()),
             ("web.tls", now.web.tls.is_some() != first.web.tls.is_some()),
         ];
         if let Some((key, _)) = changes.iter().find(|(_, has_changed)| *has_changed) {
-            return Err(format!("{} now has another {key} than the cluster expects", self.file.display()));
+            return Err(format!("{} now has another {key} than the cluster expects", self.file.path.display()));
         }
         settings::check(&now).map_err(|error| format!("{error:#}"))?;
         if (&now.tls, &now.web.tls) == (&first.tls, &first.web.tls) {
@@ -125,6 +144,25 @@ impl ConfigurationCheck {
             .and_then(|certificates| certificates.verify())
             .map_err(|error| format!("{error:#}"))
     }
+}
+
+/// Files that a master opens only when it starts.
+fn check_named_files(config: &MasterConfig) -> Result<(), String> {
+    if let Some(file) = &config.logging.file
+        && !file
+            .ancestors()
+            .find(|path| path.exists())
+            .is_none_or(|path| is_writable(path) && (path == file || path.is_dir()))
+    {
+        return Err(format!("it may not write its log to {}", file.display()));
+    }
+    let values = config.list_shared_values();
+    let unreadable = values.iter().find(|(key, file)| key.ends_with(".ca") && fs::File::open(file).is_err());
+    unreadable.map_or(Ok(()), |(key, file)| Err(format!("it cannot read {file} ({key})")))
+}
+
+fn is_writable(path: &Path) -> bool {
+    access(path, AccessFlags::R_OK | AccessFlags::W_OK).is_ok()
 }
 
 impl ProgramCheck {
@@ -158,46 +196,4 @@ fn parse_release(version: &str) -> Option<(u32, u32)> {
 
 fn read_modified(file: &Path) -> Option<SystemTime> {
     fs::metadata(file).and_then(|metadata| metadata.modified()).ok()
-}
-
-/// The variables that the service would be started with.
-fn read_variables(config_file: &Path) -> Variables {
-    let is_service = std::env::var_os("INVOCATION_ID").is_some();
-    let text = is_service.then(|| fs::read_to_string(config_file.with_file_name(VARIABLES)).ok()).flatten();
-    let parse = |line: &str| {
-        let (name, value) = line.trim().split_once('=').filter(|(name, _)| !name.starts_with(['#', ';']))?;
-        Some((name.trim().to_owned(), value.trim().trim_matches(['"', '\'']).to_owned()))
-    };
-    text.unwrap_or_default().lines().filter_map(parse).collect()
-}
-
-/// A variable that was in the file at first, and no longer is, would not be set.
-fn read_config(file: &Path, node: &str, first: &Variables, now: &Variables) -> Result<MasterConfig, String> {
-    let variable =
-        |name: &str| now.get(name).cloned().or_else(|| std::env::var(name).ok().filter(|_| !first.contains_key(name)));
-    let read_file = |path: &Path| read_up_to(path, CONFIG_BYTES_MAX);
-    let host_name = nix::unistd::gethostname().unwrap_or_default();
-    let surroundings = ConfigContext {
-        variable: &variable,
-        read_file: &read_file,
-        host_name: &host_name.to_string_lossy(),
-        process_id: 0,
-        cores: NonZeroUsize::MIN,
-        data_root: Path::new(""),
-    };
-    let name = file.display();
-    let bytes = read_file(file).map_err(|error| format!("{name} cannot be read: {error}"))?;
-    let text = text_file::decode(&bytes).map_err(|error| format!("{name}: {error}"))?;
-    // Viewers see readiness, and a message about a wrong value might quote a secret.
-    let locate = |problems: Vec<_>| {
-        let place = problems
-            .first()
-            .map(|problem: &akrida_document::problem::Problem| format!(":{} ({})", problem.line, problem.path));
-        format!("{name}{} is invalid, as 'akrida check-config' explains", place.unwrap_or_default())
-    };
-    let ConfigFile::Master(written) = akrida_config::read(file, &text, &surroundings).map_err(locate)? else {
-        return Err(format!("{name} is now the configuration of a worker"));
-    };
-    let overrides = MasterOverrides { node: Some(node.to_owned()), ..MasterOverrides::default() };
-    written.resolve(overrides, &surroundings).map_err(|error| format!("{name}: {error}"))
 }

@@ -94,7 +94,11 @@ impl Control {
         let config = &self.settings.current().config;
         let encryption_key = config.encryption_key.as_ref().filter(|_| join.role == NodeRole::Master);
         let encryption_key = encryption_key.map(|key| SecretText(key.expose().to_owned()));
-        Ok(Joined { was_enrolled, encryption_key, ..self.issue(&signer, (&join.name, join.role), &request).await? })
+        Ok(Joined {
+            was_enrolled,
+            encryption_key,
+            ..self.issue(&signer, (&join.name, join.role), &request, true).await?
+        })
     }
 
     /// A master that the leader cannot reach would never get its vote. Before it is enrolled, the joining program listens
@@ -120,7 +124,8 @@ impl Control {
 
     pub(super) async fn renew_certificate(&self, renew: Renew) -> Result<Joined, ControlError> {
         let request = Request::parse(&renew.request).map_err(|error| ControlError::Invalid(error.to_string()))?;
-        self.issue(&self.open_signer(&self.enrollment())?, (&renew.name, renew.role), &request).await
+        self.issue(&self.open_signer(&self.enrollment())?, (&renew.name, renew.role), &request, renew.is_configured)
+            .await
     }
 
     fn open_signer(&self, enrollment: &Enrollment) -> Result<Signer, ControlError> {
@@ -128,11 +133,19 @@ impl Control {
         opened.map_err(|error| ControlError::Impossible(format!("{} cannot sign: {error}", self.identity().0)))
     }
 
-    async fn issue(&self, signer: &Signer, node: (&str, NodeRole), request: &Request) -> Result<Joined, ControlError> {
+    async fn issue(
+        &self,
+        signer: &Signer,
+        node: (&str, NodeRole),
+        request: &Request,
+        is_configured: bool,
+    ) -> Result<Joined, ControlError> {
         let (enrollment, now_unix_s) = (self.enrollment(), (now_unix_ms() / 1_000).cast_signed());
         let certificate = sign(signer, &enrollment, node, request, now_unix_s);
         let certificate = certificate.map_err(|error| ControlError::Impossible(format!("{error:#}")))?;
-        if let (name, NodeRole::Balancer) = node {
+        if let (name, NodeRole::Balancer) = node
+            && is_configured
+        {
             let masters = enrollment.masters().map(|(_, address)| address.clone()).collect();
             let setup =
                 BalancerSetup { masters, certificate_expires_unix_s: now_unix_s + BALANCER_LIFETIME_S.cast_signed() };
@@ -159,6 +172,7 @@ impl Control {
             masters: list_masters(enrollment),
             reachable: self.there().iter().map(|master| master.name.to_string()).collect(),
             was_enrolled: true,
+            is_connected: self.findings.workers.contains(applicant),
             clock_unix_ms: now_unix_ms(),
             balancer: authority.balancer.as_deref().map(str::to_owned),
             priority: free.filter(|priority| !taken.contains(priority)).nth(unreported).unwrap_or(0),

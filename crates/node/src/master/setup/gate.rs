@@ -8,6 +8,7 @@ use akrida_model::limits::MASTERS_MAX;
 use akrida_state::enrollment::{Enrollment, NodeRole};
 use akrida_transport::peers::PeerAddress;
 use akrida_transport::tls::{CertificateGate, Revocation};
+use akrida_wire::handshake::refusal::Refusal;
 use akrida_wire::handshake::secret::RoleKind;
 use rustls::pki_types::CertificateDer;
 use tokio::sync::watch;
@@ -15,8 +16,8 @@ use tokio::sync::watch;
 #[derive(Debug, Default)]
 pub(crate) struct Gate {
     enrollment: OnceLock<watch::Receiver<Arc<Enrollment>>>,
-    /// Masters that have called, and that joined after all that this one knows. One of them may be the leader.
-    newer_masters: Mutex<BTreeMap<u64, PeerAddress>>,
+    /// The masters that have called, by their serials. The state may not list them yet, and one of them may be the leader.
+    callers: Mutex<BTreeMap<u64, PeerAddress>>,
 }
 
 impl Gate {
@@ -25,10 +26,10 @@ impl Gate {
         self.enrollment.get_or_init(|| enrollment);
     }
 
-    /// The masters to call although the state does not have them yet, the newest last.
-    pub(crate) fn list_newer_masters(&self, enrollment: &Enrollment) -> Vec<PeerAddress> {
-        let mut masters = self.newer_masters.lock().unwrap_or_else(PoisonError::into_inner);
-        masters.retain(|serial, _| enrollment.is_newer(*serial));
+    /// The masters that have called and are still admitted, the newest last.
+    pub(crate) fn list_callers(&self, enrollment: &Enrollment) -> Vec<PeerAddress> {
+        let mut masters = self.callers.lock().unwrap_or_else(PoisonError::into_inner);
+        masters.retain(|serial, caller| enrollment.admits(&caller.name, *serial));
         masters.values().cloned().collect()
     }
 }
@@ -36,10 +37,9 @@ impl Gate {
 impl CertificateGate for Gate {
     fn observe(&self, certificate: &CertificateDer<'_>) -> Option<PeerAddress> {
         let Claims { name, serial, address, .. } = Claims::read(certificate)?;
-        let address =
-            address.filter(|_| self.enrollment.get().is_some_and(|known| known.borrow().admits(&name, serial)))?;
+        let address = address?;
         let caller = PeerAddress { name: name.into(), host: address.host, port: address.port };
-        let mut masters = self.newer_masters.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut masters = self.callers.lock().unwrap_or_else(PoisonError::into_inner);
         masters.insert(serial, caller.clone());
         if masters.len() > MASTERS_MAX {
             masters.pop_first();
@@ -47,18 +47,18 @@ impl CertificateGate for Gate {
         Some(caller)
     }
 
-    fn admit(&self, certificate: &CertificateDer<'_>, role: RoleKind, name: &str) -> Result<Revocation, String> {
+    fn admit(&self, certificate: &CertificateDer<'_>, role: RoleKind, name: &str) -> Result<Revocation, Refusal> {
         let Some(claims) = Claims::read(certificate) else { return Ok(Box::pin(std::future::pending())) };
         let claimed = if role == RoleKind::Peer { NodeRole::Master } else { NodeRole::Worker };
         if (claims.role, claims.name.as_str()) != (claimed, name) {
-            return Err(format!(
-                "the certificate is that of the {} {}, and not of the {claimed} {name}",
-                claims.role, claims.name
-            ));
+            let (role, holder) = (claims.role, &claims.name);
+            let reason = format!("the certificate is that of the {role} {holder}, and not of the {claimed} {name}");
+            return Err(Refusal::Other(reason.into()));
         }
-        let mut enrollment = self.enrollment.get().ok_or("the master is still starting")?.clone();
+        let mut enrollment =
+            self.enrollment.get().ok_or_else(|| Refusal::Other("the master is still starting".into()))?.clone();
         if !enrollment.borrow().admits(name, claims.serial) {
-            return Err(format!("{name} was removed from the cluster; stop it, or let it join again with a token"));
+            return Err(Refusal::Removed { name: name.into() });
         }
         Ok(Box::pin(async move {
             if enrollment.wait_for(|enrollment| !enrollment.admits(&claims.name, claims.serial)).await.is_err() {

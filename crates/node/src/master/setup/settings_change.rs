@@ -98,7 +98,11 @@ fn validate(wanted: &ApplySettings, file: &MasterConfig, current: &MasterConfig)
     };
     let turns_login_off = new.web.list_accounts().is_empty() && !current.web.list_accounts().is_empty();
     if turns_login_off || !new.admits_an_operator() {
-        return refuse("with these settings, no operator could sign in; keep an account with the role operator");
+        return refuse(if wanted.text.is_some() {
+            "with these settings, no operator could sign in; keep an account with the role operator"
+        } else {
+            "the leader's file has no account with the role operator, so the shared settings must stay"
+        });
     }
     // A master sends that file to the issuer, so a caller of the API must not choose it.
     let mut with_token_file = new.web.oidc.pipelines.iter().filter(|pipeline| pipeline.issuer.token_file.is_some());
