@@ -10,6 +10,7 @@ mod problems;
 mod reference;
 mod resolve;
 mod secrets;
+mod shared;
 mod shipped;
 mod variables;
 mod webhooks;

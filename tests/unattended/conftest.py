@@ -4,9 +4,10 @@ import contextlib
 
 import pytest
 
-pytest.register_assert_rewrite("clusters")
+pytest.register_assert_rewrite("clusters", "joined")
 
 from clusters import Cluster  # noqa: E402 (after its assertions are rewritten)
+from joined import JoinedCluster  # noqa: E402
 from servers import Recorder  # noqa: E402
 
 
@@ -30,5 +31,14 @@ def cluster(tmp_path, target):
     """Not started yet."""
     print(f"the logs are in {tmp_path}")
     with contextlib.closing(Cluster(tmp_path, target)) as created:
+        yield created
+    assert not [log.name for log in tmp_path.glob("*.log") if "panicked" in log.read_text()]
+
+
+@pytest.fixture
+def joined(tmp_path, target):
+    """Not created yet."""
+    print(f"the logs are in {tmp_path}")
+    with contextlib.closing(JoinedCluster(tmp_path, target)) as created:
         yield created
     assert not [log.name for log in tmp_path.glob("*.log") if "panicked" in log.read_text()]

@@ -325,6 +325,7 @@ fn an_earlier_log_gives_the_same_state() {
             vec![crate::row_formats::command(0)],
             vec![crate::webhook_formats::command(), crate::notice_formats::command()],
             vec![crate::lease_formats::command()],
+            crate::enrollment_formats::commands(),
         ]
         .concat(),
     );

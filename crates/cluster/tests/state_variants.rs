@@ -19,6 +19,7 @@ use akrida_scenario::model::{TaskOrder, WaitTime};
 use akrida_scenario::native::{NativeClass, NativeTask};
 use akrida_state::access::{AccessChange, RelayKey, Role, SecretHash, SsoGrant};
 use akrida_state::command::{LossPolicy, Refusal, Strategy};
+use akrida_state::enrollment::EnrollmentRefusal;
 use akrida_state::intended::IntentStatus;
 use akrida_state::participant::ParticipantState;
 use akrida_state::request::Reply;
@@ -217,6 +218,8 @@ fn of_outcomes() -> Vec<Sample> {
         Refusal::ScheduleExists { name: "nightly".into() },
         Refusal::TooManySchedules,
         Refusal::OccurrenceIsSettled,
+        Refusal::Enrollment(EnrollmentRefusal::TokenExpired),
+        Refusal::SettingsHaveChanged,
     ];
     [samples_of("reply", &[Reply::Done, Reply::Run(RunId(7))]), samples_of("refusal", &refusals)].concat()
 }

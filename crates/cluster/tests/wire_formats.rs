@@ -46,6 +46,7 @@ fn frames_keep_their_header_and_their_kinds() {
         ("chunks", FrameKind::Chunks),
         ("master-side", FrameKind::MasterSide),
         ("clock", FrameKind::Clock),
+        ("readiness", FrameKind::Readiness),
     ];
     assert_eq!(kinds.map(|(_, kind)| kind), FrameKind::ALL);
     let frame = |kind| Frame { kind, version: 1, body: Bytes::from_static(b"body") };
@@ -105,6 +106,7 @@ fn refusals() -> Vec<Sample> {
         Refusal::OutOfTurn("Ping".to_owned()),
         Refusal::LinkedAlready { master: "a".into() },
         Refusal::Other("text".into()),
+        Refusal::Removed { name: "w1".into() },
     ];
     assert_complete(&refusals);
     refusals.iter().map(|refusal| encode(format!("refusal.{}", name_of(refusal)), &refusal.frame())).collect()

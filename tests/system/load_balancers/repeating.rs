@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use akrida_api::NEEDS_LEADER;
+
 use super::stand_in::{Answer, Front};
 use crate::support::balancer::Kind;
 use crate::support::raw_http;
@@ -206,4 +208,21 @@ mod extended {
             }
         }
     }
+}
+
+#[test]
+fn nginx_takes_the_status_of_a_master_without_a_leader_only_if_none_has_one() {
+    let needs_leader = |front: &Front| Vec::from_iter(front.seen().iter().map(|seen| seen.all(NEEDS_LEADER).len()));
+    let front = first_does(Kind::Nginx, Answer::Status(503));
+    assert_eq!(front.client.get("/api/v1/cluster").status, 200);
+    assert_eq!(needs_leader(&front), [1, 1]);
+
+    let asked = AtomicUsize::new(0);
+    let front = Front::deciding(Kind::Nginx, move |_, _| match asked.fetch_add(1, Ordering::SeqCst) {
+        0 => Answer::Status(503),
+        1 | 2 => Answer::Close,
+        _ => Answer::Status(200),
+    });
+    assert_eq!(front.client.get("/api/v1/cluster").status, 200);
+    assert_eq!(needs_leader(&front), [1, 1, 1, 0]);
 }
