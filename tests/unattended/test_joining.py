@@ -60,6 +60,7 @@ def test_bad_input_is_one_error_and_leaves_nothing_behind(joined):
         error = joined.refusal(*arguments)
         assert cause in error and error.count("akrida: ") + error.count("error: ") == 1, error
         assert arguments[3].split("-")[-1] not in error
+    assert "IPv6" in joined.refusal("cluster", "init", "--dir", "m3", "--name", "m3", "--host", "::1")
     skewed = subprocess.run(
         ["faketime", "+10 minutes", AKRIDA, *worker], cwd=joined.directory, capture_output=True, text=True
     )
@@ -151,3 +152,15 @@ def test_a_master_that_was_removed_while_it_was_down_exits_when_it_returns(joine
     wait_for("its exit", lambda: not joined.is_alive("m3"))
     assert joined.processes["m3"].returncode == 0 and "was removed" in joined.log("m3")
     joined.await_ready(workers=["w1"])
+
+
+@pytest.mark.extended
+def test_a_copy_of_a_master_is_named(joined):
+    joined.init()
+    joined.join("m2", "m3")
+    joined.await_ready()
+    shutil.copytree(joined.directory / "m3", joined.directory / "copy")
+    text = (joined.directory / "m3/master.yml").read_text().replace("/m3/", "/copy/")
+    joined.write("copy/master.yml", text.replace('    host: "127.0.0.1"', '    host: "127.0.0.2"'))
+    joined.run("copy", "master")
+    wait_for("the problem", lambda: "two processes run as m3" in joined.status()["readiness"]["summary"])

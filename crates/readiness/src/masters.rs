@@ -11,7 +11,12 @@ const CLOCKS_APART_MS: i64 = 2_000;
 
 pub(crate) fn find_problems(cluster: &Observation) -> Vec<Problem> {
     let mut problems = Vec::from_iter(check_quorum(cluster));
-    problems.extend(cluster.reports().flat_map(|(_, report)| report.problems.iter().cloned()));
+    for problem in cluster.reports().flat_map(|(_, report)| &report.problems) {
+        // Several masters may have noticed the same about another.
+        if !problems.contains(problem) {
+            problems.push(problem.clone());
+        }
+    }
     problems.extend(check_links(cluster));
     problems.extend(check_reports(cluster));
     problems.extend(check_joining(cluster));

@@ -63,7 +63,7 @@ fn describe((masters, is_key): &(Vec<&str>, bool), keys: &[&str], needs_restart:
         return Problem::blocking(
             "encryption_key_differs",
             cause,
-            format!("give all masters the same {ENCRYPTION_KEY}"),
+            format!("give all masters the same {ENCRYPTION_KEY}, and restart those that have a new one"),
         );
     }
     let cause = format!("{subject} other settings than the rest: {}", keys.join(", "));

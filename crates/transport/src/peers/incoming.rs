@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Instant;
 
 use akrida_wire::frame::FrameKind;
 use akrida_wire::handshake::PeerHello;
@@ -18,7 +19,14 @@ use crate::{counters, limits};
 
 /// Connections of one other master, the oldest first. They end when this is dropped.
 #[derive(Debug, Default)]
-pub(super) struct Incoming(VecDeque<(PeerHello, AbortHandle)>);
+pub(super) struct Incoming(VecDeque<Accepted>);
+
+#[derive(Debug)]
+struct Accepted {
+    hello: PeerHello,
+    at: Instant,
+    task: AbortHandle,
+}
 
 impl Incoming {
     /// Accepts a connection. Above the limit it closes the oldest, so a restarted master's messages are received
@@ -31,11 +39,11 @@ impl Incoming {
         (reader, writer): (FrameReader, FrameWriter),
         revocation: Revocation,
     ) {
-        self.0.retain(|(_, connection)| !connection.is_finished());
+        self.0.retain(|connection| !connection.task.is_finished());
         if self.0.len() >= limits::PEER_CONNECTIONS_MAX
-            && let Some((_, oldest)) = self.0.pop_front()
+            && let Some(oldest) = self.0.pop_front()
         {
-            oldest.abort();
+            oldest.task.abort();
         }
         let (inbox, hello) = (Arc::clone(&site.inbox), peer.clone());
         let task = runtime.spawn(async move {
@@ -52,18 +60,28 @@ impl Incoming {
             tracing::debug!(master = %peer.name, error = %ended, "connection of another master has ended");
             inbox.gone(&peer.name);
         });
-        self.0.push_back((hello, task.abort_handle()));
+        self.0.push_back(Accepted { hello, at: Instant::now(), task: task.abort_handle() });
     }
 
     /// The other master's hello on the newest open connection.
     pub(super) fn hello(&self) -> Option<&PeerHello> {
-        self.0.iter().rev().find(|(_, connection)| !connection.is_finished()).map(|(hello, _)| hello)
+        self.list_open().next_back().map(|connection| &connection.hello)
+    }
+
+    /// Whether two incarnations have both been connected for longer than a dead one's connection lasts.
+    pub(super) fn is_duplicated(&self) -> bool {
+        let mut lasting = self.list_open().filter(|connection| connection.at.elapsed() > 2 * limits::LINK_IDLE);
+        lasting.next().is_some_and(|first| lasting.any(|other| other.hello.incarnation != first.hello.incarnation))
+    }
+
+    fn list_open(&self) -> impl DoubleEndedIterator<Item = &Accepted> {
+        self.0.iter().filter(|connection| !connection.task.is_finished())
     }
 }
 
 impl Drop for Incoming {
     fn drop(&mut self) {
-        self.0.iter().for_each(|(_, connection)| connection.abort());
+        self.0.iter().for_each(|connection| connection.task.abort());
     }
 }
 

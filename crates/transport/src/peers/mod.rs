@@ -222,6 +222,17 @@ impl Peers {
         self.0.peers().values().filter_map(|peer| peer.incoming.hello().cloned()).collect()
     }
 
+    /// The other masters of which two copies run, as after a machine was cloned.
+    #[must_use]
+    pub fn list_duplicated(&self) -> Vec<Arc<str>> {
+        self.0
+            .peers()
+            .iter()
+            .filter(|(_, peer)| peer.incoming.is_duplicated())
+            .map(|(name, _)| Arc::clone(name))
+            .collect()
+    }
+
     /// Why the other masters cannot be reached that were called in vain.
     #[must_use]
     pub fn troubles(&self) -> BTreeMap<Arc<str>, String> {

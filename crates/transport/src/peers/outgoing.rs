@@ -319,7 +319,12 @@ mod tests {
             command: None,
         };
         let options = PeerOptions::new(watch::channel(own).1, Vec::new());
-        let site = PeerContext { options, inbox: Arc::new(Deaf), expects_shutdown: false.into() };
+        let site = PeerContext {
+            options,
+            inbox: Arc::new(Deaf),
+            is_removed: watch::Sender::default(),
+            expects_shutdown: false.into(),
+        };
         let bind = async || TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let (listener, closed) = (bind().await, bind().await);
         let (listens, is_closed) = (listener.local_addr().expect("it"), closed.local_addr().expect("it"));

@@ -87,6 +87,14 @@ impl Control {
     fn find_own_problems(&self, config: &MasterConfig) -> Vec<Problem> {
         let (mut problems, name) = (self.certificates.find_problems(), &config.node.name);
         problems.extend(self.settings.find_problems());
+        // Together they could vote twice.
+        problems.extend(self.peer_status().peers.list_duplicated().iter().map(|name| {
+            Problem::blocking(
+                "master_duplicated",
+                format!("two processes run as {name}"),
+                "stop the copy, and delete its data",
+            )
+        }));
         problems.extend(lock(&self.findings.of_disk).iter().cloned());
         problems.extend(self.data_in_place().find_problem());
         if config.worker_timeout <= config.election.timeout {
