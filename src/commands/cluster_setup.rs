@@ -72,13 +72,12 @@ pub(super) async fn manage_settings(client: &ClusterClient, command: ConfigComma
     let wanted = match command {
         ConfigCommand::Show => {
             let shown = client.show_settings().await?;
-            let source = if shown.follows_files {
-                "The masters follow their own files, and these are the leader's settings.".to_owned()
-            } else {
-                format!("Version {} of the shared settings.", shown.version)
-            };
+            let mut source = shared::format_version_line(shown.version);
+            if shown.follows_files {
+                source += "\n# The masters follow their own files, and these are the leader's settings.";
+            }
             return print_all(format!(
-                "# {source}\n# 'akrida cluster config apply FILE' replaces them all; *** keeps a secret.\n{}",
+                "{source}\n# 'akrida cluster config apply FILE' replaces them all; *** keeps a secret.\n{}",
                 shown.text
             ));
         }

@@ -1,5 +1,8 @@
 """`akrida cluster config`: one document for all masters, in effect without a restart."""
 
+import re
+import shutil
+
 import pytest
 from clusters import PASSWORD, wait_for
 
@@ -32,7 +35,10 @@ def test_an_account_and_a_webhook_need_no_restart_and_reach_a_master_that_was_do
     three.revive("m3")
     three.await_ready()
     assert three.sign_in("m3", "ada", PASSWORD) == 200
-    assert apply(three, shown).returncode == 0
+    outdated = apply(three, shown)
+    assert outdated.returncode != 0 and "would undo" in outdated.stderr, outdated.stderr
+    assert three.sign_in("m1", "ada", PASSWORD) == 200
+    assert apply(three, shown.partition("\n")[2]).returncode == 0
     wait_for("the account to end", lambda: {three.sign_in(name, "ada", PASSWORD) for name in three.nodes} == {401})
 
 
@@ -49,3 +55,19 @@ def test_wrong_settings_change_nothing(three):
         done = apply(three, text)
         assert done.returncode != 0 and cause in done.stderr, done.stderr
     assert three.command("cluster", "config", "show") == shown
+
+
+def test_root_on_a_master_is_admitted_at_every_step_of_a_rotation_of_the_key(three):
+    for name in three.nodes:
+        key, config = three.directory / name / "encryption.key", three.directory / name / "master.yml"
+        previous = shutil.copy(key, key.with_name("previous.key"))
+        key.write_text("a new key that is long enough for a cluster")
+        text = config.read_text()
+        config.write_text(
+            re.sub(r"( +)encryption_key_file:", rf"\1previous_encryption_key_file: {previous}\n\g<0>", text)
+        )
+    for name in three.nodes:
+        assert "w1" in three.command("cluster", "nodes")
+        three.kill(name)
+        three.revive(name)
+    three.await_ready(workers=["w1"])

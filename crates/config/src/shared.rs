@@ -13,6 +13,20 @@ use akrida_state::access::Role;
 use crate::secret::MASK;
 use crate::{ConfigContext, ConfigFile, MasterConfig, MasterOverrides, expand, keys, parse, written};
 
+const VERSION_LINE: [&str; 2] = ["# Version ", " of the shared settings."];
+
+/// The first line of what `akrida cluster config show` prints.
+#[must_use]
+pub fn format_version_line(version: u64) -> String {
+    format!("{}{version}{}", VERSION_LINE[0], VERSION_LINE[1])
+}
+
+/// The version of which a document is an edited copy, if it still has that line.
+#[must_use]
+pub fn find_version(text: &str) -> Option<u64> {
+    text.lines().find_map(|line| line.trim().strip_prefix(VERSION_LINE[0])?.strip_suffix(VERSION_LINE[1])?.parse().ok())
+}
+
 /// The shared keys and sections. All others are needed to start or to reach the log, and stay in each master's file.
 pub const SHARED: [&str; 13] = [
     "master_cluster.synchronization",

@@ -39,20 +39,28 @@ impl LocalAccess {
             }));
         }
         let key = config.encryption_key.as_ref().or(config.secret.as_ref()).filter(|_| config.has_key_of_masters());
+        // While the key is rotated, a master that has not restarted yet has the previous one.
+        let keys = key.into_iter().chain(config.previous_encryption_key.as_ref().filter(|_| key.is_some()));
         let trusted =
             config.tls.iter().map(|tls| tls.ca.clone()).chain(config.web.tls.iter().map(|tls| tls.certificate.clone()));
-        Self::new(&masters, config.web.tls.is_some(), trusted.collect(), key.map(|key| key.expose()))
+        Self::new(&masters, config.web.tls.is_some(), trusted.collect(), keys.map(|key| key.expose()))
     }
 
     pub(crate) fn of_joined(machine: &Machine) -> anyhow::Result<Self> {
         let (identity, key) =
             (machine.identity(NodeRole::Master), std::fs::read_to_string(machine.encryption_key_file())?);
-        Ok(Self::new(&identity.read_masters(), true, vec![identity.ca_file()], Some(without_line_break(&key))))
+        Ok(Self::new(&identity.read_masters(), true, vec![identity.ca_file()], [without_line_break(&key)].into_iter()))
     }
 
-    fn new(masters: &[MasterLocation], is_https: bool, trusted: Vec<PathBuf>, key: Option<&str>) -> Self {
+    fn new<'k>(
+        masters: &[MasterLocation],
+        is_https: bool,
+        trusted: Vec<PathBuf>,
+        keys: impl Iterator<Item = &'k str>,
+    ) -> Self {
         let scheme = if is_https { "https" } else { "http" };
-        let token = derive_local_token(&Keyring::derive(key, []));
+        let tokens = keys.filter_map(|key| derive_local_token(&Keyring::derive(Some(key), [])));
+        let token = tokens.reduce(|current, previous| format!("{current}+{previous}"));
         Self {
             masters: masters.iter().map(|master| format!("{scheme}://{}", master.with_port(master.web_port))).collect(),
             trusted,

@@ -148,8 +148,10 @@ impl AppState {
         })
     }
 
+    /// While the encryption key is rotated, a command sends the tokens of both keys.
     fn is_local_token(&self, token: &str) -> bool {
-        self.security.policy().settings.local_token.iter().any(|local| same(local.as_bytes(), token.as_bytes()))
+        let is_sent = |local: &String| token.splitn(2, '+').any(|sent| same(local.as_bytes(), sent.as_bytes()));
+        self.security.policy().settings.local_token.iter().any(is_sent)
     }
 
     /// The owner of this session or token, as this master has applied it. `None` once it has expired by this master's

@@ -44,11 +44,22 @@ impl Control {
             return Ok(SettingsApplied { version: current.version, changes: Vec::new(), pending: Vec::new() });
         }
         let (is_dry_run, is_shared) = (wanted.is_dry_run, wanted.text.is_some());
+        let copied = wanted.text.as_ref().and_then(|text| shared::find_version(&text.0));
+        let outdated = copied.filter(|copied| *copied != current.version).map(|copied| {
+            format!(
+                "{} is a copy of version {copied}, and would undo what version {} has changed; begin with 'akrida cluster \
+                 config show' again, or delete the line with the version to replace them anyway",
+                wanted.file, current.version
+            )
+        });
         let (file, old) = (self.settings.file.clone(), Arc::clone(&current));
         let new = spawn_blocking(move || validate(&wanted, &file, &old.config))
             .await
             .map_err(|_| ControlError::Unavailable)??;
         let changes = list_changes(&current.config, &new);
+        if let Some(reason) = outdated.filter(|_| !changes.is_empty()) {
+            return Err(ControlError::Impossible(reason));
+        }
         if is_dry_run || changes.is_empty() && is_shared == current.is_shared {
             return Ok(SettingsApplied { version: current.version, changes, pending: Vec::new() });
         }
