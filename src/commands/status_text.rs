@@ -81,7 +81,11 @@ fn member_row(member: &MemberStatus) -> Vec<String> {
     vec![
         member.name.clone(),
         role.to_owned(),
-        format!("{}:{}", member.host, member.port),
+        if member.host.contains(':') {
+            format!("[{}]:{}", member.host, member.port)
+        } else {
+            format!("{}:{}", member.host, member.port)
+        },
         member.web_port.to_string(),
         member.priority.to_string(),
         behind,

@@ -109,7 +109,9 @@ impl Masters {
                     MasterResponse::Refused(error) => return Err(error),
                     MasterResponse::MayPass(fault) => {
                         may_pass |= !fault.is_lasting;
-                        last = fault;
+                        if fault.is_answer || !last.is_answer {
+                            last = fault;
+                        }
                         self.pass_over(place);
                     }
                 }
@@ -262,7 +264,7 @@ impl Masters {
                 Err(ApiError { reason: format!("{master}: {error}"), ..error })
             }
             MasterResponse::Refused(error) => Err(ApiError::new(NO_ANSWER, format!("{master}: {error}"))),
-            MasterResponse::MayPass(Fault { reason, is_lasting }) => {
+            MasterResponse::MayPass(Fault { reason, is_lasting, .. }) => {
                 Err(ApiError::new(if is_lasting { INSECURE } else { NO_ANSWER }, reason))
             }
         };
@@ -316,7 +318,7 @@ fn judged(master: &MasterUrl, status: u16, body: Bytes, took: Duration) -> Maste
     let error = serde_json::from_slice::<ApiError>(&body).ok();
     if retry::may_pass(status) {
         let reason = error.map_or_else(|| format!("status {status}"), |error| error.reason);
-        return MasterResponse::MayPass(Fault::passing(format!("{master}: {reason}")));
+        return MasterResponse::MayPass(Fault { is_answer: true, ..Fault::passing(format!("{master}: {reason}")) });
     }
     MasterResponse::Refused(match error {
         Some(error) => ClientError::Refused { status, error },

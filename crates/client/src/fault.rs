@@ -10,17 +10,22 @@ pub(super) struct Fault {
     pub(super) reason: String,
     /// Whether waiting does not fix it: the operator has to change an address, a certificate or whom to trust.
     pub(super) is_lasting: bool,
+    /// Whether the master has said it itself, which tells more than another one's silence.
+    pub(super) is_answer: bool,
 }
 
 impl Fault {
     /// One that may pass.
     pub(super) fn passing(reason: impl Into<String>) -> Self {
-        Self { reason: reason.into(), is_lasting: false }
+        Self { reason: reason.into(), is_lasting: false, is_answer: false }
     }
 
     /// Why a request was not answered.
     pub(super) fn from_error(error: &SendRequestError) -> Self {
         match error {
+            SendRequestError::Connect(ConnectError::Io(cause)) if cause.to_string().contains("invalid server name") => {
+                Self { is_lasting: true, ..Self::passing("with HTTPS, use a host name in place of an IPv6 address") }
+            }
             SendRequestError::Connect(ConnectError::Io(cause)) => {
                 fault::of_stream(cause).map_or_else(|| Self::passing(error.to_string()), Self::of_tls)
             }
@@ -46,7 +51,7 @@ impl Fault {
             },
             _ => return Self::passing(fault::text(fault)),
         };
-        Self { reason: format!("{}; {advice}", fault::text(fault)), is_lasting: true }
+        Self { is_lasting: true, ..Self::passing(format!("{}; {advice}", fault::text(fault))) }
     }
 }
 

@@ -64,7 +64,7 @@ async fn find(
         faults.push(Fault { reason: format!("port {}: {}", endpoint.port, fault.reason), ..fault });
     }
     let reasons: Vec<&str> = faults.iter().map(|fault| fault.reason.as_str()).collect();
-    behind_proxy.ok_or_else(|| Fault { reason: reasons.join("; "), is_lasting: faults[0].is_lasting })
+    behind_proxy.ok_or_else(|| Fault { reason: reasons.join("; "), ..faults[0].clone() })
 }
 
 async fn probe(http: &awc::Client, url: &str) -> Result<Service, Fault> {

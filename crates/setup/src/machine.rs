@@ -196,11 +196,20 @@ pub(crate) fn replace_keeping(file: &Path, text: &str) -> anyhow::Result<()> {
 
 /// The host that was asked for, or else this machine's address on the route to `peer`. No packet is sent.
 pub(crate) fn choose_host(asked: Option<&str>, peer: &str) -> anyhow::Result<String> {
-    if let Some(asked) = asked {
-        let host = host_name(asked).map_err(|reason| anyhow!("--host: {reason}"))?;
-        anyhow::ensure!(!is_every_address(&host), "--host: give the address by which other machines reach this one");
-        return Ok(host);
-    }
+    let host = match asked {
+        Some(asked) => host_name(asked).map_err(|reason| anyhow!("--host: {reason}"))?,
+        None => find_own_address(peer)?,
+    };
+    anyhow::ensure!(!is_every_address(&host), "--host: give the address by which other machines reach this one");
+    // awc takes no such address for the name of a server.
+    anyhow::ensure!(
+        !host.contains(':'),
+        "HTTPS cannot reach a master at the IPv6 address {host}; give --host a name for it"
+    );
+    Ok(host)
+}
+
+fn find_own_address(peer: &str) -> anyhow::Result<String> {
     let route = |peer: std::net::SocketAddr| {
         let socket = UdpSocket::bind(if peer.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" }).ok()?;
         socket.connect(peer).and_then(|()| socket.local_addr()).ok()

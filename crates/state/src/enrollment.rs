@@ -167,7 +167,10 @@ pub enum EnrollmentRefusal {
     NoSuchToken { id: String },
     #[error("a cluster has at most {} valid join tokens; revoke one first", limits::JOIN_TOKENS_MAX)]
     TooManyTokens,
-    #[error("the name {name} is taken by a {role}; choose another with --name, or run 'akrida cluster remove {name}'")]
+    #[error(
+        "the name {name} is taken by a {role}; choose another with --name, or run 'akrida cluster remove {name}'{}",
+        if *.role == NodeRole::Master { "" } else { ", or add --replace once the cluster has lost it" }
+    )]
     NameTaken { name: String, role: NodeRole },
     #[error("the master {name} has this address; if it is gone, run 'akrida cluster remove {name}'")]
     AddressTaken { name: String },

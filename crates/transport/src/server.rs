@@ -261,8 +261,13 @@ impl Admission {
         policy.peers.extend(caller.as_ref().map(|caller| Arc::clone(&caller.name)));
         let master = Acceptor::new(policy, handshake::nonce()?);
         let (connection, master, role) = match handshake::receive(Connection::new(io), master, claimed).await {
-            // A probe of certificates.
+            // A probe of certificates, or a caller that has expected another master here, and logs that itself.
             Err(LinkError::Closed) if !chain.is_empty() && claimed.is_none() => return Ok(()),
+            Err(LinkError::Io(error))
+                if error.kind() == io::ErrorKind::UnexpectedEof && caller.is_some() && claimed.is_none() =>
+            {
+                return Ok(());
+            }
             received => received?,
         };
         let admitted = tls::admit(tls, &chain, role.kind(), role.name()).and_then(|revocation| {
