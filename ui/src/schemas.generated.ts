@@ -176,6 +176,7 @@ export type Joined = {
   "certificate"?: string | null;
   "clock_unix_ms": number;
   "encryption_key"?: SecretText | null;
+  "is_connected": boolean;
   "masters": Array<MasterLocation>;
   "priority": number;
   "reachable": Array<string>;
@@ -338,6 +339,7 @@ export type ReadinessProblem = {
 };
 
 export type Renew = {
+  "is_configured"?: boolean;
   "name": string;
   "request": string;
   "role": string;

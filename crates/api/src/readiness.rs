@@ -47,6 +47,6 @@ impl Readiness {
     /// Whether a warning of the status only repeats a problem.
     #[must_use]
     pub fn covers(&self, warning: &str) -> bool {
-        self.problems.iter().any(|problem| warning.contains(&problem.cause))
+        self.problems.iter().any(|problem| warning == format!("{}; {}", problem.cause, problem.remedy))
     }
 }

@@ -172,7 +172,11 @@ impl WorkerConfig {
         yaml.section("worker", |yaml| {
             yaml.section("master", |yaml| {
                 let hosts: Vec<String> = self.masters.iter().map(ToString::to_string).collect();
-                yaml.texts("hosts", &hosts);
+                if self.has_default_master {
+                    yaml.comment(&format!("hosts: those that it has joined, or else {}", hosts.concat()));
+                } else {
+                    yaml.texts("hosts", &hosts);
+                }
                 yaml.plain("connection_timeout", span_text(self.connection_timeout));
                 yaml.plain("reconnect_interval", span_text(self.reconnect_interval));
                 yaml.or("max_reconnect_attempts", self.max_reconnect_attempts, "without end");

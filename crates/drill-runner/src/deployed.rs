@@ -25,11 +25,11 @@ pub(crate) async fn drill(
     let mut run = None;
     if command.has_faults() {
         let status = client.status().await?;
-        print_all(status.readiness.as_ref().map(|readiness| readiness.to_text() + "\n").unwrap_or_default())?;
         run = plan::choose_run(&status, command.run)?;
         *runner =
             Some(DrillRunner::prepare(Rc::clone(&client), masters.to_vec(), balancer, command.faults(), run).await?);
-        print_all(table::head())?;
+        let readiness = status.readiness.map(|readiness| readiness.to_text() + "\n");
+        print_all(readiness.unwrap_or_default() + &table::head())?;
     }
     for (round, drill) in command.turns() {
         let context = || format!("{drill}, round {round}");

@@ -30,7 +30,8 @@ const FOR_OWNERS: &str = "/runs/{id}/delete \
     /runs/{id}/pin /runs/{id}/unpin /scenarios /scenarios/delete /stop /stats/reset /queue/{id}/cancel /queue/{id}/renew";
 
 /// Reads that are for operators.
-const SECRET_READS: &str = "/cluster/snapshot /cluster/digest /tokens /sessions /audit /chunks/{hash}";
+const SECRET_READS: &str =
+    "/cluster/snapshot /cluster/digest /cluster/config /cluster/tokens /tokens /sessions /audit /chunks/{hash}";
 
 fn lists(routes: &str, path: &str) -> bool {
     routes.split_whitespace().any(|route| route == path.trim_start_matches("/api/v1"))
@@ -79,7 +80,7 @@ fn a_tester_starts_runs_and_changes_only_their_own() {
     for (method, path) in described.chain(of_locust.map(|(method, path)| (method.to_owned(), path))) {
         let is_read = method == "GET" && !["/stop", "/stats/reset"].contains(&path) && !path.ends_with("/host");
         let expected = match is_read {
-            _ if lists("/login /login/sso /login/sso/finish /logout", path) => continue,
+            _ if lists("/login /login/sso /login/sso/finish /logout /cluster/join /cluster/renew", path) => continue,
             true if lists(SECRET_READS, path) => ["role", "role"],
             true => ["", ""],
             false if lists(OPEN_TO_TESTERS, path) => ["", "role"],

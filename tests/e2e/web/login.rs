@@ -73,7 +73,9 @@ const OPEN: [&str; 10] = [
     "/assets/x.js",
 ];
 
-const LOGINS: [&str; 3] = ["/api/v1/login", "/api/v1/login/sso", "/api/v1/login/sso/finish"];
+/// What brings its own proof: a password, an issuer's answer, a join token or a node's signature.
+const LOGINS: [&str; 5] =
+    ["/api/v1/login", "/api/v1/login/sso", "/api/v1/login/sso/finish", "/api/v1/cluster/join", "/api/v1/cluster/renew"];
 
 #[test]
 fn without_a_login_every_path_is_closed() {
@@ -151,6 +153,8 @@ fn a_viewer_changes_nothing() {
         "/st%6fp",
         "/api/v1/cluster/snapshot",
         "/api/v1/cluster/digest",
+        "/api/v1/cluster/config",
+        "/api/v1/cluster/tokens",
         "/api/v1/audit",
         "/api/v1/tokens",
     ] {

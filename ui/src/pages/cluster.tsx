@@ -81,7 +81,8 @@ export function ClusterPage({ cluster, feed, state }: Props) {
   ];
   // A sentence that no master confirms any longer must not stay on the screen.
   const readiness = cluster.problem === null ? known.readiness : null;
-  const warnings = known.warnings.filter((text) => !readiness?.problems.some(({ cause }) => text.includes(cause)));
+  const shown = readiness?.problems.map(({ cause, remedy }) => `${cause}; ${remedy}`) ?? [];
+  const warnings = known.warnings.filter((text) => !shown.includes(text));
   return (
     <>
       {readiness && <Readiness readiness={readiness} />}

@@ -165,15 +165,19 @@ fn setup(api: &mut Writer) {
     api.post("renewCertificate", paths::CLUSTER_RENEW, "Renews the certificate of a node, which signs the request.")
         .takes::<Renew>()
         .gives::<Joined>(200);
-    api.get("listNodes", paths::CLUSTER_NODES, "Lists the nodes that have joined with a token.").lists::<NodeListed>();
-    api.get("listJoinTokens", paths::CLUSTER_TOKENS, "Lists the join tokens.").lists::<JoinTokenListed>();
+    api.get("listNodes", paths::CLUSTER_NODES, "Lists the nodes that have joined with a token.")
+        .fails(&[409])
+        .lists::<NodeListed>();
+    api.get("listJoinTokens", paths::CLUSTER_TOKENS, "Lists the join tokens.").fails(&[409]).lists::<JoinTokenListed>();
     api.post("createJoinToken", paths::CLUSTER_TOKENS, "Creates a join token, which is returned only once.")
         .takes::<CreateJoinToken>()
         .gives::<JoinTokenCreated>(201);
     api.post("revokeJoinToken", paths::CLUSTER_TOKENS_REVOKE, "Revokes a join token, named by its id.")
         .takes::<NamedToken>()
         .gives::<Done>(200);
-    api.get("getSettings", paths::CLUSTER_CONFIG, "The settings that all masters share.").gives::<SettingsShown>(200);
+    api.get("getSettings", paths::CLUSTER_CONFIG, "The settings that all masters share.")
+        .fails(&[409])
+        .gives::<SettingsShown>(200);
     api.post("applySettings", paths::CLUSTER_CONFIG, "Replaces the settings that all masters share.")
         .takes::<ApplySettings>()
         .gives::<SettingsApplied>(200);

@@ -247,12 +247,12 @@ impl Raw {
         }
     }
 
-    /// The next message that is no ping, put together if it comes in parts.
+    /// The next message that is no ping or report of readiness, put together if it comes in parts.
     pub(crate) async fn read_message(&mut self) -> Option<Frame> {
         let mut parts = BytesMut::new();
         loop {
             match self.read().await? {
-                frame if matches!(frame.kind, FrameKind::Ping | FrameKind::Pong) => {}
+                frame if matches!(frame.kind, FrameKind::Ping | FrameKind::Pong | FrameKind::Readiness) => {}
                 frame if frame.kind == FrameKind::Part => parts.extend_from_slice(&frame.body),
                 frame => {
                     parts.extend_from_slice(&frame.body);
