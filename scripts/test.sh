@@ -177,6 +177,8 @@ full_steps() {
   tests pods env AKRIDA=target/ci/akrida target/tools/kubernetes-tests/bin/pytest tests/pods --quiet
   tests credentials env AKRIDA=target/ci/akrida target/tools/credentials/bin/pytest tests/credentials --quiet
   tests networks env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/networks --quiet
+  tests bare-metal env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/bare_metal --quiet
+  tests readiness env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/readiness --quiet
   tests k6 env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/k6 --quiet
   tests manual env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/manual --quiet
   check fuzz-targets cargo build --locked --manifest-path fuzz/Cargo.toml --all-features --profile ci --target-dir target/fuzz
@@ -210,9 +212,8 @@ complete_selection() {
       exit 2
     fi
     case "$name" in
-      tests | differential | verdicts | unattended | comparisons | replay | api | kubernetes | pods | credentials | networks | k6 | manual)
-        needed+=(build)
-        ;;
+      tests | differential | verdicts | unattended | comparisons | replay) needed+=(build) ;;
+      api | kubernetes | pods | credentials | networks | bare-metal | readiness | k6 | manual) needed+=(build) ;;
       release-results | instructions) needed+=(release-build) ;;
     esac
   done

@@ -12,8 +12,7 @@ readonly FOLDER
 
 # Runs as process 1 of namespaces of its own.
 boot() {
-  local top root
-  top="$(mktemp -d)"
+  local top="$1" root
   mount -t tmpfs tmpfs "$top"
   root="$top/root"
   mkdir "$top/upper" "$top/work" "$root"
@@ -50,18 +49,19 @@ UNIT
     --log-target=journal --show-status=no
 }
 
-if [[ "${2:-}" == boot ]]; then boot; fi
+if [[ "${2:-}" == boot ]]; then boot "$3"; fi
 
 cgroups="$(findmnt -n -o TARGET -t cgroup2 | head -n 1)"
 own="$cgroups/check-$$"
 mkdir "$own"
-trap 'find "$own" -depth -type d -exec rmdir {} + 2>/dev/null || true' EXIT
+top="$(mktemp -d)"
+trap 'find "$own" "$top" -depth -type d -exec rmdir {} + 2>/dev/null || true' EXIT
 : >"$FOLDER/output"
 status=0
 (
   echo "$BASHPID" >"$own/cgroup.procs"
   exec unshare --mount --propagation private --pid --fork --kill-child --net --uts --ipc --cgroup \
-    bash "${BASH_SOURCE[0]}" "$FOLDER" boot
+    bash "${BASH_SOURCE[0]}" "$FOLDER" boot "$top"
 ) || status=$?
 cat "$FOLDER/output"
 exit "$status"
