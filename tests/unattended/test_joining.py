@@ -164,3 +164,16 @@ def test_a_copy_of_a_master_is_named(joined):
     joined.write("copy/master.yml", text.replace('    host: "127.0.0.1"', '    host: "127.0.0.2"'))
     joined.run("copy", "master")
     wait_for("the problem", lambda: "two processes run as m3" in joined.status()["readiness"]["summary"])
+
+
+@pytest.mark.extended
+def test_a_master_whose_snapshots_are_gone_is_named(joined):
+    joined.init()
+    joined.join("m2", "m3")
+    joined.await_ready()
+    joined.kill("m3")
+    joined.revive("m3")
+    joined.await_ready()
+    for file in (joined.directory / "m3/state/m3").glob("snapshot-*"):
+        file.unlink()
+    wait_for("the problem", lambda: "m3 could not restart: its snapshots" in joined.status()["readiness"]["summary"])

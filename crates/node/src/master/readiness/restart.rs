@@ -30,6 +30,7 @@ pub(crate) struct RestartCheck {
     program: Option<ProgramCheck>,
     /// The data directory and what is in it, as far as this process could once read and write them.
     accessible: BTreeSet<PathBuf>,
+    had_snapshot: bool,
 }
 
 struct ConfigurationCheck {
@@ -56,7 +57,14 @@ impl RestartCheck {
         });
         let program =
             std::env::current_exe().ok().map(|path| ProgramCheck { modified: read_modified(&path), path, fault: None });
-        Self { node, data_dir: config.data_dir.clone(), configuration, program, accessible: BTreeSet::new() }
+        Self {
+            node,
+            data_dir: config.data_dir.clone(),
+            configuration,
+            program,
+            accessible: BTreeSet::new(),
+            had_snapshot: false,
+        }
     }
 
     /// What a restart would change of the settings that masters compare, as of the last check.
@@ -72,8 +80,17 @@ impl RestartCheck {
         self.accessible.iter().find(|path| !is_writable(path)).cloned()
     }
 
+    /// The log begins where a snapshot ends, and only a start reads that.
+    fn has_lost_snapshots(&mut self) -> bool {
+        let is_snapshot = |name: &str| name.starts_with("snapshot-") && name.ends_with(".akrida");
+        let mut entries = fs::read_dir(&self.data_dir).into_iter().flatten().flatten();
+        let has_snapshot = entries.any(|entry| entry.file_name().to_str().is_some_and(is_snapshot));
+        self.had_snapshot |= has_snapshot;
+        self.had_snapshot && !has_snapshot
+    }
+
     pub(crate) fn find_problems(&mut self) -> Vec<Problem> {
-        let denied = self.find_denied();
+        let (denied, has_lost_snapshots) = (self.find_denied(), self.has_lost_snapshots());
         let node = &self.node;
         let cannot = |why: String, remedy| {
             Problem::blocking("cannot_restart", format!("{node} could not restart: {why}"), remedy)
@@ -92,6 +109,9 @@ impl RestartCheck {
         problems.extend(denied.map(|path| {
             cannot(format!("it may not write to {}", path.display()), "give that to the user of the service")
         }));
+        problems.extend(
+            has_lost_snapshots.then(|| cannot(format!("its snapshots in {directory} are gone"), "move them back")),
+        );
         // A file system that creates inodes on demand reports none at all.
         let lacks_inodes = statvfs(&self.data_dir).is_ok_and(|disk| disk.files() > 0 && disk.files_available() == 0);
         if lacks_inodes || read_space(&self.data_dir).is_some_and(|space| space.free_bytes < FREE_BYTES_MIN) {
