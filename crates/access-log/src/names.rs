@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use akrida_text::path_ids::collapse_path;
+
 use crate::limits::{COUNTED_NAMES_MAX, JOINED_NAMES_MAX, NAME_BYTES_MAX, NAMES_MAX};
 use crate::selection::matches_glob;
 
@@ -49,7 +51,7 @@ impl Names {
                 *has_fitted = true;
                 self.buffer.push_str(rule);
             }
-            None => collapse(path, &mut self.buffer),
+            None => collapse_path(path, &mut self.buffer),
         }
         self.buffer.truncate(method.len() + 1 + NAME_BYTES_MAX);
         if let Some(number) = self.numbers.get(&self.buffer) {
@@ -108,69 +110,9 @@ fn fits(rule: &str, path: &str) -> bool {
     rule.split('/').all(fits_segment) && (rule.ends_with('*') || segments.next().is_none())
 }
 
-fn collapse(path: &str, name: &mut String) {
-    for segment in path.split('/').skip(1) {
-        name.push('/');
-        if segment.contains('@') && segment.contains('.') && !segment.contains("x.") || segment.contains("%40") {
-            name.push_str("[email]");
-        } else if !segment.bytes().any(|byte| byte.is_ascii_digit()) {
-            name.push_str(segment);
-        } else if let Some(placeholder) = classify(segment) {
-            name.push_str(placeholder);
-        } else {
-            // Such as `app.3f2a9c1b.js` and `123-a-title`.
-            let separators = if segment.split('.').any(is_uuid) { &['.'][..] } else { &['.', '-', '_', ','] };
-            for piece in segment.split_inclusive(separators) {
-                let word = piece.trim_end_matches(separators);
-                let is_short_number = word.len() < 3 && !segment.starts_with(piece);
-                name.extend([classify(word).filter(|_| !is_short_number).unwrap_or(word), &piece[word.len()..]]);
-            }
-        }
-    }
-}
-
-fn is_uuid(word: &str) -> bool {
-    word.len() == 36 && word.split('-').map(str::len).eq([8, 4, 4, 4, 12])
-}
-
-fn classify(word: &str) -> Option<&'static str> {
-    let count = |is_wanted: fn(&u8) -> bool| word.bytes().filter(is_wanted).count();
-    let (digits, length) = (count(u8::is_ascii_digit), word.len());
-    if digits == 0 {
-        None
-    } else if digits + count(|byte| b"-,:".contains(byte)) == length {
-        Some("[id]")
-    } else if is_uuid(word) {
-        Some("[uuid]")
-    } else if length >= 7 && count(u8::is_ascii_hexdigit) == length {
-        Some("[hash]")
-    } else {
-        let changes =
-            word.as_bytes().windows(2).filter(|pair| pair[0].is_ascii_digit() != pair[1].is_ascii_digit()).count();
-        let is_word = count(u8::is_ascii_alphanumeric) == length;
-        (is_word && (digits >= 5 || (length >= 8 && changes >= 3) || length >= 20)).then_some("[id]")
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn ids_collapse_and_words_stay() {
-        for (path, expected) in [
-            ("/api/v2/orders/1007/items/3", "/api/v2/orders/[id]/items/[id]"),
-            ("/u/0b7e4c1a-9f3d-4e21-8a55-1c2d3e4f5a6b.json", "/u/[uuid].json"),
-            ("/static/app.3f2a9c1b.js", "/static/app.[hash].js"),
-            ("/day/2026-03-14/17-a-title/page-2", "/day/[id]/[id]-a-title/page-2"),
-            ("/pay/cus_N3f8aK2m9Qx1/oauth2/", "/pay/cus_[id]/oauth2/"),
-            ("/to/ann%40shop.example/logo@2x.png", "/to/[email]/logo@2x.png"),
-        ] {
-            let mut name = String::new();
-            collapse(path, &mut name);
-            assert_eq!(name, expected);
-        }
-    }
 
     #[test]
     fn rules_and_frequent_names_are_kept_and_the_rest_is_joined() {

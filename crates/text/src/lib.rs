@@ -6,7 +6,7 @@
 //! - [`text_file`], [`file_format`], [`line_break`], [`environment`]: files as people save them, and variables in them
 //! - [`one_line`], [`excerpt`], [`likeness`]: texts from outside in messages
 //! - [`secrets`], [`secret_names`], [`url_credentials`]: what must not be shown
-//! - [`http_token`]: names of methods and headers
+//! - [`http_token`], [`path_ids`]: names of methods, headers and endpoints
 
 pub mod decimal;
 pub mod duration;
@@ -19,6 +19,7 @@ pub mod limits;
 pub mod line_break;
 pub mod numbers;
 pub mod one_line;
+pub mod path_ids;
 mod secret_forms;
 pub mod secret_names;
 pub mod secrets;
