@@ -6,6 +6,7 @@ mod arrivals;
 mod engine;
 mod exchanges;
 mod feeders;
+mod ledger;
 mod master_side;
 mod metrics;
 mod native;

@@ -358,7 +358,7 @@ async fn a_user_that_pauses_between_tasks_stops_at_once_and_says_goodbye() {
         let served = answering().await;
         let users = Users::of(WITH_STOP, &served.url());
         let user = users.start();
-        assert_eq!(users.context.live[0].get(), 1);
+        assert_eq!(users.context.ledger.borrow().count_live().sum::<u64>(), 1);
         served.has_read(2).await;
         in_time(async {
             while served.lines().len() == 2 {

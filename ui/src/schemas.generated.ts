@@ -1092,6 +1092,13 @@ export type RunSummary = {
       "feeder": string;
       "users": number;
     }>;
+    "inactive_users"?: Array<{
+      "from_s": number;
+      "to_s": number;
+      "finished": number;
+      "gone": number;
+      "stuck": number;
+    }>;
   };
   "drills": Array<{
     "name": string;

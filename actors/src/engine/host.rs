@@ -117,6 +117,7 @@ impl UserHost {
     }
 
     pub(super) fn stop_all(&self, mode: StopMode) {
+        self.context.ledger.borrow_mut().retain(|_| false);
         self.users.values().for_each(|user| Self::stop(user, mode));
         self.replaced.iter().for_each(|(_, user)| Self::stop(user, mode));
     }

@@ -103,6 +103,7 @@ impl Handler<StopUsers> for UserHost {
     type Result = ();
 
     fn handle(&mut self, order: StopUsers, _: &mut Context<Self>) {
+        order.users.iter().for_each(|user| self.context.ledger.borrow_mut().forget(*user));
         let users = order.users.iter().filter_map(|user| self.users.get(user));
         users.for_each(|user| Self::stop(user, order.mode));
     }
@@ -113,6 +114,7 @@ impl Handler<MoveSlots> for UserHost {
 
     fn handle(&mut self, MoveSlots { slots, at_us, mode }: MoveSlots, context: &mut Context<Self>) -> Self::Result {
         if self.context.dispatcher.is_none() {
+            self.context.ledger.borrow_mut().retain(|user| slots.owns_user(user.0));
             let all = self.users.iter().chain(self.replaced.iter().map(|(index, user)| (index, user)));
             let others = all.clone().filter(|(index, _)| !slots.owns_user(index.0));
             others.for_each(|(_, user)| Self::stop(user, mode));

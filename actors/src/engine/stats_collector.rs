@@ -9,6 +9,7 @@ use akrida_model::samples::Samples;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::builtin::UNFINISHED_TASKS;
 use akrida_model::stats::recording::Recording;
+use akrida_model::stats::user_time::ClassTime;
 use akrida_samples::capture::RunCapture;
 use akrida_samples::sampler::Candidate;
 use akrida_users::shared::context::SharedContext;
@@ -69,12 +70,19 @@ impl Handler<Drain> for StatsCollector {
 
     fn handle(&mut self, _: Drain, _: &mut Self::Context) -> Self::Result {
         let began = Instant::now();
-        let users: Vec<u64> = self.context.live.iter().map(std::cell::Cell::get).collect();
+        let users: Vec<u64> = self.context.ledger.borrow().count_live().collect();
         let mut recording = if self.context.sampler.borrow().is_reset_due() {
             self.context.recorder.borrow_mut().take_for_reset(self.context.clock.now_us())
         } else {
             self.context.recorder.borrow_mut().take()
         };
+        // Other processes report the time of their own users.
+        if self.context.remote_users.is_none() {
+            let mut ledger = self.context.ledger.borrow_mut();
+            let of_classes = self.context.scenario.classes.iter().zip(ledger.take());
+            let used = of_classes.filter(|(_, time)| *time != ClassTime::default());
+            used.for_each(|(class, time)| recording.rest.user_time.add(&class.name, &time));
+        }
         let candidates = self.context.sampler.borrow_mut().take();
         if let (Some(dispatcher), Some(_)) = (&self.context.dispatcher, &self.context.scenario.load.search) {
             recording.rest.add(&UNFINISHED_TASKS, dispatcher.unfinished(users.iter().sum()));

@@ -249,7 +249,7 @@ impl Users {
     pub async fn end(&self) -> Measurements {
         until(|| self.ended.get() >= self.started.get()).await;
         assert_eq!(self.ended.get(), self.started.get(), "each user ends once");
-        assert_eq!(self.context.live[0].get(), 0, "no user is live any more");
+        assert_eq!(self.context.ledger.borrow().count_live().sum::<u64>(), 0, "no user is live any more");
         self.context.recorder.borrow_mut().drain()
     }
 }

@@ -19,6 +19,7 @@ mod library_formats;
 mod load_formats;
 mod metric_formats;
 mod notice_formats;
+mod over_time_formats;
 mod paired_formats;
 mod queue_formats;
 mod readiness_formats;

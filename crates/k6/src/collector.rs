@@ -10,6 +10,7 @@ use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::builtin::SCRIPT_PAUSED_S;
 use akrida_model::stats::metrics::{Fixed, MetricId, MetricKind};
 use akrida_model::stats::recorder::{EndpointId, Phases, Recorder, Sample};
+use akrida_model::stats::response_history::Response;
 use akrida_model::stats::script::{CHECK_PREFIX, ScriptReport};
 use akrida_notice::limits::NOTICES_PER_CODE_MAX;
 use akrida_notice::{Code, Notice, Notices};
@@ -382,6 +383,14 @@ impl Collector {
         {
             recorder.count_exchanges(1);
             recorder.record(&Sample { failure: done.failure.as_deref(), ..done.sample });
+            let has_passed = done.failure.is_none() && clock.is_some() && name == b"http_req_waiting";
+            if let Some(status) = set.get("status").filter(|_| has_passed).and_then(|status| status.parse().ok())
+                && let Some(known) = recorder.responses_mut(done.sample.endpoint)
+                && !known.count_if_known(status, 0)
+            {
+                // k6 reports each hop of a redirect as a request, and no sizes.
+                known.add(Response { status, is_html: false, landing: None, bytes: None }, 1);
+            }
         }
         Some(())
     }

@@ -7,10 +7,13 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::histogram::{Exact, Histogram};
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, POOL_WAIT, RESPONSES_NOT_200, SCHEDULE_LAG};
+use akrida_model::stats::response_history::{Response, Responses};
 use akrida_model::stats::response_kinds::ResponseKind;
 use akrida_model::stats::unanswered::RequestState;
+use akrida_model::stats::user_time::{ClassTime, EndedUsers, OpenSilences};
 
 use crate::limits::{GENERATOR_ERROR_CHARS_MAX, GENERATOR_ERROR_KINDS_MAX};
+use crate::message::evidence::ReportedTime;
 use crate::message::from_worker::{EndpointPhases, PathCount, Report, TimesUs};
 
 /// `measured` holds the requests of the same report.
@@ -22,6 +25,7 @@ pub(crate) fn add(report: &Report, measured: &mut Measurements) {
         let key = EndpointKey::request(method, name).bounded();
         measured.response_kinds.add(&key, ResponseKind { status, is_html, is_redirected }, count);
     }
+    add_evidence(report, measured);
     for (name, method, ages) in &report.unanswered {
         let row = measured.unanswered.row_mut(&EndpointKey::request(method, name).bounded());
         row.ages_mut(RequestState::Pending).merge(&histogram(LATENCY_DIGITS, ages));
@@ -60,6 +64,33 @@ pub(crate) fn add(report: &Report, measured: &mut Measurements) {
         let kind: String = kind.chars().take(GENERATOR_ERROR_CHARS_MAX).collect();
         let known = measured.generator_errors.entry(Arc::from(kind)).or_default();
         *known = known.saturating_add(*count);
+    }
+}
+
+fn add_evidence(report: &Report, measured: &mut Measurements) {
+    for (name, method, shapes) in &report.shapes {
+        let mut responses = Responses::default();
+        for &(status, bytes, ref landing, is_html, count) in shapes {
+            responses.add(Response { status, is_html, landing: landing.as_deref(), bytes: Some(bytes) }, count);
+        }
+        measured.response_history.add(&EndpointKey::request(method, name), &responses);
+    }
+    for (class, time) in report.user_time.iter().filter(|(_, time)| **time != ReportedTime::default()) {
+        let ReportedTime { live_us, finished_us, gone_us, longest_silence_us, paced_us, overrun_us, .. } = *time;
+        let lengths = TimesUs(time.open_silences.iter().map(|(us, count)| (*us as _, *count)).collect());
+        let open_silences =
+            (!lengths.0.is_empty()).then(|| OpenSilences::new(histogram(LATENCY_DIGITS, &lengths), &time.place));
+        let time = ClassTime {
+            live_us,
+            finished_us,
+            gone_us,
+            ended: EndedUsers::default(),
+            longest_silence_us,
+            open_silences,
+            paced_us,
+            overrun_us,
+        };
+        measured.user_time.add(class, &time);
     }
 }
 

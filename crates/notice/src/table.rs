@@ -130,7 +130,7 @@ codes! {
     AnswersOverdue "answers_overdue" Requests Gap 6 request:
         "Requests were overdue at the end of the run." "Set a `timeout`, so that they count as failures.",
     StreamSilent "stream_silent" Names Gap 6 request:
-        "A stream with a threshold on its events fell silent for unusually long before the run ended."
+        "A stream fell silent for unusually long before the run ended."
         "Allow it with a threshold such as `max(event_gap /chat) < 10s`.",
     FailuresUncovered "failures_uncovered" Criteria Gap 6 request:
         "A threshold allows failures of one name, and another failed. A threshold on a group does not cover its requests."
@@ -191,6 +191,20 @@ codes! {
     UsersEnded "users_ended" Load Note 7:
         "At least half of the users had stopped themselves before the end."
         "If that is not intended, look for what stops them.",
+    UsersGone "users_gone" Load Gap 8 class:
+        "Users ended after a failure, or before any work. Up to 10 % of the planned user time, a note."
+        "Look at the failures from the time in the message on, such as those of a login.",
+    UsersStuck "users_stuck" Load Gap 8 class:
+        "Users waited in their own code until they were stopped. Up to 10 % of the planned user time, a note."
+        "Give a timeout to what they wait for at the place in the message.",
+    PacingMissed "pacing_missed" Load Note 8 class:
+        "Tasks took longer than their pacing, and reached under 90 % of its rate."
+        "Add users, or use an arrival rate, unless the target is too slow for this rate.",
+    ResponsesDiverted "responses_diverted" Names Gap 8 request:
+        "Responses that pass became a redirect or one page for several endpoints, such as a login form. Up to 10 %, a note."
+        "Look at the target from the time in the message on. If it is by design, accept it, or give those requests their own name.",
+    ResponsesChanged "responses_changed" Names Note 8 request:
+        "Responses that pass got another status or type in mid-run, or became much smaller." "If that is wrong, check it in the test.",
     RequestsUnsent "requests_unsent" Requests Gap 6 request:
         "Requests could not be built. Without a threshold on failures, that fails any run."
         "Fix the cause in the message.",
@@ -200,7 +214,7 @@ codes! {
         "k6 interrupted VUs that had long been silent: their requests hung, or a sleep outlasts the run."
         "Set a request `timeout`, or run longer.",
     OlderWorker "older_worker" Requests Note 7:
-        "A worker before 0.4.0 took part. What it cannot report is judged as in its release." "Upgrade it.",
+        "A worker of an earlier release took part. What it cannot report is judged as in its release." "Upgrade it.",
     NameNeverSucceeded "name_never_succeeded" Names Gap 7 request:
         "Every request of a name failed or was unsent, in the warm-up too. If chance may explain it, a note."
         "Fix it, or give the name its own threshold, such as `fail_ratio(/legacy) <= 100%`.",
@@ -327,9 +341,6 @@ codes! {
     SlowCode "slow_code" Load Warning 8:
         "Code of a locustfile holds up the start or the end of users."
         "Move slow work to `on_start`, and give it a timeout.",
-    UsersStuckInStart "users_stuck_in_start" Load Warning 8:
-        "Users never left `on_start`. They count as delivered, but have run no task."
-        "Give what they wait for a timeout.",
     RequestsUnreported "requests_unreported" Requests Warning 8:
         "Requests of a locustfile are in no report, or their outcome is not."
         "Send them from a task, and let them end before the run does.",

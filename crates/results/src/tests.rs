@@ -8,6 +8,7 @@ mod hosting;
 mod judging;
 mod losses;
 mod notices;
+mod over_time;
 mod pairs;
 mod search;
 mod validity;

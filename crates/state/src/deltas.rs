@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 
+use crate::cluster_version::RELEASE_0_5;
 use crate::command::{DeltaBatch, DeltaPart, Refusal};
 use crate::participant::ParticipantState;
 use crate::{ClusterState, Effect};
@@ -36,10 +37,12 @@ impl ClusterState {
         let safe = batch.parts.iter().map(|part| (part.worker.clone(), part.last)).collect();
         let mut effects = vec![Effect::Acknowledge { run: batch.run, safe }];
         let version = self.cluster_version;
-        let mut workers = batch.parts.iter().filter_map(|part| self.workers.get(&part.worker));
-        let has_older_worker = workers.any(|worker| worker.profile.is_before_evidence());
+        let workers = || batch.parts.iter().filter_map(|part| self.workers.get(&part.worker));
+        let has_older_worker = workers().any(|worker| worker.profile.is_before_evidence());
+        let has_unknown_user_time = workers().any(|worker| worker.profile.is_before_user_time());
         let run = self.active_run(batch.run)?;
         run.extension.has_older_worker |= has_older_worker && run.keeps_evidence();
+        run.extension.has_unknown_user_time |= has_unknown_user_time && run.rules_version() >= RELEASE_0_5;
         run.add_iterations(&batch.intervals, &positions);
         effects.extend(run.merge(&batch.intervals, version));
         for (part, is_late) in batch.parts.iter().zip(late) {

@@ -1,6 +1,9 @@
 //! The rules that count and judge a run, and what it keeps for them.
 
-use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4};
+use akrida_criteria::threshold::result::ThresholdResult;
+use akrida_criteria::threshold::without_samples;
+
+use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4, RELEASE_0_5};
 use crate::earlier_names::EarlierNames;
 use crate::run::Run;
 
@@ -21,6 +24,19 @@ impl Run {
     #[must_use]
     pub fn has_older_worker(&self) -> bool {
         self.extension.has_older_worker
+    }
+
+    /// Whether a worker took part that reports neither the time of its users nor the shapes of responses.
+    #[must_use]
+    pub fn has_unknown_user_time(&self) -> bool {
+        self.extension.has_unknown_user_time
+    }
+
+    /// Passes the thresholds that had nothing to count, if its rules do.
+    pub(super) fn excuse_missing_samples(&self, results: &mut [ThresholdResult]) {
+        if self.rules_version() >= RELEASE_0_5 {
+            without_samples::excuse(&self.spec.thresholds, results, &self.stats.total);
+        }
     }
 
     #[must_use]

@@ -238,6 +238,7 @@ impl Run {
         let (until_us, missed_arrivals) = (self.measured_until_us(), self.missed_arrivals());
         let figures = Observations { stats: &self.stats, until_us, missed_arrivals };
         let mut results = self.watch.results(&self.spec.thresholds, &figures);
+        self.excuse_missing_samples(&mut results);
         if self.stop_reason != Some(StopReason::Threshold) {
             // What fails when the run stops already has not aborted it.
             let late = results.iter_mut().filter(|result| result.verdict == Verdict::Aborted);

@@ -98,6 +98,8 @@ impl Run {
         }
         self.reset_breakdown(next, keep_series);
         self.extension.old_side.iter_mut().for_each(|old| old.reset(next, at_us, keep_series));
+        // A session may end in the warm-up.
+        let responses = std::mem::take(&mut self.stats.total.response_history);
         if keep_series {
             self.stats.reset_totals(next, at_us)
         } else {
@@ -107,6 +109,7 @@ impl Run {
                 self.stats.total.exceptions = exceptions;
             }
         }
+        self.stats.total.response_history = responses;
         Ok(vec![Effect::UpdateRun(self.id)])
     }
 
@@ -135,8 +138,10 @@ impl Run {
         self.add_load(intervals);
         self.stats.merge(intervals);
         if self.keeps_evidence() {
-            let late = intervals.seconds.range(..(self.stats.segment, 0));
-            late.for_each(|(_, interval)| self.extension.earlier_names.add(&interval.measurements));
+            for (_, late) in intervals.seconds.range(..(self.stats.segment, 0)) {
+                self.extension.earlier_names.add(&late.measurements);
+                self.stats.total.response_history.merge(&late.measurements.response_history);
+            }
             let before_reset = intervals.seconds.range(..(self.stats.series_since_segment, 0));
             let uncleared =
                 before_reset.filter(|((segment, _), _)| *segment >= self.extension.exceptions_since_segment);

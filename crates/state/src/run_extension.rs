@@ -76,6 +76,9 @@ pub(super) struct Extension {
     /// The first segment whose exceptions count, from version 8 on.
     #[serde(default)]
     pub(super) exceptions_since_segment: u32,
+    /// Whether a worker has reported that cannot tell what its users did with their time. From version 8 on.
+    #[serde(default)]
+    pub(super) has_unknown_user_time: bool,
 }
 
 layout!(Extension {
@@ -87,7 +90,7 @@ layout!(Extension {
 } since 7 {
     keeps_accounts, has_older_worker, earlier_names, has_trend_record, old_side
 } since 8 {
-    rules_version, notices, exceptions_since_segment
+    rules_version, notices, exceptions_since_segment, has_unknown_user_time
 });
 
 impl Extension {

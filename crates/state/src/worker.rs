@@ -94,6 +94,10 @@ impl WorkerProfile {
         ["0.2.", "0.3."].iter().any(|release| self.version.starts_with(release))
     }
 
+    pub(crate) fn is_before_user_time(&self) -> bool {
+        self.is_before_evidence() || self.version.starts_with("0.4.")
+    }
+
     #[must_use]
     pub fn has_tags(&self, tags: &[Arc<str>]) -> bool {
         tags.iter().all(|tag| self.tags.contains(tag))

@@ -11,6 +11,7 @@ use akrida_model::stats::errors::ErrorKey;
 use akrida_model::stats::load_report::LoadReport;
 use akrida_model::stats::measurements::{ExceptionKey, Measurements};
 use akrida_model::stats::observed;
+use akrida_model::stats::response_history::Responses;
 use akrida_model::{limits, samples};
 use akrida_state::packed_size::packed_size;
 use akrida_state::worker::WorkerProfile;
@@ -74,6 +75,12 @@ fn check_measurements(measured: &Measurements) -> Result<(), Excess> {
         endpoints.keys().chain(unanswered.0.keys()).chain(sources.endpoints.keys()).chain(omissions.0.keys());
     holds(names.all(is_short_name), "the name of a request")?;
     holds(measured.response_kinds.0.keys().all(is_short_name), "the name of a request")?;
+    let is_short_text = |text: &Arc<str>| fits(text, limits::ERROR_TEXT_CHARS_MAX);
+    holds(measured.user_time.texts().all(is_short_text), "the name of a class")?;
+    let has_short_texts = |(key, responses): (&EndpointKey, &Responses)| {
+        is_short_name(key) && responses.0.iter().filter_map(|(shape, _)| shape.landing.as_ref()).all(is_short_text)
+    };
+    holds(measured.response_history.0.iter().all(has_short_texts), "the shapes of responses")?;
     holds(measured.unfinished_timings.0.keys().all(is_short_name), "the name of a group")?;
     let is_short_metric = |name: &Arc<str>| fits(name, limits::METRIC_NAME_CHARS_MAX + limits::ENDPOINT_NAME_CHARS_MAX);
     let mut metrics = measured.metrics.0.keys().chain(sources.metrics.keys());
@@ -90,8 +97,7 @@ fn check_measurements(measured: &Measurements) -> Result<(), Excess> {
     // It is the leader that records on which worker an exception occurred.
     let is_short = exceptions.iter().all(|(key, count)| is_short_exception(key) && count.nodes.is_empty());
     holds(is_short, "an exception")?;
-    let is_kind = |kind: &Arc<str>| fits(kind, limits::ERROR_TEXT_CHARS_MAX);
-    let is_short = generator_errors.len() <= limits::ERRORS_MAX && generator_errors.keys().all(is_kind);
+    let is_short = generator_errors.len() <= limits::ERRORS_MAX && generator_errors.keys().all(is_short_text);
     holds(is_short, "its own errors")
 }
 

@@ -1,9 +1,9 @@
 import { useMemo } from "preact/hooks";
 
 import { currentAddress } from "../address";
-import { count, duration, requestName, timeSince } from "../format";
+import { duration, requestName, timeSince } from "../format";
 import { useLasting } from "../lasting";
-import { Chart, type Curve, countedFromS, settled } from "../parts/chart";
+import { Chart, countedFromS, settled } from "../parts/chart";
 import { FAILURES, LATENCIES, latencyTitle, limitsOf, P95, RATES, RPS } from "../parts/curves";
 import { HeatMapChart } from "../parts/heat_map";
 import { LongList } from "../parts/long_list";
@@ -14,6 +14,7 @@ import { SearchChart } from "../parts/search";
 import { SpectrumChart } from "../parts/spectrum";
 import { useRunResource } from "../series";
 import type { Incidents, Latencies, Line, Point, Run, RunHead } from "../types";
+import { listUserCurves } from "../user_curves";
 
 /** What runs are held against each other by, over their time. */
 export const COMPARED = [
@@ -21,8 +22,6 @@ export const COMPARED = [
   { title: "Response time, 95th percentile (ms)", curve: P95 },
   { title: "Failures per second", curve: FAILURES },
 ];
-
-const USERS: Curve<Point>[] = [{ label: "Users", color: "--curve-1", of: (point) => point.users, show: count }];
 
 interface Props {
   run: Run;
@@ -35,6 +34,10 @@ export function Charts({ run, points, theme }: Props) {
   const { run: head, incidents, thresholds } = run;
   const shown = useMemo(() => settled(head, points), [head.status, points]);
   const shared = { run: head, points: shown, incidents, theme };
+  const users = useMemo(
+    () => listUserCurves(incidents.inactive_users ?? []),
+    [head.id, incidents.inactive_users?.length],
+  );
   const linked = currentAddress().query.get("chart");
   return (
     <div class="charts">
@@ -62,7 +65,7 @@ export function Charts({ run, points, theme }: Props) {
         incidents={incidents}
         theme={theme}
       />
-      <Chart title="Number of users" curves={USERS} {...shared} />
+      <Chart title="Number of users" curves={users} {...shared} />
       <LatencyCharts run={head} endpoints={run.endpoints} endMs={endOf(shown)} incidents={incidents} theme={theme} />
     </div>
   );

@@ -6,6 +6,7 @@ use akrida_model::limits;
 use akrida_model::stats::delta::{Delta, Interval};
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
 use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
+use akrida_model::stats::response_history::ResponseHistory;
 use akrida_wire::IntervalWidth;
 use akrida_wire::limits::INTERVAL_WIDTH_MAX_S;
 
@@ -13,6 +14,9 @@ use super::Sealed;
 use super::meter::Meter;
 
 const INTERVAL_US: u64 = limits::INTERVAL.as_micros() as u64;
+
+/// How often the shapes of responses are sent. They have their own times, and cost the leader work for each endpoint.
+const RESPONSES_EVERY_US: u64 = 10 * INTERVAL_US;
 
 /// The open interval of a run and the number of the last sealed one.
 #[derive(Debug)]
@@ -32,6 +36,7 @@ pub(super) struct Sealing {
     is_over: bool,
     /// Requests in everything that was sealed.
     exchanges: u64,
+    unsent_responses: ResponseHistory,
     /// The load of the open interval.
     pub(super) meter: Meter,
     /// The same for each load of a plan that has several.
@@ -84,6 +89,7 @@ impl Sealing {
             asked: None,
             is_over: false,
             exchanges: 0,
+            unsent_responses: ResponseHistory::default(),
             meter: Meter::default(),
             load_meters: std::iter::repeat_with(Meter::default).take(assignment.plan.loads().len()).collect(),
         }
@@ -176,6 +182,21 @@ impl Sealing {
         true
     }
 
+    /// Dates the time of users and the shapes of responses, and holds the latter back until they are due.
+    fn stamp_evidence(&mut self, sealed: &mut Sealed, to_us: u64, closes: bool) {
+        if let Some(old) = &mut sealed.old_side {
+            // Only the new side is judged by them.
+            (old.measurements.user_time, old.measurements.response_history) = Default::default();
+        }
+        let measured = &mut sealed.measurements;
+        measured.user_time.stamp(self.open_from_us, to_us);
+        measured.response_history.stamp(self.open_from_us, to_us);
+        self.unsent_responses.merge(&std::mem::take(&mut measured.response_history));
+        if closes || to_us / RESPONSES_EVERY_US > self.open_from_us / RESPONSES_EVERY_US {
+            measured.response_history = std::mem::take(&mut self.unsent_responses);
+        }
+    }
+
     /// The delta of what was drained; `last` is whether a closing delta is the worker's last of the run. `None` if no
     /// seal was requested.
     pub(super) fn seal(
@@ -195,6 +216,7 @@ impl Sealing {
             measured.round_latencies(measured.resolution.interval_digits());
             measured.unanswered.0.values_mut().for_each(|row| row.until_us = to_us);
         }
+        self.stamp_evidence(&mut sealed, to_us, closes);
         self.seq = self.seq.next();
         self.exchanges = self.exchanges.saturating_add(sealed.measurements.count(&HTTP_EXCHANGES));
         let interval = Interval {

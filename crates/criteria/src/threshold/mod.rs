@@ -14,6 +14,7 @@ pub mod quantity;
 pub mod result;
 pub mod script;
 mod seconds;
+pub mod without_samples;
 
 use std::fmt;
 use std::sync::Arc;

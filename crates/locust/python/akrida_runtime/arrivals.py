@@ -8,7 +8,7 @@ from __future__ import annotations
 import functools
 import logging
 import sys
-from time import CLOCK_MONOTONIC, clock_gettime
+from time import CLOCK_MONOTONIC, clock_gettime, monotonic
 from typing import Any, Callable
 
 import gevent
@@ -18,6 +18,7 @@ from locust.exception import StopUser
 from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING, LOCUST_STATE_WAITING
 
 from .channel import Channel
+from .ledger import adopt, end_task
 from .pairing import pairing
 from .recorder import Recorder
 from .rows import TASK_LOOP, Rows
@@ -42,7 +43,7 @@ class Member:
         user = self.user
         if user._state == LOCUST_STATE_STOPPING:
             raise StopUser
-        user._state = LOCUST_STATE_WAITING
+        user._state, progress = LOCUST_STATE_WAITING, end_task()
         self.arrived.clear()
         self.pool.link.emit("idle", self.number)
         try:
@@ -51,7 +52,7 @@ class Member:
             # Locust would kill a waiting user again, in the middle of its on_stop.
             user._state = LOCUST_STATE_STOPPING
             raise
-        self.has_arrival = True
+        self.has_arrival, progress.at = True, monotonic()
         # The sender's clock. On macOS, time.monotonic() is another one.
         delay_s = max(clock_gettime(CLOCK_MONOTONIC) - self.arrival["sent_s"], 0.0)
         self.pool.recorder.begin_arrival(self.arrival["lag_s"], delay_s)
@@ -94,7 +95,7 @@ class ArrivalPool:
             return self.remove(member, "refused")
         member.user = user
         greenlet = user.start(self.runner.user_greenlets)
-        members[greenlet] = member
+        members[greenlet], adopt(greenlet).is_planned = member, False
         greenlet.rawlink(self.on_end)
 
     def on_end(self, greenlet: Any) -> None:

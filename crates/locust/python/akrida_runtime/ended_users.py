@@ -11,6 +11,7 @@ from typing import Any, Callable
 
 import gevent
 
+from .ledger import ledger
 from .patching import wrap
 
 # Orders that are meant to be a second apart may arrive a little closer.
@@ -46,6 +47,7 @@ class EndedUsers:
         else:
             added = {name: count - self.order.get(name, 0) for name, count in order.items()}
             missing = {name: min(count, added[name]) for name, count in missing.items() if added[name] > 0}
+        ledger.keep_ended({name: count - missing.get(name, 0) for name, count in user_classes_spawn_count.items()})
         users = spawn(missing, wait)
         self.order = order
         return users

@@ -7,17 +7,13 @@ from typing import Any, Callable
 
 import gevent
 
+from .ledger import ledger
 from .notices import notices
-from .patching import frames, wrap
+from .patching import wrap
 
 # The time that Locust gives each step of a ramp.
 STEP_S = 1.0
 SLOW_INIT = "users start late, because their __init__ waits and holds up the others; do slow work in on_start"
-# An on_start that a stop interrupts earlier may only have begun late in the run.
-STUCK_START_S = 5
-STUCK_START = (
-    f"users were stopped after over {STUCK_START_S} s in on_start; they count as delivered load, but have run no task"
-)
 
 
 class LateUsers:
@@ -47,6 +43,8 @@ class LateUsers:
     ) -> Any:
         if gevent.getcurrent() is self.runner.spawning_greenlet:
             self.begin_step(sum(user_classes_spawn_count.values()))
+            # Each step replaces the users that have ended.
+            ledger.keep_ended({})
         return spawn(user_classes_spawn_count, wait)
 
     def count(self) -> int:
@@ -82,18 +80,3 @@ def on_slow_constructor(runner: Any) -> None:
             notices.warn("slow_code", SLOW_INIT)
 
     wrap(runner, "spawn_users", spawn_users)
-
-
-def warn_of_stuck_start(runner: Any, stop_users: Callable[[dict[str, int]], None], counts: dict[str, int]) -> None:
-    """In a step of a ramp-down, the group yields only the users that the step stops."""
-    if any(counts.values()) and any(map(is_stuck_in_on_start, runner.user_greenlets)):
-        notices.warn("users_stuck_in_start", STUCK_START)
-    stop_users(counts)
-
-
-def is_stuck_in_on_start(greenlet: Any) -> bool:
-    if not greenlet.args or time.monotonic() < greenlet.akrida_started_at + STUCK_START_S:
-        return False
-    calls = (frame for frame in frames(greenlet.gr_frame) if frame.f_code.co_name == "on_start")
-    # That of a task set runs again and again.
-    return any(value is greenlet.args[0] for frame in calls for value in frame.f_locals.values())

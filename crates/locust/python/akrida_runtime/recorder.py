@@ -19,6 +19,7 @@ from .client.tally import tally
 from .deferred_stats import Batch, Failures, batches, has_logged_in
 from .entry_changes import REPORT_KEY, SideEntries
 from .forks import watch_requests_in_children
+from .ledger import ledger, note_result
 from .loop_lag import LoopLag
 from .notices import notices
 from .pairing import pairing
@@ -31,6 +32,7 @@ from .report_parts import (
     phases_of,
     take_tally,
 )
+from .response_shapes import count_exchange, count_response
 from .samples import Sampler
 
 UNREPORTED = "requests after test_stop, as from a listener of quitting, a greenlet or a thread, are in no report"
@@ -109,6 +111,7 @@ class Recorder:
                 pending.times.append(response_time)
                 pending.content_length += content_length
                 pending.may_fail = True
+                note_result(True)
                 if self.is_open_model and response_time is not None:
                     lag_us = vars(getcurrent()).pop("akrida_lag_us", 0)
                     pending.corrected_us.append(round(float(response_time) * 1000) + lag_us)
@@ -118,6 +121,7 @@ class Recorder:
             if entry.stats is environment.stats and entry is not entry.stats.total:
                 pending = samples.get(entry) or samples.setdefault(entry, Samples())
                 pending.failures += 1
+                note_result(False)
                 if pending.may_fail:
                     pending.failed_times.append(pending.times[-1])
                     pending.may_fail = False
@@ -178,6 +182,7 @@ class Recorder:
         pending.may_fail = failure is None
         batch.length += length
         batch.last_s = now_s
+        note_result(failure is None)
         return pending
 
     def record(self, method: Any, name: Any, length: int, exchange: Any, failure: tuple[Any, str] | None) -> None:
@@ -191,6 +196,8 @@ class Recorder:
         pending = self.log(method, name, milliseconds, length, failure)
         if pending is not None:
             pending.add_phases(total.connect_us, total.tls_us, total.first_byte_us)
+            if failure is None:
+                count_exchange(pending.shapes, exchange, length)
             if milliseconds > pending.floor_ms:
                 pending.floor_ms = self.sampler.offer(
                     method, name, milliseconds, length, failure and failure[0], exchange, None
@@ -242,6 +249,12 @@ class Recorder:
                 pending.add_phases(*phases)
                 if is_plain and (in_python_us := attributes.get("akrida_in_python_us")):
                     pending.add_wait(round(response_time * 1000), in_python_us)
+            if response is not None and pending is not None and not exception:
+                # Of redirects that stock code has followed, an exchange knows only its own hop.
+                if is_plain and (exchange := attributes.get("akrida_exchange")) and not attributes.get("history"):
+                    count_exchange(pending.shapes, exchange, response_length)
+                else:
+                    count_response(pending.shapes, response, response_length, url)
             if uncounted.unlogged:
                 uncounted.note_event((name, request_type), response)
             if tally.is_paired:
@@ -308,7 +321,7 @@ class Recorder:
             notices.warn("requests_unreported", OF_CHILDREN)
         deferred_stats.flush()
         scratch = stats.RequestStats(use_response_times_cache=False)
-        entries, failed, phases, side = [], [], [], []
+        entries, failed, phases, side, shapes = [], [], [], [], []
         for live, pending in self.samples.items():
             entry = entry_of(scratch, live, pending)
             if (entry.min_response_time or 0) < 0:
@@ -320,6 +333,9 @@ class Recorder:
             entries.append(entry.serialize())
             if of_entry := phases_of(pending):
                 phases.append([entry.name, entry.method, of_entry])
+            if pending.shapes:
+                rows = [[*key, bool(is_html), count] for key, (count, is_html) in pending.shapes.items()]
+                shapes.append([entry.name, entry.method, rows])
             if pending.failures:
                 failed.append([entry.name, entry.method, count_rounded(as_floats(pending.failed_times))])
         # Older versions would quote the text once more.
@@ -338,6 +354,8 @@ class Recorder:
             "failed_response_times": failed,
             "response_time_digits": 3,
             "akrida_phases": phases,
+            "akrida_shapes": shapes,
+            "akrida_user_time": ledger.take(),
             REPORT_KEY: side,
             **take_tally(),
             **pairing.report(),

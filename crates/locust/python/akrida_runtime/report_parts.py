@@ -50,6 +50,7 @@ class Samples:
         "first_byte_us",
         "floor_ms",
         "may_fail",
+        "shapes",
         "times",
         "tls_us",
         "with_waits_us",
@@ -68,6 +69,7 @@ class Samples:
         # Of requests that also waited in Python: their response times, and what Locust would have measured.
         self.without_waits_us: list[int] = []
         self.with_waits_us: list[int] = []
+        self.shapes: dict[tuple[int, int, str | None], list[int]] = {}
         self.failures = 0
         self.content_length: Any = 0
         # Locust logs a failure right after its request.

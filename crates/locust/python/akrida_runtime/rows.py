@@ -15,6 +15,7 @@ from gevent.event import AsyncResult
 from locust import TaskSet
 
 from .channel import Channel
+from .ledger import note_out_of_rows
 from .patching import frames, wrap
 
 # For the outline. `DataFile` in Rust describes the keys.
@@ -98,6 +99,7 @@ class Rows:
     def end_user(self, owner: Any) -> NoReturn:
         """Not by StopUser, which `except Exception` catches, and which Locust logs as an error in `on_start`."""
         self.out_of_rows.add(owner)
+        note_out_of_rows(owner)
         is_own = owner is gevent.getcurrent()
         if not owner.dead:
             stack = frames(inspect.currentframe() if is_own else owner.gr_frame)

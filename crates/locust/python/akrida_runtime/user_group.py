@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections import Counter
 from collections.abc import Iterator
 from itertools import filterfalse, islice
@@ -12,6 +11,7 @@ import gevent
 from gevent.pool import Group
 from locust.runners import STATE_CLEANUP
 
+from .ledger import ledger
 from .users import is_killed, is_stopping, told_to_stop
 
 
@@ -31,7 +31,7 @@ class UserGroup(Group):  # type: ignore[misc]
     def add(self, greenlet: Any) -> None:
         super().add(greenlet)
         self.starts += 1
-        greenlet.akrida_started_at = time.monotonic()
+        ledger.add(greenlet)
 
     def __iter__(self) -> Iterator[Any]:
         if gevent.getcurrent() in self.chosen:

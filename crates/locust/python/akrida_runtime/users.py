@@ -16,6 +16,7 @@ from locust.runners import Runner
 from locust.user import users
 from locust.user.task import LOCUST_STATE_RUNNING, LOCUST_STATE_STOPPING, LOCUST_STATE_WAITING
 
+from .ledger import ledger
 from .patching import frames, module_of, wrap
 
 # How long a task may go on where Locust would kill it at once. `STOP_GRACE` in Rust is the same.
@@ -32,6 +33,7 @@ def let_requests_finish() -> None:
     def stop(original: Callable[..., bool], user: Any, force: bool = False) -> bool:
         task = user._greenlet
         if task is not None:
+            ledger.note_stop(user, task)
             record_stop(task, is_kill=False)
         if not force and user._state == LOCUST_STATE_STOPPING:
             # The end of the run has chosen it again, for which older versions raise an exception.

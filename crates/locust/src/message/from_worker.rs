@@ -9,6 +9,7 @@ use serde::Deserialize;
 use serde::de::{self, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
+use super::evidence::{ReportedTime, ShapeCount};
 use crate::samples::Captured;
 
 /// A message from a Locust worker.
@@ -137,6 +138,11 @@ pub struct Report {
     /// In a paired run: name, method, status, whether it is HTML, whether a redirect has led to it, and how many.
     #[serde(rename = "akrida_response_kinds", deserialize_with = "or_default")]
     pub response_kinds: Vec<(String, String, u16, bool, bool, u64)>,
+    /// The responses that passed, by name and method.
+    #[serde(rename = "akrida_shapes", deserialize_with = "or_default")]
+    pub shapes: Vec<(String, String, Vec<ShapeCount>)>,
+    #[serde(rename = "akrida_user_time", deserialize_with = "or_default")]
+    pub user_time: BTreeMap<String, ReportedTime>,
     /// Requests that the generator could not send, by cause.
     #[serde(rename = "akrida_generator_errors", deserialize_with = "or_default")]
     pub generator_errors: BTreeMap<String, u64>,

@@ -4,6 +4,7 @@
 //! - [`to_worker`]: messages that masters send
 //! - [`relayed`]: messages between a bridge and master-side code
 
+pub mod evidence;
 pub mod from_worker;
 pub mod relayed;
 pub mod to_worker;

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::text::cut_at;
 use crate::limits;
 use akrida_text::one_line::one_line;
+use akrida_text::path_ids::collapse_name;
 
 /// What kind of thing is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -60,6 +61,12 @@ impl EndpointKey {
     #[must_use]
     pub fn is_other(&self) -> bool {
         *self.name == *limits::OTHER && *self == Self::other(self.kind)
+    }
+
+    /// The endpoint that it is as evidence: `/orders/[id]` for `/orders/7`.
+    #[must_use]
+    pub fn without_ids(&self) -> Self {
+        Self { name: collapse_name(&self.name).into(), ..self.clone() }.bounded()
     }
 
     /// The same with name and method cut to `limits::ENDPOINT_NAME_CHARS_MAX`.

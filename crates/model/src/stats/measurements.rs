@@ -14,6 +14,7 @@ use super::metrics::Metrics;
 use super::observed::Observed;
 use super::omissions::Omissions;
 use super::resolution::{NameQuota, Resolution};
+use super::response_history::ResponseHistory;
 use super::response_kinds::ResponseKinds;
 use super::script::ScriptReport;
 use super::servers::Servers;
@@ -21,6 +22,7 @@ use super::sources::Sources;
 use super::stored::StoredMeasurements;
 use super::text::{error_text, traceback_text};
 use super::unanswered::Unanswered;
+use super::user_time::UserTime;
 use crate::ids::WorkerId;
 use crate::limits;
 use crate::samples::Samples;
@@ -73,6 +75,9 @@ pub struct Measurements {
     pub destinations: Destinations,
     /// Only in a paired run.
     pub response_kinds: ResponseKinds,
+    pub user_time: UserTime,
+    /// A worker sends it only every few intervals, and a reset keeps it.
+    pub response_history: ResponseHistory,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -298,6 +303,8 @@ impl Measurements {
         self.servers.merge(&other.servers);
         self.destinations.merge(&other.destinations);
         self.response_kinds.merge(&other.response_kinds);
+        self.user_time.merge(&other.user_time);
+        self.response_history.merge(&other.response_history);
     }
 
     /// Records the worker on which the exceptions occurred.

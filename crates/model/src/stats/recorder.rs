@@ -12,6 +12,7 @@ use super::measurements::{ExceptionKey, Measurements};
 use super::metrics::builtin::{Builtin, INTERRUPTED, SENT_BEFORE_RESET};
 use super::metrics::{Fixed, MetricId, MetricRecorder, StreamMetric};
 use super::recording::{EndpointTimers, Recording};
+use super::response_history::Responses;
 use super::response_kinds::ResponseKind;
 use super::servers::ServerId;
 use super::sources::LoadSet;
@@ -175,6 +176,12 @@ impl Recorder {
     pub fn count_response(&mut self, endpoint: EndpointId, kind: ResponseKind) {
         let Some(slot) = self.endpoints.get(endpoint.index()) else { return };
         self.open.rest.response_kinds.add(&slot.key, kind, 1);
+    }
+
+    /// Those of the open interval; `None` unless it has a sample of the endpoint.
+    #[inline]
+    pub fn responses_mut(&mut self, endpoint: EndpointId) -> Option<&mut Responses> {
+        Some(&mut self.endpoints.get_mut(endpoint.index())?.timers.as_mut()?.responses)
     }
 
     pub fn add_destinations(&mut self, destinations: &Destinations) {

@@ -4,6 +4,7 @@ use super::endpoint::EndpointKey;
 use super::measurements::{Arrivals, EndpointMeasurements, Measurements, Untimed};
 use super::metrics::builtin::{HTTP_EXCHANGES, SCHEDULE_LAG};
 use super::recorder::Sample;
+use super::response_history::Responses;
 use super::timer::Timer;
 use crate::limits::{LATENCY_DIGITS, PHASE_DIGITS};
 
@@ -28,6 +29,7 @@ pub(super) struct EndpointTimers {
     connect: Timer<PHASE_DIGITS>,
     tls: Timer<PHASE_DIGITS>,
     first_byte: Timer<PHASE_DIGITS>,
+    pub(super) responses: Responses,
 }
 
 impl Recording {
@@ -38,7 +40,8 @@ impl Recording {
 
     /// Builds the histograms, which takes milliseconds with many names.
     #[must_use]
-    pub fn into_measurements(self) -> Measurements {
+    pub fn into_measurements(mut self) -> Measurements {
+        self.endpoints.iter().for_each(|(key, timers)| self.rest.response_history.add(key, &timers.responses));
         let endpoints = self.endpoints.into_iter().map(|(key, timers)| (key, timers.into_measurements())).collect();
         let mut measured = Measurements { endpoints, ..self.rest };
         measured.add_times(&SCHEDULE_LAG, &self.schedule_lag.into_histogram());

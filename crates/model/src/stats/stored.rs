@@ -23,11 +23,13 @@ use super::metrics::builtin::{
 use super::observed::Observed;
 use super::omissions::Omissions;
 use super::resolution::Resolution;
+use super::response_history::ResponseHistory;
 use super::response_kinds::ResponseKinds;
 use super::script::ScriptReport;
 use super::servers::Servers;
 use super::sources::Sources;
 use super::unanswered::Unanswered;
+use super::user_time::UserTime;
 use crate::layout::Versioned;
 use crate::limits::PHASE_DIGITS;
 use crate::samples::Samples;
@@ -89,6 +91,10 @@ pub(super) struct StoredMeasurements<'a> {
     destinations: Cow<'a, Destinations>,
     #[serde(default)]
     response_kinds: Cow<'a, ResponseKinds>,
+    #[serde(default)]
+    user_time: Cow<'a, UserTime>,
+    #[serde(default)]
+    response_history: Cow<'a, ResponseHistory>,
 }
 
 crate::layout!(StoredMeasurements<'_> {
@@ -99,6 +105,8 @@ crate::layout!(StoredMeasurements<'_> {
     unanswered, builtins, sources, unfinished_timings, observed, script
 } since 7 {
     omissions, servers, destinations, response_kinds
+} since 8 {
+    user_time, response_history
 });
 
 /// The schedule lag with the digits that it is recorded with, as the released formats have it. The table keeps each of its
@@ -138,6 +146,8 @@ impl<'a> From<&'a Measurements> for StoredMeasurements<'a> {
             servers: Cow::Borrowed(&measured.servers),
             destinations: Cow::Borrowed(&measured.destinations),
             response_kinds: Cow::Borrowed(&measured.response_kinds),
+            user_time: Cow::Borrowed(&measured.user_time),
+            response_history: Cow::Borrowed(&measured.response_history),
         }
     }
 }
@@ -163,6 +173,8 @@ impl From<StoredMeasurements<'_>> for Measurements {
             servers: stored.servers.into_owned(),
             destinations: stored.destinations.into_owned(),
             response_kinds: stored.response_kinds.into_owned(),
+            user_time: stored.user_time.into_owned(),
+            response_history: stored.response_history.into_owned(),
         };
         stored.schedule_lag.iter().for_each(|lag| measured.add_times(&SCHEDULE_LAG, lag));
         measured

@@ -4,6 +4,7 @@ use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_criteria::threshold::quantity::Unit;
 use akrida_criteria::threshold::{Metric, Threshold};
 use akrida_model::stats::histogram::Histogram;
+use akrida_results::view::inactive_users::InactiveUsers;
 use akrida_results::view::{EndpointView, HistoryPoint, RunView};
 use akrida_text::numbers::grouped;
 
@@ -25,7 +26,9 @@ pub(super) fn figures(view: &RunView) -> Vec<String> {
     let mut figures = Vec::new();
     if !view.history.is_empty() {
         let series = Series::from_view(view);
-        figures.extend([rates(&series), percentiles(&series, view, None), users(&series)].map(|chart| figure(&chart)));
+        figures.extend(
+            [rates(&series), percentiles(&series, view, None), users(&series, view)].map(|chart| figure(&chart)),
+        );
     }
     if !view.total.latency.is_empty() {
         figures.push(figure(&spectrum(&view.total)));
@@ -173,13 +176,29 @@ pub(super) fn percentiles<'a>(series: &Series, view: &'a RunView, line: Option<&
     )
 }
 
-fn users(series: &Series) -> Chart<'static> {
-    series.chart(
+/// With a line for each state in which users delivered no load, if the run had it.
+fn users(series: &Series, view: &RunView) -> Chart<'static> {
+    let count_inactive = |point: &HistoryPoint| {
+        let middle_s = point.second as f64 + width_s(point) / 2.0;
+        let span = view.incidents.inactive_users.iter().find(|span| (span.from_s..span.to_s).contains(&middle_s));
+        span.map_or([0; 3], InactiveUsers::counts)
+    };
+    let mut chart = series.chart(
         ("Number of users", "users"),
-        [("Users", "users")],
-        |point| [Some(point.users as f64)],
-        |point| format!("{} users", grouped(point.users)),
-    )
+        [("Users", "users"), ("Finished", "passed"), ("Gone", "p95"), ("Stuck", "failures")],
+        |point| {
+            let [finished, gone, stuck] = count_inactive(point);
+            [point.users, finished, gone, stuck].map(|count| Some(count as f64))
+        },
+        |point| {
+            let states = count_inactive(point).into_iter().zip(["finished", "gone", "stuck"]);
+            let lines =
+                states.filter(|(count, _)| *count > 0).map(|(count, state)| format!("\n{} {state}", grouped(count)));
+            format!("{} users{}", grouped(point.users), String::from_iter(lines))
+        },
+    );
+    chart.lines.retain(|line| line.class == "users" || line.points.iter().any(|(_, value)| *value > Some(0.0)));
+    chart
 }
 
 /// Latency over 1 / (1 − q) on a logarithmic axis, so that the tail takes as much room as the bulk. Every point is a

@@ -28,12 +28,32 @@ pub(super) struct Incidents {
     /// Users that ended because a data feeder had no row for them. Absent if there were none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     users_out_of_rows: Vec<OutOfRows>,
+    /// When planned users delivered no load. Absent if there were none, and until the run has ended.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    inactive_users: Vec<InactiveUsers>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct InactiveUsers {
+    from_s: f64,
+    to_s: f64,
+    /// They did their work, and ended.
+    finished: u64,
+    /// They ended after a failure, or before any work.
+    gone: u64,
+    /// They made no progress until they were stopped.
+    stuck: u64,
 }
 
 impl Incidents {
     pub(super) fn new(incidents: &view::Incidents) -> Self {
         let (lost, feeders) = (incidents.lost_workers.iter(), incidents.users_out_of_rows.0.iter());
+        let inactive = incidents.inactive_users.iter().map(|span| {
+            let [finished, gone, stuck] = span.counts();
+            InactiveUsers { from_s: finite(span.from_s), to_s: finite(span.to_s), finished, gone, stuck }
+        });
         Self {
+            inactive_users: inactive.collect(),
             leader_changes_s: incidents.leader_changes_s.iter().copied().map(finite).collect(),
             lost_workers: lost
                 .map(|lost| LostWorker { name: lost.worker.0.clone(), at_s: finite(lost.at_s) })

@@ -6,7 +6,9 @@ pub(crate) mod criteria;
 pub(crate) mod load;
 mod names;
 mod requests;
+mod responses;
 pub(crate) mod stalls;
+mod stuck;
 mod time;
 
 use akrida_state::run::{Run, RunPhase};
@@ -38,6 +40,7 @@ impl Evidence {
             load::check(run, view, scope),
             requests::check(run, scope),
             names::check(run, scope),
+            responses::check(run, scope),
             time::check(run, view, scope),
             criteria::check(run, view, scope),
             raised::check_gaps(run),

@@ -7,6 +7,7 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::omissions::Omission;
 use akrida_model::stats::unanswered::RequestState;
 use akrida_notice::Code;
+use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::run::{Run, RunPhase};
 use akrida_text::numbers::grouped;
 
@@ -29,9 +30,14 @@ const STOPPED_CHANCE_MAX: f64 = 1e-4;
 /// Unsent requests are not in the series. They have taken over if so many successes are missing by then.
 const MISSING_SUCCESSES_MIN: f64 = 10.0;
 
+/// A name with an id is judged alone if it is sure to be dead, and has more than one in so many of its endpoint's requests.
+const OWN_ONE_IN: u64 = 10;
+
 /// The requests of a name that ended or were unsent: those before the last reset if it has had none since.
 struct Name<'r> {
-    key: &'r EndpointKey,
+    key: EndpointKey,
+    /// Its rows in the statistics: several if they differ only in an id.
+    rows: Vec<&'r EndpointKey>,
     requests: u64,
     failures: u64,
 }
@@ -49,8 +55,44 @@ fn list_names(run: &Run) -> Vec<Name<'_>> {
     for (key, earlier) in &run.earlier_names().0 {
         counts.entry(key).or_insert((earlier.requests, earlier.failures));
     }
-    let names = counts.into_iter().map(|(key, (requests, failures))| Name { key, requests, failures });
-    names.filter(|name| name.key.kind == EndpointKind::Request && name.requests > 0).collect()
+    let names = counts.into_iter().map(|(key, (requests, failures))| Name {
+        key: key.clone(),
+        rows: vec![key],
+        requests,
+        failures,
+    });
+    let names = names.filter(|name| name.key.kind == EndpointKind::Request && name.requests > 0);
+    if run.rules_version() >= RELEASE_0_5 { join_ids(run, names) } else { names.collect() }
+}
+
+/// Makes one of the names that differ only in an id, but for those that the test has rules for.
+fn join_ids<'r>(run: &Run, names: impl Iterator<Item = Name<'r>>) -> Vec<Name<'r>> {
+    let is_accepted = |key: &EndpointKey| {
+        let mut selectors = run.spec().gate.iter().flat_map(|gate| &gate.accept_gaps).filter(|one| one.has_name());
+        selectors.any(|one| one.covers(one.code(), Some(&key.to_string())))
+    };
+    let mut endpoints: BTreeMap<EndpointKey, Vec<Name<'r>>> = BTreeMap::new();
+    for name in names {
+        let is_own = has_own_limit(run, &name.key) || is_accepted(&name.key);
+        endpoints.entry(if is_own { name.key.clone() } else { name.key.without_ids() }).or_default().push(name);
+    }
+    let join = |(key, alike): (EndpointKey, Vec<Name<'r>>)| {
+        let requests = alike.iter().map(|name| name.requests).fold(0, u64::saturating_add);
+        let has_success = alike.iter().any(|name| name.failures < name.requests);
+        // Such as `/status/500` beside `/status/200`.
+        let (mut names, others): (Vec<_>, Vec<_>) = alike.into_iter().partition(|name| {
+            let is_dead = name.failures == name.requests && name.failures >= NEVER_FAILURES_SURE;
+            has_success && is_dead && name.requests > requests / OWN_ONE_IN
+        });
+        names.extend(others.into_iter().reduce(|mut all, name| {
+            all.rows.extend(name.rows);
+            let (requests, failures) =
+                (all.requests.saturating_add(name.requests), all.failures.saturating_add(name.failures));
+            Name { key: key.clone(), rows: all.rows, requests, failures }
+        }));
+        names
+    };
+    endpoints.into_iter().flat_map(join).collect()
 }
 
 pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
@@ -71,7 +113,7 @@ pub(super) fn summarize(run: &Run) -> Option<Check> {
     let names = list_names(run);
     let (all, good) = (names.len() as u64, names.iter().filter(|name| name.failures < name.requests).count() as u64);
     let mut text = format!("{good} of {all} had successes");
-    let ended: BTreeSet<_> = names.iter().map(|name| name.key).collect();
+    let ended: BTreeSet<_> = names.iter().flat_map(|name| name.rows.iter().copied()).collect();
     let open = run.stats().total.unanswered.0.iter().filter(|(key, _)| !ended.contains(key));
     let (streaming, waiting): (Vec<_>, Vec<_>) =
         open.partition(|(_, row)| row.ages.contains_key(&RequestState::Streaming));
@@ -108,7 +150,7 @@ fn check_never_succeeded(run: &Run, names: &[Name<'_>]) -> Vec<Check> {
             of_one * names.iter().filter(|name| name.requests <= count).count() as f64
         })
         .collect();
-    let failing = names.iter().filter(|name| name.failures == name.requests && !has_own_limit(run, name.key));
+    let failing = names.iter().filter(|name| name.failures == name.requests && !has_own_limit(run, &name.key));
     let check = |Name { key, requests: count, .. }: &Name<'_>| {
         let is_chance =
             failures < requests && chances.get(*count as usize).is_some_and(|chance| *chance > NEVER_CHANCE_MAX);
@@ -122,11 +164,18 @@ fn check_never_succeeded(run: &Run, names: &[Name<'_>]) -> Vec<Check> {
 
 fn check_stopped(run: &Run, names: &[Name<'_>]) -> Vec<Check> {
     let suspects = names.iter().filter(|name| (STOPPED_FAILURES_MIN..name.requests).contains(&name.failures));
-    let suspects: BTreeSet<_> = suspects.map(|name| name.key).filter(|key| !has_own_limit(run, key)).collect();
+    let suspects = Vec::from_iter(suspects.filter(|name| !has_own_limit(run, &name.key)));
     let Some(breakdown) = run.breakdown().filter(|_| !suspects.is_empty()) else { return Vec::new() };
-    let check = |(key, points): (&EndpointKey, Vec<Point>)| {
-        let (since_us, failures) = find_last_failures(&points)
-            .or_else(|| find_last_unsent(&points, run.stats().total.omissions.0.get(key)?))?;
+    let rows = BTreeSet::from_iter(suspects.iter().flat_map(|name| name.rows.iter().copied()));
+    let series = BTreeMap::from_iter(breakdown.endpoint_series(|key| rows.contains(key)));
+    let check = |Name { key, rows, .. }: &Name<'_>| {
+        let points = rows.iter().filter_map(|row| series.get(row)).cloned().reduce(|mut all, points| {
+            all.iter_mut().zip(points).for_each(|(sum, point)| sum.counts.merge(point.counts));
+            all
+        })?;
+        let mut omissions = rows.iter().filter_map(|row| run.stats().total.omissions.0.get(row));
+        let (since_us, failures) =
+            find_last_failures(&points).or_else(|| omissions.find_map(|row| find_last_unsent(&points, row)))?;
         let item = format!("{key} ({} failed since {:.0} s)", grouped(failures), to_s(since_us));
         let check = Check::listed(
             Code::NameStoppedSucceeding,
@@ -136,7 +185,7 @@ fn check_stopped(run: &Run, names: &[Name<'_>]) -> Vec<Check> {
         );
         Some(check.with_counts(0, failures))
     };
-    breakdown.endpoint_series(|key| suspects.contains(key)).into_iter().filter_map(check).collect()
+    suspects.into_iter().filter_map(check).collect()
 }
 
 /// Since when a series has nothing but failures, and how many, unless chance explains them.

@@ -220,7 +220,10 @@ fn check_iterations(total: &Measurements) -> Option<Check> {
 fn check_versions(run: &Run) -> Option<Check> {
     let text = "a worker before 0.4.0 took part: its share is judged by the rules of its release, without unsent requests, \
                 waits, interrupted iterations and incomplete queries";
-    run.has_older_worker().then(|| Check::new(Code::OlderWorker, Status::Note, text))
+    let of_0_4 = "a worker before 0.5.0 took part: its share is judged by the rules of its release, without users that are \
+                  gone or stuck, and without changes of responses";
+    let text = run.has_older_worker().then_some(text).or(run.has_unknown_user_time().then_some(of_0_4))?;
+    Some(Check::new(Code::OlderWorker, Status::Note, text))
 }
 
 /// Detail that the statistics lack. Totals are exact in any case.

@@ -8,10 +8,12 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::metrics::StreamMetric;
 use akrida_model::stats::unanswered::{RequestState, UnansweredRequests};
 use akrida_notice::Code;
+use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::limits::{SILENCE_DEGRADED, SILENCE_REQUESTS_MIN};
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 
+use super::stuck::{Stuck, find_measured_us};
 use crate::check::{Check, Status, to_s};
 use crate::view::silence::Silence;
 
@@ -27,6 +29,9 @@ const SEVERAL: u64 = 3;
 /// An endpoint that leaves one request in so many overdue has stalled, even if it answers others.
 const STALLED_ONE_IN: u64 = 10;
 
+/// Streams that have had events for so long are expected to go on. After only a first burst, one may be idle by design.
+const FLOW_MIN_US: u64 = 2_000_000;
+
 /// The overdue requests of a name.
 struct Overdue {
     count: u64,
@@ -34,6 +39,7 @@ struct Overdue {
     oldest_us: u64,
     /// When the youngest was sent at the latest, in plan time.
     last_sent_us: u64,
+    stuck: Option<Stuck>,
 }
 
 /// Stalled endpoints fail the run. Other overdue requests are a gap: no metric includes their outcome.
@@ -58,14 +64,19 @@ pub(super) fn check(run: &Run) -> Vec<Check> {
 fn check_streams(run: &Run) -> impl Iterator<Item = Check> {
     let total = &run.stats().total;
     total.unfinished_timings.0.iter().filter_map(|(key, row)| {
-        let (_, request) = StreamMetric::split(&key.name)?;
+        let (metric, request) = StreamMetric::split(&key.name)?;
         let limits_us = run.spec().thresholds.iter().filter_map(|threshold| {
             StreamMetric::split(threshold.target.as_deref()?).filter(|(_, name)| *name == request)?;
             threshold.latency_limit_us()
         });
-        let longest_us = total.metrics.0.get(&key.name)?.times().max_us()?;
-        let allowed_us = limits_us.max()?.max(longest_us.saturating_mul(2)).max(OVERDUE_MIN_US);
-        let silence_us = row.select(|_| true).max_us().filter(|silence_us| *silence_us > allowed_us)?;
+        let (ended, open) = (total.metrics.0.get(&key.name)?.times(), row.select(|_| true));
+        let has_flowed = metric == StreamMetric::EventGap
+            && ended.count() >= ANSWERS_MIN
+            && ended.sum_us() >= FLOW_MIN_US.saturating_mul(open.count());
+        let by_default_us =
+            (has_flowed && run.rules_version() >= RELEASE_0_5).then_some(SILENCE_DEGRADED.as_micros() as u64);
+        let allowed_us = limits_us.max().or(by_default_us)?.max(ended.max_us()?.saturating_mul(2)).max(OVERDUE_MIN_US);
+        let silence_us = open.max_us().filter(|silence_us| *silence_us > allowed_us)?;
         let parts = ["streams went silent: ", &format!("{} ({:.1} s)", key.name, to_s(silence_us)), ""];
         Some(
             Check::listed(Code::StreamSilent, Status::Gap, request, parts)
@@ -75,7 +86,7 @@ fn check_streams(run: &Run) -> impl Iterator<Item = Check> {
 }
 
 /// A stall lasts as long as the silence of a whole target, or most of a shorter run.
-fn stall_min_us(measured_us: u64) -> u64 {
+pub(super) fn stall_min_us(measured_us: u64) -> u64 {
     (measured_us / 2).clamp(OVERDUE_MIN_US, SILENCE_DEGRADED.as_micros() as u64)
 }
 
@@ -94,7 +105,9 @@ fn find_overdue(run: &Run, key: &EndpointKey, row: &UnansweredRequests, measured
     let mut buckets = ages.buckets().filter(|(age_us, ..)| *age_us > limit_us).peekable();
     let last_sent_us = row.until_us.saturating_sub(buckets.peek()?.0);
     let count = buckets.map(|(.., count)| count).fold(0, u64::saturating_add);
-    Some(Overdue { count, answered, oldest_us: ages.max_us()?, last_sent_us })
+    let oldest_us = ages.max_us()?;
+    let stuck = Stuck::select(run, &ages, limit_us, row.until_us.saturating_sub(oldest_us), key.to_string());
+    Some(Overdue { count, answered, oldest_us, last_sent_us, stuck })
 }
 
 /// The start of the last point of each name's series in which a request ended.
@@ -134,13 +147,14 @@ impl Overdue {
     }
 }
 
+/// The users that wait for overdue requests, by name.
+pub(super) fn list_stuck(run: &Run) -> Vec<Stuck> {
+    find_all_overdue(run).into_values().filter_map(|overdue| overdue.stuck).collect()
+}
+
 /// The overdue requests by name.
 pub(crate) fn count_overdue(run: &Run) -> BTreeMap<&EndpointKey, u64> {
     find_all_overdue(run).into_iter().map(|(key, overdue)| (key, overdue.count)).collect()
-}
-
-fn find_measured_us(run: &Run) -> u64 {
-    run.measured_until_us().saturating_sub(run.stats().since_us)
 }
 
 fn find_all_overdue(run: &Run) -> BTreeMap<&EndpointKey, Overdue> {

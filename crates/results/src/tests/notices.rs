@@ -45,6 +45,10 @@ fn no_raised_notice_changes_a_strict_verdict_unless_its_row_says_so() {
     for code in Code::ALL.iter().copied().filter(|code| code.row().since == RELEASE_0_5) {
         let spec = RunSpec { notices: [Notice::new(code, "before")].into_iter().collect(), ..strict(&[]) };
         let view = run(spec, &[("a", Notice::new(code, "during"))], |_| {});
+        if code.row().level == Level::Gap {
+            assert_eq!(view.verdict.exit_code, Some(1), "{code:?}");
+            continue;
+        }
         assert_eq!((view.verdict.exit_code, &*view.verdict.warnings), (Some(0), &[][..]), "{code:?}");
         assert_eq!(view.validity.verdict, crate::validity::Verdict::Valid);
         assert_eq!(list_levels(&view), [(code, code.row().level); 2]);

@@ -27,6 +27,7 @@ use super::{
     Audit, EndpointView, ErrorView, ExceptionView, Incidents, LostWorkerView, RunInfo, RunView, Status, history, loads,
 };
 use crate::check::{Evidence, to_s};
+use crate::evidence::load::ledger::Ledger;
 use crate::validity::Validity;
 use crate::verdict::Defects;
 
@@ -179,6 +180,8 @@ pub(crate) fn incidents(run: &Run) -> Incidents {
         reason: loss.reason,
         has_complete_statistics: loss.late.is_some_and(|late| late.is_complete),
     });
+    // Only at the end is it known who was stuck.
+    let ledger = (run.phase() == RunPhase::Ended).then(|| Ledger::from_run(run)).flatten();
     Incidents {
         lost_workers: lost.collect(),
         excluded_workers: run.excluded().map(|(worker, reason)| (worker.clone(), Arc::clone(reason))).collect(),
@@ -190,6 +193,7 @@ pub(crate) fn incidents(run: &Run) -> Incidents {
         lost_hosts: master_side::lost_hosts(run),
         shortfall: Shortfall::from_run(run).or_else(|| loads::worst_shortfall(run)),
         users_out_of_rows: run.delivery().map(|load| load.users_out_of_rows.clone()).unwrap_or_default(),
+        inactive_users: ledger.map(|ledger| ledger.list_inactive(run)).unwrap_or_default(),
     }
 }
 

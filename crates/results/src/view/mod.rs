@@ -9,6 +9,7 @@ mod brief;
 pub mod build;
 mod history;
 pub mod hooks;
+pub mod inactive_users;
 pub mod line;
 pub mod loads;
 pub mod master_side;
@@ -211,6 +212,8 @@ pub struct Incidents {
     /// Users that ended because a data feeder had no row for them.
     #[serde(default, skip_serializing_if = "UsersOutOfRows::is_empty")]
     pub users_out_of_rows: UsersOutOfRows,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub inactive_users: Vec<inactive_users::InactiveUsers>,
 }
 
 /// The requests of a run, counted in two ways: by the workers themselves, and where their deltas are merged.

@@ -1,7 +1,6 @@
 //! The user actor: one user from its start to its end.
 
 use std::any::Any;
-use std::cell::Cell;
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::rc::Rc;
@@ -17,6 +16,7 @@ use crate::limits;
 use crate::runner::Runner;
 use crate::session::stop::{Phase, StopSignal};
 use crate::shared::context::SharedContext;
+use crate::shared::ledger::End;
 use crate::shared::remote::RemoteUserTask;
 use crate::shared::user_spec::{StopMode, UserSpec};
 use crate::steps::program::Program;
@@ -26,7 +26,7 @@ use crate::steps::program::Program;
 #[rtype(result = "()")]
 pub struct Stop(pub StopMode);
 
-/// A user has ended, in whatever way, and is no longer counted in `ArbiterContext::live`.
+/// A user has ended, in whatever way, and is no longer counted in `ArbiterContext::ledger`.
 #[derive(Clone, Debug, PartialEq, Eq, Message)]
 #[rtype(result = "()")]
 pub struct UserEnded {
@@ -85,28 +85,25 @@ struct LiveUser {
     spec: UserSpec,
     address: Addr<UserActor>,
     ended: Recipient<UserEnded>,
+    /// Set if it has ended by itself, while the plan still has it.
+    end: Option<End>,
 }
 
 impl LiveUser {
     fn new(context: &SharedContext, spec: UserSpec, address: Addr<UserActor>, ended: Recipient<UserEnded>) -> Self {
-        let user = Self { context: Rc::clone(context), spec, address, ended };
-        user.count().set(user.count().get() + 1);
-        user
-    }
-
-    fn count(&self) -> &Cell<u64> {
-        &self.context.live[self.spec.class]
+        context.ledger.borrow_mut().start(spec);
+        Self { context: Rc::clone(context), spec, address, ended, end: None }
     }
 }
 
 impl Drop for LiveUser {
     fn drop(&mut self) {
-        self.count().set(self.count().get().saturating_sub(1));
+        self.context.ledger.borrow_mut().exit(self.spec, self.end);
         self.ended.do_send(UserEnded { index: self.spec.index, user: self.address.clone() });
     }
 }
 
-async fn run_user(live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
+async fn run_user(mut live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
     let (context, spec) = (&live.context, live.spec);
     // In an open model arrivals are planned and not users: how late the host was is recorded there.
     if context.dispatcher.is_none() {
@@ -116,7 +113,9 @@ async fn run_user(live: LiveUser, program: Rc<Program>, stop: Rc<StopSignal>) {
             return;
         }
     }
-    stop.unless(Phase::Dead, pin!(run_with_restarts(context, &program, spec, &stop))).await;
+    let end = stop.unless(Phase::Dead, pin!(run_with_restarts(context, &program, spec, &stop))).await;
+    // In an open model, the next arrival gets another user.
+    live.end = end.flatten().filter(|_| stop.phase() == Phase::Running && context.dispatcher.is_none());
     if let Some(iterations) = &context.iterations {
         iterations.change(|stock| stock.end_user(spec.index.0, stop.phase() == Phase::Running, context.clock.now_us()));
     }
@@ -128,15 +127,21 @@ async fn stagger() {
 }
 
 /// Runs a user, and restarts it after a panic.
-async fn run_with_restarts(context: &SharedContext, program: &Rc<Program>, spec: UserSpec, stop: &Rc<StopSignal>) {
+async fn run_with_restarts(
+    context: &SharedContext,
+    program: &Rc<Program>,
+    spec: UserSpec,
+    stop: &Rc<StopSignal>,
+) -> Option<End> {
     if let (Some(users), Some(dispatcher)) = (&context.remote_users, &context.dispatcher) {
         // Boxed, so that other users do not grow by it.
-        return Box::pin(async { RemoteUserTask { context, dispatcher, spec, stop }.run(&**users).await }).await;
+        Box::pin(async { RemoteUserTask { context, dispatcher, spec, stop }.run(&**users).await }).await;
+        return None;
     }
     loop {
         let mut runner = Runner::new(Rc::clone(context), Rc::clone(program), spec, Rc::clone(stop));
         // A runner that panicked is discarded. What outlives it is changed only in single steps.
-        let Err(panic) = AssertUnwindSafe(runner.run()).catch_unwind().await else { return };
+        let Err(panic) = AssertUnwindSafe(runner.run()).catch_unwind().await else { return Some(runner.end) };
         drop(runner);
         let class = &program.classes[spec.class].name;
         let message = format!("panic: {}", panic_text(&*panic));
@@ -144,7 +149,7 @@ async fn run_with_restarts(context: &SharedContext, program: &Rc<Program>, spec:
         context.recorder.borrow_mut().record_exception(&message, &format!("in user class {class}"));
         tokio::select! {
             biased;
-            () = stop.reaches(Phase::Finishing) => return,
+            () = stop.reaches(Phase::Finishing) => return None,
             () = tokio::time::sleep(limits::PANIC_PAUSE) => {}
         }
     }

@@ -48,7 +48,7 @@ impl Runner {
     }
 
     async fn work(&mut self, tasks: &SetProgram) {
-        self.task_due = Instant::now();
+        (self.task_due, self.is_working, self.has_succeeded) = (Instant::now(), true, false);
         if self.context.dispatcher.is_some() {
             self.serve(tasks).await;
         } else if self.iteration.is_some() {
@@ -228,6 +228,10 @@ impl Runner {
     async fn pause_between(&mut self, wait: &WaitTime) -> Flow {
         let now = Instant::now();
         let pause = self.drawn_pause(wait, now);
+        if let WaitTime::Pacing(pace) = *wait {
+            let took = now.saturating_duration_since(self.task_due);
+            self.context.ledger.borrow_mut().add_paced(self.spec.class, pace, took);
+        }
         // From the time the task is due, not from when the timer went off: a late timer must not slow a pacing down.
         self.task_due = now + pause;
         self.pause(pause, Phase::Finishing).await

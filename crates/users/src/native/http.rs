@@ -340,7 +340,7 @@ impl HttpRequest<'_, &mut UserContext> {
         let failure = judged.as_ref().map_or_else(|error| Some(error.as_str()), |(_, failure)| failure.as_deref());
         let response = judged.as_ref().ok().map(|(response, _)| &response.received);
         let exchange = HttpExchange { request, last_hop: &last_hop, response };
-        user.record_exchange(endpoint, &completion, failure, Some(&exchange));
+        user.record_http(endpoint, &completion, failure, &exchange);
         match judged {
             Ok((response, None)) => Ok(response),
             Ok((_, Some(failure))) | Err(failure) => Err(TaskError::recorded(failure)),

@@ -24,6 +24,7 @@ pub mod response;
 pub mod rows;
 mod run;
 pub mod sample;
+mod silence;
 pub mod wait;
 
 use std::future::Future;

@@ -1,13 +1,11 @@
 //! Starts, runs and stops users that are code.
 
 use std::pin::pin;
-use std::rc::Rc;
 use std::sync::Arc;
-
-use akrida_http::observe::Event;
 
 use super::super::runner::Runner;
 use super::error::{Reason, TaskError};
+use super::silence::SilenceWatch;
 use crate::flow::Flow;
 use crate::limits;
 use crate::session::stop::Phase;
@@ -33,8 +31,7 @@ impl Runner {
             self.exception("this program has no code for the class");
             return Flow::StopUser;
         };
-        let stop = Rc::clone(&self.stop);
-        let started = stop.unless_cut(pin!(code.start(self))).await;
+        let started = SilenceWatch::new(self, None).run(pin!(code.start(self))).await;
         match started {
             None => Flow::Cut,
             Some(Ok(living)) => {
@@ -49,8 +46,7 @@ impl Runner {
     pub(crate) async fn run_native(&mut self, task: usize) -> Flow {
         // Taken out, so that it can use the rest of the user; one that panics is not put back.
         let Some(mut living) = self.living.take() else { return Flow::StopUser };
-        let stop = Rc::clone(&self.stop);
-        let ended = stop.unless_cut(pin!(living.perform(task, self))).await;
+        let ended = SilenceWatch::new(self, Some(task)).run(pin!(living.perform(task, self))).await;
         self.living = Some(living);
         match ended {
             None => Flow::Cut,
@@ -70,10 +66,7 @@ impl Runner {
         match error.0 {
             Reason::Recorded(_) => Flow::EndTask,
             Reason::Raised(text) => self.exception(&text),
-            Reason::StopUser => {
-                self.context.show(&Event::StopsUser);
-                Flow::StopUser
-            }
+            Reason::StopUser => self.stop_itself(),
         }
     }
 }

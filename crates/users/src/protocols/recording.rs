@@ -6,8 +6,10 @@ use std::time::{Duration, Instant};
 use akrida_http::client::Outcome;
 use akrida_http::observe::Event;
 use akrida_http::request::Outgoing;
+use akrida_http::response::Response;
 use akrida_model::stats::errors::FailureClass;
 use akrida_model::stats::recorder::{EndpointId, Phases, Sample};
+use akrida_model::stats::response_history::{self, Responses};
 use akrida_samples::exchange::Exchange;
 use akrida_samples::sampler::Observation;
 
@@ -39,7 +41,33 @@ impl Runner {
     /// Records an HTTP request that has ended.
     pub(crate) fn record_outcome(&mut self, answer: &Answer<'_>, failure: Option<&str>) {
         let Answer { endpoint, request, outcome } = answer;
-        self.record_exchange(*endpoint, &outcome.completion(), failure, Some(&HttpExchange::new(request, outcome)));
+        self.record_http(*endpoint, &outcome.completion(), failure, &HttpExchange::new(request, outcome));
+    }
+
+    /// The same from its parts. A response that has passed is counted by its shape, too.
+    #[inline]
+    pub(crate) fn record_http(
+        &mut self,
+        endpoint: EndpointId,
+        completion: &Completion,
+        failure: Option<&str>,
+        exchange: &HttpExchange<'_>,
+    ) {
+        self.record_exchange(endpoint, completion, failure, Some(exchange));
+        if let (None, Some(response)) = (failure, exchange.response)
+            && let Some(known) = self.context.recorder.borrow_mut().responses_mut(endpoint)
+            && (exchange.last_hop.is_redirected() || !known.count_if_known(response.status, response.content_bytes))
+        {
+            self.add_shape(known, exchange, response);
+        }
+    }
+
+    #[cold]
+    fn add_shape(&self, known: &mut Responses, exchange: &HttpExchange<'_>, response: &Response) {
+        let url = exchange.last_hop.is_redirected().then(|| exchange.last_hop.url(exchange.request));
+        let landing = url.as_deref().and_then(|url| url.split('?').next()).map(|url| self.mask(url, Some(exchange)));
+        let (status, is_html, bytes) = (response.status, response.headers.is_html(), Some(response.content_bytes));
+        known.add(response_history::Response { status, is_html, landing: landing.as_deref(), bytes }, 1);
     }
 
     /// Records a request that could not be built.
@@ -115,6 +143,8 @@ impl Runner {
     #[inline]
     fn note_outcome(&mut self, latency: Duration, failure: Option<&str>) {
         self.failures += u64::from(failure.is_some());
+        self.has_succeeded = failure.is_none();
+        self.stop.note_progress();
         self.show_secrets();
         self.context.show(&Event::Samples { latency, failure });
     }

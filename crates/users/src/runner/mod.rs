@@ -25,6 +25,7 @@ use crate::limits;
 use crate::session::stop::{Phase, StopSignal};
 use crate::shared::context::SharedContext;
 use crate::shared::dispatcher::ArrivalDispatcher;
+use crate::shared::ledger::End;
 use crate::shared::user_spec::UserSpec;
 use crate::steps::program::Program;
 use crate::steps::replay::ReplayedLine;
@@ -42,6 +43,12 @@ pub struct UserContext {
     pub(crate) spec: UserSpec,
     /// Failed samples, groups and exceptions so far; a group compares it before and after.
     pub(crate) failures: u64,
+    /// Whether its last result was a success, since its first task began.
+    pub(crate) has_succeeded: bool,
+    /// Whether its first task has begun.
+    pub(crate) is_working: bool,
+    /// What it counts as if it ends by itself.
+    pub(crate) end: End,
     /// The state that code of the program keeps for this user.
     pub(crate) living: Option<Box<dyn Living>>,
     /// When the current task was due to start.
@@ -86,6 +93,9 @@ impl Runner {
             stop,
             spec,
             failures: 0,
+            has_succeeded: false,
+            is_working: false,
+            end: End::Finished,
             living: None,
             task_due,
             lag_us,
@@ -124,6 +134,16 @@ impl Runner {
         self.lag_us = lag_us;
     }
 
+    /// The test ends this user.
+    pub(crate) fn stop_itself(&mut self) -> Flow {
+        self.context.show(&Event::StopsUser);
+        let has_worked = self.is_working && self.has_succeeded;
+        if !has_worked && !self.ending {
+            self.end = End::Gone;
+        }
+        Flow::StopUser
+    }
+
     /// Pauses within a task.
     pub(crate) async fn pause_within(&mut self, wait: &WaitTime) -> Flow {
         let pause = self.drawn_pause(wait, Instant::now());
@@ -150,6 +170,7 @@ impl Runner {
         // Code may ask for a pause that no clock can hold: this one is just very long then.
         let timer = pin!(tokio::time::sleep(pause));
         let due = timer.deadline();
+        let _pause = self.stop.begin_pause();
         tokio::select! {
             biased;
             () = self.stop.reaches(until) => Flow::Cut,

@@ -37,6 +37,18 @@ pub(crate) struct StopSignal {
     under_way: Cell<u32>,
     /// Whether a counted iteration runs. All its tasks may use the time until the cut, so it skips `Finishing`.
     in_iteration: Cell<bool>,
+    is_pausing: Cell<bool>,
+    /// Whether a request has ended since [`Self::take_progress`].
+    has_progress: Cell<bool>,
+}
+
+/// A planned pause, until it is dropped.
+pub(crate) struct Pause<'s>(&'s StopSignal);
+
+impl Drop for Pause<'_> {
+    fn drop(&mut self) {
+        self.0.is_pausing.set(false);
+    }
 }
 
 impl StopSignal {
@@ -110,6 +122,24 @@ impl StopSignal {
     /// A request begins or is over.
     pub(crate) fn set_under_way(&self, under_way: bool) {
         self.under_way.set(if under_way { self.under_way.get() + 1 } else { self.under_way.get() - 1 });
+    }
+
+    pub(crate) fn begin_pause(&self) -> Pause<'_> {
+        self.is_pausing.set(true);
+        Pause(self)
+    }
+
+    /// Whether the user waits for a request or for the end of a pause.
+    pub(crate) fn has_reason_to_wait(&self) -> bool {
+        self.under_way.get() > 0 || self.is_pausing.get()
+    }
+
+    pub(crate) fn note_progress(&self) {
+        self.has_progress.set(true);
+    }
+
+    pub(crate) fn take_progress(&self) -> bool {
+        self.has_progress.take()
     }
 
     /// A counted iteration begins or is over.

@@ -1,7 +1,7 @@
 //! The context that the users of one arbiter share.
 
 use std::borrow::Cow;
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -18,6 +18,7 @@ use akrida_scenario::model::Scenario;
 
 use super::dispatcher::ArrivalDispatcher;
 use super::iterations::SharedIterations;
+use super::ledger::Ledger;
 use super::permit::SendPermit;
 use super::remote::RemoteUsers;
 use super::seeds::UserSeeds;
@@ -47,8 +48,8 @@ pub struct ArbiterContext {
     pub permit: Arc<SendPermit>,
     /// How they connect.
     pub http: HttpOptions,
-    /// Users that exist now, per class.
-    pub live: Vec<Cell<u64>>,
+    /// The users that exist, and what they do with their time.
+    pub ledger: RefCell<Ledger>,
     /// Where users wait for arrivals; `None` in the closed model.
     pub dispatcher: Option<ArrivalDispatcher>,
     /// Whether the run has arrivals, here or in another load. Then all samples go into the corrected latencies, since
@@ -78,7 +79,7 @@ impl ArbiterContext {
     /// A context without users, whose feeders are its own.
     #[must_use]
     pub fn new(scenario: Arc<Scenario>, http: HttpOptions, clock: PlanClock, seed: u64) -> Self {
-        let live = scenario.classes.iter().map(|_| Cell::new(0)).collect();
+        let ledger = Ledger::new(scenario.classes.len()).into();
         let feeders = Arc::new(RunFeeders::local(&scenario.feeders, None));
         Self {
             scenario,
@@ -90,7 +91,7 @@ impl ArbiterContext {
             clock: ArbiterClock::new(clock),
             permit: Arc::default(),
             http,
-            live,
+            ledger,
             dispatcher: None,
             has_arrivals: false,
             iterations: None,
@@ -140,7 +141,7 @@ impl ArbiterContext {
     /// The same for an open model: users wait for arrivals.
     #[must_use]
     pub fn open(self) -> Self {
-        let dispatcher = Some(ArrivalDispatcher::new(self.live.len()));
+        let dispatcher = Some(ArrivalDispatcher::new(self.scenario.classes.len()));
         Self { dispatcher, has_arrivals: true, ..self }
     }
 

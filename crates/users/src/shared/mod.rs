@@ -5,6 +5,7 @@ pub mod context;
 pub mod dispatcher;
 pub mod exhausted;
 pub mod iterations;
+pub mod ledger;
 pub mod permit;
 pub mod remote;
 pub mod row_link;

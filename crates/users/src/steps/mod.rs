@@ -69,10 +69,7 @@ impl Runner {
                     Flow::Continue
                 }
                 Action::Interrupt => Flow::Interrupt,
-                Action::StopUser => {
-                    self.context.show(&Event::StopsUser);
-                    Flow::StopUser
-                }
+                Action::StopUser => self.stop_itself(),
             };
             if let Some(observer) = &self.context.observer {
                 self.show_secrets();
@@ -191,6 +188,7 @@ impl Runner {
     /// Records an error of scenario code outside of a request. It ends the task.
     pub(crate) fn exception(&mut self, message: &str) -> Flow {
         self.failures += 1;
+        self.has_succeeded = false;
         self.instant_failures = self.instant_failures.saturating_add(1);
         let class = &self.program.classes[self.spec.class].name;
         let user = self.spec.index.0;

@@ -12,6 +12,7 @@ from typing import Any
 
 from gevent import GreenletExit, Timeout
 
+from ..ledger import note_silent_stream, note_stream_data
 from . import link as wire
 from .call import Call, Replay, UseStock
 from .link import Connection, Reply, Server, link
@@ -116,7 +117,10 @@ class NativeSocket:
             self.call.add(wire.aborted_since(began))
             if self.is_stream and kind == wire.READ and self.has_stalled(error, began):
                 tally.has_silent_body = vars(error)["akrida_was_silent"] = True
+                note_silent_stream(time.perf_counter() - began, flowed_s=began - (self.first_read_at or began))
             raise
+        if self.is_stream and kind == wire.READ:
+            note_stream_data(time.perf_counter() - began)
         self.connection.was_kept = bool(reply.flags & wire.KEEPS_ALIVE)
         if self.is_unchecked and reply.flags & wire.IS_UNCONNECTED:
             self.is_released = True

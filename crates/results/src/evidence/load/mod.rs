@@ -2,6 +2,7 @@
 
 mod delivery;
 mod idle;
+pub(crate) mod ledger;
 pub(crate) mod planned;
 mod segments;
 mod users;
@@ -15,6 +16,7 @@ use akrida_notice::Code;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 
+use self::ledger::Ledger;
 use self::users::Users;
 use super::{Scope, count_of, has_reports};
 use crate::check::{Check, Status, to_s};
@@ -31,6 +33,9 @@ pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
     checks.extend(idle::find_longest(run).filter(|_| !run.spec().is_segmented()).map(idle::Idle::to_check));
     checks.extend(segments::check(run, scope));
     checks.extend(planned::check(run, scope));
+    if scope == Scope::Ended {
+        checks.extend(Ledger::from_run(run).iter().flat_map(Ledger::check));
+    }
     checks
 }
 
@@ -55,9 +60,12 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
         return has_reports(run)
             .then(|| passed(format!("a search of {}", count_of(search.steps.len() as u64, "step"))));
     }
+    let ledger = Ledger::from_run(run);
+    let undelivered = ledger.iter().flat_map(Ledger::describe);
     if run.spec().is_segmented() {
         let (ended, all) = segments::count(run);
-        return has_reports(run).then(|| passed(format!("{ended} of {all} segments complete")).with_counts(all, ended));
+        let parts = Vec::from_iter([format!("{ended} of {all} segments complete")].into_iter().chain(undelivered));
+        return has_reports(run).then(|| passed(parts.join(", ")).with_counts(all, ended));
     }
     if view.load_totals.is_empty() {
         return None;
@@ -68,7 +76,9 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
         .filter(|arrivals| arrivals.due > 0)
         .map(|arrivals| arrivals.due.saturating_sub(arrivals.dropped + arrivals.missed) as f64 / arrivals.due as f64);
     let shares = LoadTotals::find_least_share(&view.load_totals, &[]).into_iter().chain(of_arrivals);
-    let percent = shares.reduce(f64::min).map(|share| 100.0 * share);
+    // An arrival is delivered once it has started.
+    let of_users = ledger.as_ref().filter(|_| of_arrivals.is_none()).map_or(1.0, Ledger::find_delivered_share);
+    let percent = shares.reduce(f64::min).map(|share| 100.0 * share * of_users);
     let iterations = || view.loads.iter().filter_map(|load| load.iterations);
     let amounts = [
         (Users::from_run(run).count(), "users"),
@@ -80,6 +90,8 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
         .map(|((actual, expected), unit)| format!("{} of {} {unit}", grouped(actual), grouped(expected)))
         .collect();
     parts.extend(percent.map(|percent| format!("{percent:.1} % delivered")));
+    parts.extend(undelivered);
+    parts.extend(run.has_unknown_user_time().then(|| "the time of some users is unknown".to_owned()));
     let out_of_rows = view.incidents.users_out_of_rows.0.values().copied().fold(0, u64::saturating_add);
     parts.extend((out_of_rows > 0).then(|| format!("{} ran out of rows", count_of(out_of_rows, "user"))));
     let end_us = run.plan().ends_at_us().filter(|_| run.stop_reason() == Some(StopReason::DataExhausted));
