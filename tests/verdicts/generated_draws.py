@@ -18,6 +18,15 @@ def dimension(weights, fits=lambda draw, value: True):
     return dataclasses.field(default=next(iter(weights)), metadata={"weights": weights, "fits": fits})
 
 
+def can_change(draw, change):
+    has_timed_users = draw.load in ("users", "stages")
+    return {
+        "page": draw.kind != "k6",
+        "lockout": draw.kind != "k6" and has_timed_users and draw.failure_limit > 0,
+        "empty queue": draw.kind == "locustfile" and has_timed_users,
+    }.get(change, True)
+
+
 @dataclasses.dataclass(frozen=True)
 class Draw:
     kind: str = dimension({"scenario": 35, "locustfile": 25, "k6": 40})
@@ -75,6 +84,14 @@ class Draw:
     )
     outage_share: float = dimension({0.5: 1, 1: 1}, lambda draw, _: draw.has_outage)
 
+    # What changes in mid-run, for which users, and from when. k6 reports no bodies, and cannot end a user.
+    change: str = dimension(
+        {"none": 75, "growth": 20, "redirect": 12, "page": 10, "lockout": 10, "empty queue": 14},
+        lambda draw, value: draw.behaviour == "healthy" and can_change(draw, value),
+    )
+    change_for_one_in: int = dimension({1: 1, 2: 1}, lambda draw, _: draw.change not in ("none", "growth"))
+    change_from_share: float = dimension({0.3: 2, 0.4: 1}, lambda draw, _: draw.change not in ("none", "growth"))
+
     def __str__(self):
         """Only what differs from the plainest draw."""
         return json.dumps({name: value for name, value in vars(self).items() if value != getattr(Draw, name)})
@@ -101,7 +118,7 @@ class Draw:
             "sluggish": True,
             "slow": not self.has_latency_limit,
             "flaky": self.failure_limit > 0 and self.failure_limit_on != "browse",
-        }.get(self.behaviour, False)
+        }.get(self.behaviour, False) and self.change in ("none", "growth")
         return is_tolerated and self.spawn != "too slow" and self.warm_up_share < 1 and not self.hits_users
 
     @property

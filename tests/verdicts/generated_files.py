@@ -34,6 +34,9 @@ def scenario(draw, url):
     steps = [{"get": f"/{name}{query}", "name": name} for name in STEPS]
     if draw.login == "token":
         steps = [{**step, "auth": {"bearer": "{{ token }}"}} for step in steps]
+    if draw.change == "lockout":
+        stop = {"if": "code == 403", "then": ["stop_user"]}
+        steps = [one for step in steps for one in ({**step, "extract": {"code": {"status": True}}}, stop)]
     user = {
         "wait_time": WAIT_S,
         "headers": {"X-User": "{{ user.index }}"},
@@ -86,8 +89,8 @@ class Stages(LoadTestShape):
 
 def locustfile(draw, url):
     text = lines(
-        "import urllib.request, uuid",
-        "from locust import HttpUser, LoadTestShape, constant, events, runners, task",
+        "import queue, urllib.request, uuid",
+        "from locust import HttpUser, LoadTestShape, constant, events, exception, runners, task",
         draw.rows != "none" and f"import akrida\nrows = akrida.data('rows.json', pick='{draw.rows}')",
         draw.has_setup and LOCUST_SETUP.format(url=url),
         draw.load == "stages" and LOCUST_SHAPE.format(draw=draw),
@@ -100,7 +103,10 @@ def locustfile(draw, url):
         "    @task",
         "    def visit(self):",
         "        query = " + ("None" if draw.rows == "none" else "{'row': rows.next()['id']}"),
-        *(f"        self.client.get('/{name}', name='{name}', params=query)" for name in STEPS),
+        f"        for name in {STEPS}:",
+        "            response = self.client.get('/' + name, name=name, params=query)",
+        draw.change == "lockout" and "            if response.status_code == 403: raise exception.StopUser",
+        draw.change == "empty queue" and "            if response.text == '[]': queue.Queue().get()",
     )
     load = {
         "users": ["-u", draw.users, "-r", draw.spawn_rate, "-t", f"{draw.run_s}s"],

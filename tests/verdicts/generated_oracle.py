@@ -31,8 +31,8 @@ class Outcome:
 def counts(draw, outcome):
     if not outcome.summary:
         return
-    # Only k6 counts the requests of a setup.
-    log = [request for request in outcome.log if request.name != "setup" or draw.kind == "k6"]
+    # Only k6 counts the requests of a setup, and each hop of a redirect.
+    log = [request for request in outcome.log if request.name not in ("setup", "signin") or draw.kind == "k6"]
     totals, run, incidents = (outcome.summary[key] for key in ("totals", "run", "incidents"))
     warm_up_s = 0 if run["is_warming_up"] else run["warm_up_s"]
     most = sum(request.at >= warm_up_s - SLACK_S for request in log)
@@ -106,6 +106,14 @@ def dead_names(draw, log):
             yield f"{name} has not answered since {last_success:.1f} s"
 
 
+def diverted_names(draw, log):
+    for name in STEPS:
+        requests = [request for request in log if request.name == name]
+        diverted = sum(request.is_diverted for request in requests)
+        if diverted > (1 - LEAST_LOAD_SHARE) * len(requests):
+            yield f"{diverted} of {len(requests)} requests of {name} got something else than before"
+
+
 def missed_limits(draw, log):
     if draw.warm_up_s >= draw.run_s:
         yield "the warm-up took the whole run"
@@ -128,6 +136,7 @@ def no_false_pass(draw, outcome):
         if outcome.longest_stall_s < SLACK_S:
             yield from missing_load(draw, log)
         yield from dead_names(draw, log)
+        yield from diverted_names(draw, log)
         yield from missed_limits(draw, log)
 
 

@@ -7,8 +7,18 @@ import threading
 import time
 from typing import Optional
 
+from generated_draws import STEPS
+
 FLAKY_PERIOD = 30
 TICK_S = 0.05
+FORM = b"<html><title>Sign in</title><form method=post><input name=user><input name=password></form></html>"
+JSON, HTML = {"Content-Type": "application/json"}, {"Content-Type": "text/html"}
+CHANGED = {
+    "redirect": (302, {"Location": "/signin?next=/"}, b""),
+    "page": (200, HTML, FORM),
+    "lockout": (403, JSON, b"{}"),
+    "empty queue": (200, JSON, b"[]"),
+}
 
 
 @dataclasses.dataclass
@@ -20,6 +30,8 @@ class Request:
     at: float
     ended: Optional[float] = None
     status: Optional[int] = None
+    # Whether it got something else than what it asked for.
+    is_diverted: bool = False
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -41,12 +53,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.rfile.read()
                 return
             time.sleep(target.draw.delay_s(request.name))
-            is_admitted = (request.name, status) == ("login", 200)
-            body = b'{"token": "valid-token"}' if is_admitted else b"{}"
+            status, headers, body = target.answer(request, status)
             self.send_response(status)
-            if is_admitted:
-                self.send_header("Set-Cookie", "session=valid")
-            self.send_header("Content-Type", "application/json")
+            for header in headers.items():
+                self.send_header(*header)
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             request.status = status
@@ -67,7 +77,7 @@ class Target(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.draw, self.url = draw, f"http://127.0.0.1:{self.server_port}"
         self.log, self.lock, self.first_at, self.buys = [], threading.Lock(), None, 0
-        self.longest_stall_s, self.is_closed = 0, False
+        self.longest_stall_s, self.is_closed, self.users = 0, False, {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
         threading.Thread(target=self.measure_stalls, daemon=True).start()
 
@@ -90,8 +100,24 @@ class Target(http.server.ThreadingHTTPServer):
         with self.lock:
             if self.first_at is None and name != "setup":
                 self.first_at = time.monotonic()
+            self.users.setdefault(user, len(self.users))
             self.log.append(Request(name, user, self.now()))
             return self.log[-1]
+
+    def answer(self, request, status):
+        """The status, headers and body."""
+        draw = self.draw
+        if (request.name, status) == ("login", 200):
+            return status, {**JSON, "Set-Cookie": "session=valid"}, b'{"token": "valid-token"}'
+        if request.name == "signin":
+            return 200, HTML, FORM
+        if draw.change == "growth":
+            return status, JSON, b'{"items": "%b"}' % (b"x" * len(self.log) * len(request.name))
+        is_due = request.at >= draw.change_from_share * draw.run_s and request.name in STEPS
+        if draw.change in CHANGED and is_due and self.users[request.user] % draw.change_for_one_in == 0:
+            request.is_diverted = draw.change in ("redirect", "page")
+            return CHANGED[draw.change]
+        return status, JSON, b"{}"
 
     def status_of(self, request, headers):
         """None is no answer."""

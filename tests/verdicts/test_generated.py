@@ -88,6 +88,7 @@ FALSE_PASSES = {
     "login has no success": (Draw(login="cookie"), [Request("login", "0", 0, 0, 401), *steady_log()]),
     "buy has only failed": (Draw(failure_limit=0.6), changed("buy", 3, status=500)),
     "buy has not answered": (Draw(), changed("buy", 2, status=None, ended=7)),
+    "something else than before": (Draw(change="page"), changed("buy", 3, is_diverted=True)),
     "limit of p95": (Draw(has_latency_limit=True), steady_log(latency_s=1.2)),
     "requests failed": (Draw(), changed("buy", 5.5, status=500)),
     "warm-up": (Draw(warm_up_share=1), steady_log()),
