@@ -10,7 +10,7 @@ use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, POOL_WA
 use akrida_model::stats::response_history::{Response, Responses};
 use akrida_model::stats::response_kinds::ResponseKind;
 use akrida_model::stats::unanswered::RequestState;
-use akrida_model::stats::user_time::{ClassTime, EndedUsers, OpenSilences};
+use akrida_model::stats::user_time::{ClassTime, OpenSilences, Timeline};
 
 use crate::limits::{GENERATOR_ERROR_CHARS_MAX, GENERATOR_ERROR_KINDS_MAX};
 use crate::message::evidence::ReportedTime;
@@ -84,7 +84,7 @@ fn add_evidence(report: &Report, measured: &mut Measurements) {
             live_us,
             finished_us,
             gone_us,
-            ended: EndedUsers::default(),
+            timeline: Timeline::default(),
             longest_silence_us,
             open_silences,
             paced_us,

@@ -31,6 +31,7 @@ pub mod script;
 pub mod series;
 pub mod servers;
 pub mod sources;
+pub mod spans;
 pub mod stored;
 pub mod sum;
 mod text;

@@ -2,6 +2,7 @@
 //! change shows that a test measures it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 
 use akrida_text::path_ids::{collapse_path, find_path};
@@ -9,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::endpoint::EndpointKey;
 use super::response_kinds::ResponseKind;
+use super::spans::Spans;
 use super::text::cut_at;
 use crate::limits::OTHER;
 
@@ -26,6 +28,8 @@ const LANDINGS_MAX: usize = 8;
 
 const LANDING_CHARS_MAX: usize = 100;
 
+pub const SPANS_MAX: usize = 32;
+
 /// What tells responses apart without their bodies.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Shape {
@@ -38,7 +42,7 @@ pub struct Shape {
 }
 
 /// The responses of one shape.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Occurrences {
     pub count: u64,
     /// The start of the first interval with one, in plan time.
@@ -47,6 +51,8 @@ pub struct Occurrences {
     pub to_us: u64,
     pub least_bytes: u64,
     pub most_bytes: u64,
+    /// The count over time.
+    pub spans: Spans<SPANS_MAX>,
 }
 
 /// Those of one endpoint, in the order of their shapes.
@@ -81,6 +87,17 @@ impl Occurrences {
         (self.from_us, self.to_us) = (self.from_us.min(other.from_us), self.to_us.max(other.to_us));
         self.least_bytes = self.least_bytes.min(other.least_bytes);
         self.most_bytes = self.most_bytes.max(other.most_bytes);
+        self.spans.merge(&other.spans);
+    }
+
+    /// How many came before a plan time, if those of each span came evenly.
+    #[must_use]
+    pub fn estimate_until(&self, at_us: u64) -> f64 {
+        let estimate = |(times_us, count): (Range<u64>, u64)| {
+            let (from_us, to_us) = (times_us.start.max(self.from_us), times_us.end.min(self.to_us));
+            count as f64 * (at_us.saturating_sub(from_us) as f64 / to_us.saturating_sub(from_us).max(1) as f64).min(1.0)
+        };
+        self.spans.iter().map(estimate).sum()
     }
 }
 
@@ -98,7 +115,7 @@ impl Responses {
     pub fn add(&mut self, Response { status, is_html, landing, bytes }: Response<'_>, count: u64) {
         let shape = Shape { status, is_html, landing: landing.map(name_landing), size_class: bytes.map(classify_size) };
         let bytes = bytes.unwrap_or(0);
-        self.add_shape(shape, &Occurrences { count, from_us: 0, to_us: 0, least_bytes: bytes, most_bytes: bytes });
+        self.add_shape(shape, &Occurrences { count, least_bytes: bytes, most_bytes: bytes, ..Default::default() });
     }
 
     fn add_shape(&mut self, mut shape: Shape, added: &Occurrences) {
@@ -112,7 +129,7 @@ impl Responses {
         }
         match find(self, &shape) {
             Ok(at) => self.0[at].1.merge(added),
-            Err(at) if self.0.len() < SHAPES_MAX => self.0.insert(at, (shape, *added)),
+            Err(at) if self.0.len() < SHAPES_MAX => self.0.insert(at, (shape, added.clone())),
             Err(_) => {}
         }
     }
@@ -141,7 +158,7 @@ impl ResponseHistory {
     /// Gives it the times of its interval, which the processes that run users do not know.
     pub fn stamp(&mut self, from_us: u64, to_us: u64) {
         for (_, seen) in self.0.values_mut().flat_map(|responses| &mut responses.0) {
-            (seen.from_us, seen.to_us) = (from_us, to_us);
+            (seen.from_us, seen.to_us, seen.spans) = (from_us, to_us, Spans::of_interval(from_us, to_us, seen.count));
         }
     }
 

@@ -9,16 +9,14 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::histogram::Histogram;
+use super::spans::Spans;
 use super::text::error_text;
 use crate::limits::LATENCY_DIGITS;
 
 /// Further classes are left out.
 pub const CLASSES_MAX: usize = 256;
 
-/// Beyond so many spans, those of [`EndedUsers`] get twice as wide.
 const SPANS_MAX: usize = 120;
-
-const SECOND_US: u64 = 1_000_000;
 
 /// By the name of the class. Empty if no process could tell.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,8 +31,8 @@ pub struct ClassTime {
     pub finished_us: u64,
     /// The same of users that ended after a failure, or before any work.
     pub gone_us: u64,
-    /// When those two amounts arose.
-    pub ended: EndedUsers,
+    /// When those three amounts arose.
+    pub timeline: Timeline,
     /// The longest silence after which a user has gone on.
     pub longest_silence_us: u64,
     pub open_silences: Option<OpenSilences>,
@@ -44,13 +42,12 @@ pub struct ClassTime {
     pub overrun_us: u64,
 }
 
-/// Users that had ended, over time. Spans without any are left out.
+/// The time of users, over the time of the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EndedUsers {
-    /// Each span is two to this power seconds wide.
-    width_power: u8,
-    /// The finished and the gone time, by the number of the span.
-    spans: BTreeMap<u64, [u64; 2]>,
+pub struct Timeline {
+    pub live_us: Spans<SPANS_MAX>,
+    pub finished_us: Spans<SPANS_MAX>,
+    pub gone_us: Spans<SPANS_MAX>,
     /// The start of the first interval with a user that was gone, in plan time.
     pub gone_since_us: Option<u64>,
 }
@@ -82,7 +79,10 @@ impl UserTime {
     /// Gives it the times of its interval, which the processes that run users do not know.
     pub fn stamp(&mut self, from_us: u64, to_us: u64) {
         for time in self.0.values_mut() {
-            time.ended = EndedUsers::of_interval(from_us, to_us, [time.finished_us, time.gone_us]);
+            let [live_us, finished_us, gone_us] =
+                [time.live_us, time.finished_us, time.gone_us].map(|us| Spans::of_interval(from_us, to_us, us));
+            let gone_since_us = (time.gone_us > 0).then_some(from_us);
+            time.timeline = Timeline { live_us, finished_us, gone_us, gone_since_us };
             if let Some(open) = &mut time.open_silences {
                 open.since_us = to_us.saturating_sub(open.lengths.max_us().unwrap_or(0));
             }
@@ -114,7 +114,7 @@ impl ClassTime {
         self.live_us = self.live_us.saturating_add(other.live_us);
         self.finished_us = self.finished_us.saturating_add(other.finished_us);
         self.gone_us = self.gone_us.saturating_add(other.gone_us);
-        self.ended.merge(&other.ended);
+        self.timeline.merge(&other.timeline);
         self.longest_silence_us = self.longest_silence_us.max(other.longest_silence_us);
         other.open_silences.iter().for_each(|open| self.add_open_silences(open));
         self.paced_us = self.paced_us.saturating_add(other.paced_us);
@@ -122,47 +122,12 @@ impl ClassTime {
     }
 }
 
-impl EndedUsers {
-    fn of_interval(from_us: u64, to_us: u64, amounts_us: [u64; 2]) -> Self {
-        let mut ended = Self { gone_since_us: (amounts_us[1] > 0).then_some(from_us), ..Self::default() };
-        let first_s = from_us / SECOND_US;
-        let seconds = to_us.div_ceil(SECOND_US).saturating_sub(first_s).clamp(1, SPANS_MAX as u64);
-        if amounts_us != [0; 2] {
-            ended.spans.extend((first_s..first_s + seconds).map(|second| (second, amounts_us.map(|us| us / seconds))));
-        }
-        ended
-    }
-
-    /// The mean number of finished and of gone users in the span of a plan time.
-    #[must_use]
-    pub fn count_at(&self, at_us: u64) -> [f64; 2] {
-        let span = (at_us / SECOND_US).checked_shr(self.width_power.into()).and_then(|number| self.spans.get(&number));
-        span.map_or([0.0; 2], |amounts_us| amounts_us.map(|us| us as f64 / 1e6 / f64::from(self.width_power).exp2()))
-    }
-
+impl Timeline {
     fn merge(&mut self, other: &Self) {
+        self.live_us.merge(&other.live_us);
+        self.finished_us.merge(&other.finished_us);
+        self.gone_us.merge(&other.gone_us);
         self.gone_since_us = self.gone_since_us.into_iter().chain(other.gone_since_us).min();
-        self.widen_to(other.width_power);
-        self.add_spans(&other.spans, other.width_power);
-        while self.spans.len() > SPANS_MAX {
-            self.widen_to(self.width_power.saturating_add(1));
-        }
-    }
-
-    fn widen_to(&mut self, width_power: u8) {
-        if width_power > self.width_power {
-            let (spans, narrow) =
-                (std::mem::take(&mut self.spans), std::mem::replace(&mut self.width_power, width_power));
-            self.add_spans(&spans, narrow);
-        }
-    }
-
-    fn add_spans(&mut self, spans: &BTreeMap<u64, [u64; 2]>, width_power: u8) {
-        for (number, added_us) in spans {
-            let number = number.checked_shr((self.width_power - width_power).into()).unwrap_or(0);
-            let known_us = self.spans.entry(number).or_default();
-            known_us.iter_mut().zip(added_us).for_each(|(known, added)| *known = known.saturating_add(*added));
-        }
     }
 }
 
@@ -193,17 +158,7 @@ mod tests {
         parts.iter().rev().for_each(|part| backwards.merge(part));
         assert_eq!(forwards, backwards);
         let (time, open) = (&forwards.0["A"], forwards.0["A"].open_silences.as_ref().unwrap());
-        assert_eq!((time.gone_us, time.ended.gone_since_us), (8, Some(200)));
+        assert_eq!((time.gone_us, time.timeline.gone_since_us), (8, Some(200)));
         assert_eq!((open.lengths.count(), &*open.place, open.since_us), (3, "b", 250));
-    }
-
-    #[test]
-    fn ended_users_keep_their_times_in_a_long_run() {
-        let mut ended = EndedUsers::default();
-        for second in 1_000..9_000 {
-            ended.merge(&EndedUsers::of_interval(second * SECOND_US, (second + 1) * SECOND_US, [0, 3 * SECOND_US]));
-        }
-        assert!(ended.spans.len() <= SPANS_MAX);
-        assert_eq!([500, 5_000].map(|second| ended.count_at(second * SECOND_US)[1].round() as u64), [0, 3]);
     }
 }

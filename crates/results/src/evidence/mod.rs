@@ -6,6 +6,7 @@ pub(crate) mod criteria;
 pub(crate) mod load;
 mod names;
 mod requests;
+mod response_changes;
 mod responses;
 pub(crate) mod stalls;
 mod stuck;

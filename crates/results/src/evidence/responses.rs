@@ -1,70 +1,54 @@
 //! Compares the later responses of each endpoint with its earlier ones.
 //!
-//! A change is a note. It is a gap if the test has lost its way: it is redirected where it was not, or endpoints that had
+//! A change is a note. It is a gap if the test has lost its way: it is redirected where it seldom was, or endpoints that had
 //! their own responses now get the same one.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use akrida_model::limits::OTHER;
-use akrida_model::plan::loads::ClassLoad;
-use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::response_history::{Occurrences, Responses, Shape};
+use akrida_model::stats::user_time::ClassTime;
 use akrida_notice::Code;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 use akrida_text::one_line::one_line;
 
+use super::response_changes::{Change, GROWTH_MIN, keep_significant};
 use super::{Scope, unless};
 use crate::check::{Check, Status, to_s};
 
 /// The share of an endpoint's responses that may be diverted, as when each user has to log in again.
 const DIVERTED_SHARE_MAX: f64 = 0.1;
 
-/// Responses are a change if, spread at random over the run, they would less often come so late or so close together.
-const CHANCE_MAX: f64 = 1e-3;
-
-/// A load that starts late has its first responses within so long.
-const LOAD_START_US: u64 = 1_000_000;
-
-/// With fewer earlier responses, nothing is usual yet.
-const EARLIER_MIN: f64 = 3.0;
+/// A class that starts late has its first responses within so long.
+const CLASS_START_US: u64 = 1_000_000;
 
 /// The sizes of one page differ by so much, since it may repeat the path that was asked for.
 const SAME_SIZE_SHARE: f64 = 0.02;
-
-/// Responses that an endpoint did not give at first.
-struct Change<'r> {
-    key: &'r EndpointKey,
-    all: &'r Responses,
-    /// Without a size class, it stands for all sizes.
-    shape: Shape,
-    seen: Occurrences,
-}
 
 pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     if scope != Scope::Ended {
         return Vec::new();
     }
     let history = &run.stats().total.response_history.0;
+    let users = run.plan().users_max();
     let list_changes = |list_shapes: fn(&Responses) -> Vec<(Shape, Occurrences)>| {
         let all = history.iter().flat_map(|(key, all)| {
-            list_shapes(all).into_iter().map(move |(shape, seen)| Change { key, all, shape, seen })
+            list_shapes(all).into_iter().filter_map(move |(shape, seen)| Change::find(key, all, shape, seen))
         });
-        let is_late = |change: &Change<'_>| {
-            change.seen.to_us > run.stats().since_us && change.estimate_until(change.seen.from_us) >= EARLIER_MIN
-        };
         // A few users that are lost show on several endpoints, and on each only a little.
         let mut related: BTreeMap<Option<Shape>, Vec<Change<'_>>> = BTreeMap::new();
-        for change in all.filter(is_late) {
-            related.entry(Some(change.shape.clone()).filter(|_| !change.is_diversion())).or_default().push(change);
+        for change in all.filter(|change| change.seen.to_us > run.stats().since_us) {
+            related.entry(Some(change.shape.clone()).filter(|_| !change.is_diversion(users))).or_default().push(change);
         }
         Vec::from_iter(related.into_values().flat_map(keep_significant))
     };
     let (of_kinds, of_sizes) = (list_changes(sum_sizes), list_changes(list_constant_sizes));
     let shared = of_sizes.iter().filter(|change| change.is_shared(&of_sizes, history.len()));
     let diverted =
-        of_kinds.iter().filter(|change| change.is_diversion()).map(|change| (change, change.describe_kind()));
+        of_kinds.iter().filter(|change| change.is_diversion(users)).map(|change| (change, change.describe_kind()));
     let diverted = diverted.chain(shared.map(|change| (change, change.describe_page())));
     let shrunk = of_sizes.iter().filter(|change| change.has_shrunk());
     let shrunk = shrunk.map(|change| (change, format!("shrank to about {} bytes", change.round_size())));
@@ -72,47 +56,40 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
 
     // One check for each endpoint: a gap before a note, and then the most responses.
     let diverted = diverted.map(|(change, what)| {
-        let status = unless(change.find_share() <= DIVERTED_SHARE_MAX || begins_with_load(run, change), Status::Gap);
+        let status = unless(change.find_share() <= DIVERTED_SHARE_MAX || comes_with_class(run, change), Status::Gap);
         (change, Code::ResponsesDiverted, status, what)
     });
     let mut found =
         Vec::from_iter(diverted.chain(changed.map(|(one, what)| (one, Code::ResponsesChanged, Status::Note, what))));
-    found.sort_by_key(|(change, code, ..)| (change.key, *code, std::cmp::Reverse(change.seen.count)));
+    found.sort_by_key(|(change, code, ..)| (change.key, *code, std::cmp::Reverse(change.count_later() as u64)));
     found.dedup_by_key(|(change, ..)| change.key);
     // Neighbours with the same cause share a message.
     found.sort_by(|one, other| (one.2 == Status::Note, &one.3).cmp(&(other.2 == Status::Note, &other.3)));
     found.into_iter().map(|(change, code, status, what)| change.to_check(code, status, &what)).collect()
 }
 
-/// Other classes may get other responses to the same name.
-fn begins_with_load(run: &Run, change: &Change<'_>) -> bool {
-    let mut starts_us = run.plan().loads().iter().filter_map(ClassLoad::starts_at_us).filter(|at_us| *at_us > 0);
-    starts_us.any(|at_us| at_us.abs_diff(change.seen.from_us) <= LOAD_START_US)
-}
-
-/// Those from the earliest time on at which chance does not explain them together.
-fn keep_significant(mut changes: Vec<Change<'_>>) -> Vec<Change<'_>> {
-    changes.sort_by_key(|change| change.seen.from_us);
-    let starts = Vec::from_iter(
-        (0..changes.len()).filter(|at| *at == 0 || changes[at - 1].seen.from_us < changes[*at].seen.from_us),
-    );
-    let first = starts.iter().copied().find(|at| find_chance(&changes[*at..]) * (starts.len() as f64) < CHANCE_MAX);
-    first.map_or_else(Vec::new, |at| changes.split_off(at))
-}
-
-/// How often chance would put all of their responses after the first, or between the first and the last.
-fn find_chance(changes: &[Change<'_>]) -> f64 {
-    let Some(mut all) = changes.first().map(|change| change.seen) else { return 1.0 };
-    changes[1..].iter().for_each(|change| all.merge(&change.seen));
-    let find_within = |to_us| -> f64 {
-        changes
-            .iter()
-            .map(|change| change.find_share_between(all.from_us, to_us).powf(change.seen.count as f64))
-            .product()
+/// Whether a class has grown with the change, and may have had such responses all along. Guests may end at the login form
+/// under the name of a page that members see.
+fn comes_with_class(run: &Run, change: &Change<'_>) -> bool {
+    let classes = || run.stats().total.user_time.0.values();
+    // In the spans that have ended before the change, and in those that it touches.
+    let split_live_us = |class: &ClassTime| {
+        let sum = |is_part: &dyn Fn(&Range<u64>) -> bool| -> f64 {
+            class.timeline.live_us.iter().filter(|(times_us, _)| is_part(times_us)).map(|(_, us)| us as f64).sum()
+        };
+        [
+            sum(&|times_us| times_us.end <= change.from_us.saturating_sub(CLASS_START_US)),
+            sum(&|times_us| times_us.end > change.from_us && times_us.start < change.seen.to_us),
+        ]
     };
-    // The first of them may be anywhere, if both ends are chosen to fit.
-    let places = all.count as f64 / changes[0].find_share_between(all.from_us, all.to_us);
-    find_within(u64::MAX).min(find_within(all.to_us) * places)
+    let [all_earlier_us, all_later_us] = [0, 1].map(|at| classes().map(|class| split_live_us(class)[at]).sum::<f64>());
+    classes().any(|class| {
+        let [earlier_us, later_us] = split_live_us(class);
+        let first = class.timeline.live_us.iter().next();
+        first.is_some_and(|(times_us, _)| times_us.start <= change.from_us.saturating_add(CLASS_START_US))
+            && later_us * all_earlier_us > GROWTH_MIN * earlier_us * all_later_us
+            && change.count_later() * earlier_us <= GROWTH_MIN * change.count_earlier() * later_us
+    })
 }
 
 /// The shapes without their sizes. An endpoint that ends at ever new pages has none that is usual.
@@ -123,7 +100,7 @@ fn sum_sizes(all: &Responses) -> Vec<(Shape, Occurrences)> {
         let landing =
             shape.landing.as_ref().map(|own| if has_endless_landings { OTHER.into() } else { Arc::clone(own) });
         let kind = Shape { size_class: None, landing, ..*shape };
-        kinds.entry(kind).and_modify(|known| known.merge(seen)).or_insert(*seen);
+        kinds.entry(kind).and_modify(|known| known.merge(seen)).or_insert_with(|| seen.clone());
     }
     kinds.into_iter().collect()
 }
@@ -140,31 +117,8 @@ fn are_same_size(one: &Occurrences, other: &Occurrences) -> bool {
 }
 
 impl Change<'_> {
-    /// The share of the endpoint's responses that came between two plan times.
-    fn find_share_between(&self, from_us: u64, to_us: u64) -> f64 {
-        let between = self.estimate_until(to_us) - self.estimate_until(from_us);
-        between.max(self.seen.count as f64) / self.estimate_until(u64::MAX)
-    }
-
-    /// The responses of the endpoint until a plan time, if those of each shape came evenly.
-    fn estimate_until(&self, at_us: u64) -> f64 {
-        let count_until = |Occurrences { count, from_us, to_us, .. }: Occurrences| {
-            let share = at_us.saturating_sub(from_us) as f64 / to_us.saturating_sub(from_us).max(1) as f64;
-            count as f64 * share.min(1.0)
-        };
-        self.all.0.iter().map(|(_, seen)| count_until(*seen)).sum()
-    }
-
-    fn find_share(&self) -> f64 {
-        self.seen.count as f64 / self.estimate_until(u64::MAX)
-    }
-
-    fn list_earlier(&self) -> impl Iterator<Item = &(Shape, Occurrences)> {
-        self.all.0.iter().filter(|(_, seen)| seen.from_us < self.seen.from_us)
-    }
-
     /// Whether it is a redirect that is new, a page where there was data, or a form that comes back instead of leading on.
-    fn is_diversion(&self) -> bool {
+    fn is_diversion(&self, users: u64) -> bool {
         // A job that was accepted is meant to give something else later.
         if self.list_earlier().all(|(shape, _)| shape.status == 202) {
             return false;
@@ -178,7 +132,11 @@ impl Change<'_> {
             Some(OTHER) => shape.landing.is_some(),
             landing => landing.is_some() && shape.landing.as_deref() == landing,
         };
-        is_new(&has_landed_here)
+        // Each user is sent to one page before it logs in, and to another afterwards.
+        let follows_start = self.list_earlier().all(|(shape, _)| shape.landing.is_some())
+            && &*self.key.method == "GET"
+            && self.estimate_until(self.from_us) - self.count_earlier() <= users as f64;
+        (is_new(&has_landed_here) && !follows_start)
             || is_new(&|shape| is_redirect(shape) && shape.landing.is_none())
             || (is_rejected && !is_redirect(&self.shape))
             || is_new(&|shape| shape.is_html && shape.status == 200)
@@ -190,8 +148,7 @@ impl Change<'_> {
         if endpoints == 1 {
             return self.shape.is_html && self.has_shrunk();
         }
-        let is_simultaneous =
-            |other: &Self| other.seen.from_us < self.seen.to_us && self.seen.from_us < other.seen.to_us;
+        let is_simultaneous = |other: &Self| other.from_us < self.seen.to_us && self.from_us < other.seen.to_us;
         let alike = changes.iter().filter(|other| {
             other.shape.is_html == self.shape.is_html
                 && are_same_size(&self.seen, &other.seen)
@@ -234,9 +191,8 @@ impl Change<'_> {
 
     /// "responses ended at /login: GET /admin (120 of 180, from 2 s to 6 s)"
     fn to_check(&self, code: Code, status: Status, what: &str) -> Check {
-        let (Occurrences { count, from_us, to_us, .. }, all) =
-            (self.seen, self.estimate_until(u64::MAX).round() as u64);
-        let (from_s, to_s) = (to_s(from_us), to_s(to_us));
+        let [count, all] = [self.count_later(), self.estimate_until(u64::MAX)].map(|count| count.round() as u64);
+        let (from_s, to_s) = (to_s(self.from_us), to_s(self.seen.to_us));
         let item = format!("{} ({} of {}, from {from_s:.0} s to {to_s:.0} s)", self.key, grouped(count), grouped(all));
         Check::listed(code, status, self.key, [&format!("in mid-run, responses {what}: "), &item, ""])
             .with_counts(0, count)

@@ -150,6 +150,52 @@ fn untidy_responses_are_at_most_a_note() {
 }
 
 #[test]
+fn a_login_form_that_was_there_from_the_start_is_a_gap_if_its_share_grows() {
+    // So many of twenty are the login form, by second.
+    let judge = |forms: [u64; 10]| {
+        judge_responses(1, |second, _, number| if number < forms[second as usize] { LOGIN } else { page(5_000) })
+    };
+    for lost in [
+        [5, 0, 0, 0, 20, 20, 20, 20, 20, 20],
+        [5, 0, 0, 0, 8, 8, 8, 8, 8, 8],
+        [5, 0, 0, 0, 20, 20, 0, 0, 0, 0],
+        [3, 3, 3, 3, 3, 20, 20, 20, 20, 20],
+    ] {
+        assert_eq!(judge(lost), [(Code::ResponsesDiverted, Status::Gap)], "{lost:?}");
+    }
+    for by_design in [
+        [20, 0, 0, 0, 20, 0, 0, 0, 0, 0],
+        [20, 0, 0, 20, 0, 0, 20, 0, 0, 20],
+        [20, 0, 0, 0, 10, 8, 4, 4, 6, 5],
+        [2, 6, 3, 5, 1, 7, 4, 6, 8, 3],
+    ] {
+        assert_eq!(judge(by_design), [], "{by_design:?}");
+    }
+}
+
+#[test]
+fn responses_that_come_with_a_class_are_its_own() {
+    // The guests and the login forms of each second, beside ten members.
+    let judge = |guests: fn(u64) -> u64, forms: fn(u64) -> u64| {
+        findings(&judge(|second, measured| {
+            measured.user_time.add("Member", &users([10, 0, 0]));
+            measured.user_time.add("Guest", &users([guests(second), 0, 0]));
+            let mut responses = Responses::default();
+            responses.add(page(5_000), 20);
+            (0..forms(second)).for_each(|_| responses.add(LOGIN, 1));
+            measured.response_history.add(&EndpointKey::request("GET", "/a"), &responses);
+        }))
+    };
+    fn from<const SECOND: u64>(second: u64) -> u64 {
+        if second >= SECOND { 10 } else { 0 }
+    }
+    let [note, gap] = [Status::Note, Status::Gap].map(|status| [(Code::ResponsesDiverted, status)]);
+    assert_eq!(judge(from::<5>, from::<5>), note);
+    assert_eq!(judge(|second| 1 + from::<5>(second), |second| 2 + 2 * from::<5>(second)), note);
+    assert_eq!([judge(from::<2>, from::<5>), judge(from::<8>, from::<5>), judge(|_| 1, from::<5>)], [gap; 3]);
+}
+
+#[test]
 fn names_that_differ_in_an_id_are_one_endpoint() {
     let judge = |version, works: fn(u64, u64) -> bool| {
         let verdict = judge_in(version, "0.5.0", &["fail_ratio < 90%"], |second, measured| {

@@ -1,7 +1,7 @@
 //! What became of the planned time of users: it is delivered, unless they had finished, were gone or were stuck.
 
 use akrida_model::stats::metrics::builtin::ITERATION_STALLS;
-use akrida_model::stats::user_time::ClassTime;
+use akrida_model::stats::user_time::{ClassTime, Timeline};
 use akrida_notice::Code;
 use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::run::Run;
@@ -81,7 +81,8 @@ impl<'r> Ledger<'r> {
         let elsewhere =
             if others > 0 { format!(" and more in {}", count_of(others as u64, "other place")) } else { String::new() };
         let stuck = stuck.max_by_key(|stuck| stuck.user_us).map(|worst| worst.describe() + &elsewhere);
-        let gone_since_us = self.classes.iter().filter_map(|class| class.time.ended.gone_since_us).min().unwrap_or(0);
+        let gone_since_us =
+            self.classes.iter().filter_map(|class| class.time.timeline.gone_since_us).min().unwrap_or(0);
         let paced_us = self.sum(|class| class.time.paced_us);
         let missed = 1.0 - paced_us / (paced_us + self.sum(|class| class.time.overrun_us));
         let show = |share: f64| (share >= SHOWN_SHARE_MIN).then_some(100.0 * share);
@@ -109,14 +110,14 @@ impl<'r> Ledger<'r> {
     /// Those in the middle of a span.
     fn count_inactive(&self, from_us: u64, to_us: u64) -> InactiveUsers {
         let at_us = from_us.midpoint(to_us);
-        let count = |at: usize| {
-            self.classes.iter().map(|class| class.time.ended.count_at(at_us)[at]).sum::<f64>().round() as u64
+        let count = |of: &dyn Fn(&Timeline) -> f64| {
+            self.classes.iter().map(|class| of(&class.time.timeline)).sum::<f64>().round() as u64
         };
         InactiveUsers {
             from_s: to_s(from_us),
             to_s: to_s(to_us),
-            finished: if self.plans_finished { count(0) } else { 0 },
-            gone: count(1),
+            finished: if self.plans_finished { count(&|times| times.finished_us.find_rate_at(at_us)) } else { 0 },
+            gone: count(&|times| times.gone_us.find_rate_at(at_us)),
             stuck: self.list_stuck().map(|stuck| stuck.count_at(at_us)).fold(0, u64::saturating_add),
         }
     }
@@ -162,7 +163,7 @@ impl Class<'_> {
             let check = Check::new(code, unless(!is_gap, Status::Gap), text).about(name);
             (share(part_us) >= SHOWN_SHARE_MIN).then(|| check.with_values(0.0, percent))
         };
-        let gone = time.ended.gone_since_us.and_then(|since_us| {
+        let gone = time.timeline.gone_since_us.and_then(|since_us| {
             let what = format!("from {:.0} s on, users ended after a failure or before any work", to_s(since_us));
             to_check(Code::UsersGone, time.gone_us, what)
         });
