@@ -102,7 +102,8 @@ impl Coordinator {
             && !self.control(id, at).clock.is_settled()
         {
             let (live, until_us) = (run.live().count(), run.stats().until_us);
-            let known = StoredTimes { live, until_us, has_lost_workers: !run.losses().is_empty() };
+            let is_launch_recent = at.now.unix_ms <= run.started_unix_ms().saturating_add(TOLERANCE_MS);
+            let known = StoredTimes { live, until_us, has_lost_workers: !run.losses().is_empty(), is_launch_recent };
             self.control(id, at).clock.settle(known, at.now);
         }
     }

@@ -56,6 +56,8 @@ pub(super) struct StoredTimes {
     pub(super) until_us: u64,
     /// If so, the load may have begun although there are none.
     pub(super) has_lost_workers: bool,
+    /// By the wall clock. If not, those that await the launch may be newcomers after an outage of those that had begun.
+    pub(super) is_launch_recent: bool,
 }
 
 impl PlanClock {
@@ -114,8 +116,9 @@ impl PlanClock {
         let majority = self.reports.len() > known.live / 2;
         let has_waited = self.confirmed().is_none() && waited_us >= limits::PLAN_TIME_WAIT.as_micros() as u64;
         if majority || (has_waited && !self.reports.is_empty()) {
+            let have_all_reported = self.reports.len() >= known.live;
             let unconfirmed = || match known.until_us {
-                0 if !known.has_lost_workers => ahead(now),
+                0 if !known.has_lost_workers && (known.is_launch_recent || have_all_reported) => ahead(now),
                 until_us => from_statistics(until_us, now),
             };
             self.anchor = self.median().or(self.anchor).or_else(|| Some(unconfirmed()));

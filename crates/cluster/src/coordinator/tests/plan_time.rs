@@ -8,7 +8,7 @@ fn now(mono_us: u64) -> Now {
 }
 
 fn known(live: usize, until_us: u64) -> StoredTimes {
-    StoredTimes { live, until_us, has_lost_workers: false }
+    StoredTimes { live, until_us, has_lost_workers: false, is_launch_recent: true }
 }
 
 #[test]
@@ -91,6 +91,28 @@ fn when_all_wait_for_the_launch_it_is_now() {
     clock.report(&worker("b"), RUN, None, now(50_000));
     clock.settle(known(3, 0), now(50_000));
     assert_eq!(clock.read(RUN, 50_000), Confirmed(-200_000));
+}
+
+#[test]
+fn a_newcomer_does_not_begin_a_run_again_whose_first_statistics_an_outage_has_lost() {
+    let mut leader = Leader::running(&["a"], endless());
+    leader.hello("b", 1, None);
+    leader.commit_all();
+    leader.advance_with(&["a", "b"], akrida_state::limits::REBALANCE_EVERY.as_secs());
+    leader.commit_all();
+    leader.say("b", FromWorker::Ready { run: RUN });
+    leader.commit_all();
+    assert_eq!((leader.run().live().count(), leader.run().stats().until_us), (2, 0));
+    leader.now.unix_ms += 600_000;
+    leader.fail_over();
+    leader.hello("b", 1, Some(Running { run: RUN, plan_us: None }));
+    leader.advance(limits::PLAN_TIME_WAIT);
+    let at = At { now: leader.now, state: &leader.state };
+    assert_eq!(leader.coordinator.plan_time(RUN, at), None, "the first worker may still have plan time");
+    leader.hello("a", 2, None);
+    leader.commit_all();
+    let at = At { now: leader.now, state: &leader.state };
+    assert_eq!(leader.coordinator.plan_time(RUN, at).map(|time| time.plan_us / 60_000_000), Some(10));
 }
 
 /// A new leader with statistics of 3 s, whose wall clock puts plan time at `wall_s`.
