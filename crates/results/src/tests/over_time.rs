@@ -169,7 +169,9 @@ fn a_login_form_that_was_there_from_the_start_is_a_gap_if_its_share_grows() {
         [20, 0, 0, 0, 10, 8, 4, 4, 6, 5],
         [2, 6, 3, 5, 1, 7, 4, 6, 8, 3],
     ] {
-        assert_eq!(judge(by_design), [], "{by_design:?}");
+        // That the first responses differ from the later ones is true, and only a note.
+        let found = judge(by_design);
+        assert!(found.iter().all(|found| *found == (Code::ResponsesChanged, Status::Note)), "{by_design:?}: {found:?}");
     }
 }
 
