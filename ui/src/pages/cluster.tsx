@@ -81,11 +81,9 @@ export function ClusterPage({ cluster, feed, state }: Props) {
   ];
   // A sentence that no master confirms any longer must not stay on the screen.
   const readiness = cluster.problem === null ? known.readiness : null;
-  const shown = readiness?.problems.map(({ cause, remedy }) => `${cause}; ${remedy}`) ?? [];
-  const warnings = known.warnings.filter((text) => !shown.includes(text));
   return (
     <>
-      {readiness && <Readiness readiness={readiness} />}
+      <Readiness readiness={readiness} warnings={known.warnings} isQuorumLost={quorumOf(known).isLost} />
       <Facts
         of={[
           ["Leader", (isLed && (master?.leader ?? known.leader?.name)) || "none"],
@@ -97,15 +95,6 @@ export function ClusterPage({ cluster, feed, state }: Props) {
       />
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
       {cluster.problem !== null && <Waiting looked={cluster} />}
-      {warnings.length > 0 && (
-        <Notice kind={quorumOf(known).isLost ? "problem" : "warning"}>
-          {warnings.map((warning) => (
-            <span class="warning-line" key={warning}>
-              {warning}
-            </span>
-          ))}
-        </Notice>
-      )}
       <Table label="Masters" columns={columns} rows={known.members} rowKey={(row) => row.name} empty={ASKING} />
       <section class="part">
         <h2>Leader history</h2>

@@ -1,15 +1,29 @@
 import type { Readiness as Judged } from "../schemas.generated";
 import { Notice } from "./notice";
 
-/** Whether the cluster would survive its next failover, and the problems that this sentence does not have. */
-export function Readiness({ readiness }: { readiness: Judged }) {
-  const further = readiness.problems.slice(readiness.survives ? 0 : 1);
+interface Props {
+  /** Masters before 0.5.0 have none. */
+  readiness: Judged | null | undefined;
+  warnings: string[];
+  isQuorumLost: boolean;
+}
+
+/** Whether the cluster would survive its next failover, and below that sentence whatever else is wrong. */
+export function Readiness({ readiness, warnings, isQuorumLost }: Props) {
+  const problems = readiness?.problems ?? [];
+  const known = problems.map(({ cause, remedy }) => `${cause}; ${remedy}`);
+  const further = problems.map(({ is_blocking }, at) => `${is_blocking ? "Also" : "Warning"}: ${known[at]}`);
+  const lines = [...further.slice(readiness?.survives ? 0 : 1), ...warnings.filter((text) => !known.includes(text))];
+  if (!readiness && lines.length === 0) {
+    return null;
+  }
+  const isWell = problems.length + lines.length === 0;
   return (
-    <Notice kind={readiness.problems.length === 0 ? "hint" : "warning"}>
-      <strong class="warning-line">{readiness.summary}</strong>
-      {further.map(({ is_blocking, cause, remedy }) => (
-        <span class="warning-line" key={cause}>
-          {is_blocking ? "Also" : "Warning"}: {cause}; {remedy}
+    <Notice kind={isQuorumLost ? "problem" : isWell ? "hint" : "warning"}>
+      {readiness && <strong class="warning-line">{readiness.summary}</strong>}
+      {lines.map((line) => (
+        <span class="warning-line" key={line}>
+          {line}
         </span>
       ))}
     </Notice>
