@@ -14,10 +14,10 @@ master:
     oidc:
       { issuer: "https://id.test", client_id: "null", client_secret: "$${a}", redirect_url: "https://lb.test/login",
         scopes: [roles], name_claim: upn, roles_claim: teams, roles: { viewer: ["1"], tester: [qa], operator: [sre] },
-        session_lifetime: 90m, token_lifetime_days: 7, ca: /etc/ca.pem }
+        session_lifetime: 90m, token_lifetime_days: 7, ca: /etc/ca.pem, proxy: "http://proxy.test:3128" }
     pipelines:
       - { name: ci, issuer: "https://ci.test", audience: akrida, claims: { sub: [a, b], "kubernetes.io/ns": c }, role: tester,
-          keys_url: "https://ci.test/keys", token_file: /run/token, ca: /etc/ca.pem }
+          keys_url: "https://ci.test/keys", token_file: /run/token, ca: /etc/ca.pem, proxy: "http://proxy.test:3128" }
   workers: { expect_workers: 4, expect_workers_max_wait: 45, heartbeat_liveness: 4, heartbeat_interval: 250ms }
   load_distribution: { strategy: weighted, rebalance_interval: 1m }
   fault_tolerance: { worker_timeout: 42s, retry_failed_workers: false, max_retries: 9, on_loss: fail }

@@ -23,6 +23,9 @@ pub struct LoginMethods {
     pub has_passwords: bool,
     /// The login page to which the identity provider returns browsers; null without single sign-on.
     pub sso_login_url: Option<String>,
+    /// The id of the cluster, by which a client finds the credential that it has stored; absent until there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<String>,
 }
 
 /// Begins single sign-on.
@@ -88,7 +91,7 @@ impl Identity {
 /// Makes an API token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MakeToken {
-    /// Its name; no other token has it.
+    /// Its name; no other token has it. That of a tester or viewer is listed after their own name and a colon.
     pub name: String,
     /// The role of requests that carry the token.
     #[schema(schema_with = of_core::role)]
@@ -181,6 +184,9 @@ pub struct SessionListed {
     pub since_unix_ms: u64,
     /// When it was last used, to some minutes.
     pub used_unix_ms: u64,
+    /// The name of the machine, for a session of `akrida login`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machine: Option<String>,
 }
 
 impl SessionListed {
@@ -192,8 +198,44 @@ impl SessionListed {
             from: session.from.to_string(),
             since_unix_ms: session.since_ms,
             used_unix_ms: session.used_ms,
+            machine: session.command_line.as_ref().map(|command_line| command_line.machine.to_string()),
         }
     }
+}
+
+/// A person who has signed in at the identity provider.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PersonListed {
+    /// Their name, after `sso:`.
+    pub user: String,
+    /// The role that their sessions have now; null if they have none.
+    #[schema(value_type = Option<String>)]
+    pub role: Option<Role>,
+    /// The claim and the value that gave it, or why there is none.
+    pub source: String,
+    /// Their last sign-in, in milliseconds since the Unix epoch; null if it was before release 0.5.0.
+    pub signed_in_unix_ms: Option<u64>,
+    /// Whether an operator has taken their access away.
+    pub is_suspended: bool,
+}
+
+/// Tries the settings of single sign-on.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CheckAccess {
+    /// A pipeline's token or a person's ID token, to compare with them.
+    #[serde(default)]
+    pub token: Option<String>,
+}
+
+/// One result of trying them. It has no token in it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AccessFinding {
+    /// What was tried, such as an issuer or an entry.
+    pub subject: String,
+    /// Whether it works.
+    pub is_ok: bool,
+    /// What came of it.
+    pub text: String,
 }
 
 /// Something that was done, or refused.

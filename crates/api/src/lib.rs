@@ -10,6 +10,7 @@ pub mod access;
 mod class_config;
 pub mod cluster;
 pub mod cluster_choice;
+pub mod device_login;
 pub mod drills;
 pub mod enrollment;
 pub mod error;
@@ -31,8 +32,8 @@ pub mod trend;
 mod worker_policy;
 
 pub use access::{
-    AuditListed, BeginSso, FinishSso, Identity, Login, LoginMethods, MadeToken, MakeToken, NamedToken, NamedUser,
-    SessionListed, SessionsEnded, SsoBegun, TokenListed,
+    AccessFinding, AuditListed, BeginSso, CheckAccess, FinishSso, Identity, Login, LoginMethods, MadeToken, MakeToken,
+    NamedToken, NamedUser, PersonListed, SessionListed, SessionsEnded, SsoBegun, TokenListed,
 };
 pub use class_config::ClassConfig;
 pub use cluster::{

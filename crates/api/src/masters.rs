@@ -20,6 +20,8 @@ pub struct MasterUrl {
     endpoint: Arc<OnceLock<Endpoint>>,
     trust: Option<Trust>,
     authorization: Option<Authorization>,
+    /// For a stored credential: the id of its cluster, and whether this master has shown that id. Clones share it.
+    own_cluster: Option<Arc<(String, OnceLock<()>)>>,
 }
 
 /// A port and its protocol.
@@ -123,10 +125,42 @@ impl Authorization {
 }
 
 impl MasterUrl {
-    /// What to sign in with, if anything. Nothing while the port is unknown: another service may listen there.
+    /// What to sign in with, if anything. Nothing while the port or the cluster is unknown: another service may listen there.
     #[must_use]
     pub fn authorization(&self) -> Option<&Authorization> {
-        self.endpoint.get().and(self.authorization.as_ref())
+        self.endpoint.get().and(self.authorization.as_ref()).filter(|_| self.find_unconfirmed_cluster().is_none())
+    }
+
+    /// Uses a stored credential, unless it has another, and only once this master is known to be of its cluster.
+    #[must_use]
+    pub fn or_with_stored(mut self, authorization: Authorization, cluster_id: &str) -> Self {
+        if self.authorization.is_none() {
+            self.authorization = Some(authorization);
+            self.own_cluster = Some(Arc::new((cluster_id.to_owned(), OnceLock::new())));
+        }
+        self
+    }
+
+    /// The cluster that this master must be of to get the stored credential, while that is not known.
+    #[must_use]
+    pub fn find_unconfirmed_cluster(&self) -> Option<&str> {
+        self.own_cluster.as_deref().filter(|(_, confirmed)| confirmed.get().is_none()).map(|(id, _)| id.as_str())
+    }
+
+    pub fn confirm_cluster(&self) {
+        self.own_cluster.iter().for_each(|own| *own.1.get_or_init(|| ()));
+    }
+
+    /// Whether it has no credential, or a stored one.
+    #[must_use]
+    pub fn may_need_login(&self) -> bool {
+        self.authorization.is_none() || self.own_cluster.is_some()
+    }
+
+    /// As it can be written, without credentials.
+    #[must_use]
+    pub fn to_address(&self) -> String {
+        format!("{}://{self}", if self.is_https { "https" } else { "http" })
     }
 
     /// Uses `authorization` for this master, unless its address has credentials of its own.
@@ -219,7 +253,14 @@ impl FromStr for MasterUrl {
         let port = port.map(|port| port.parse().ok().filter(|port| *port > 0).ok_or_else(wrong)).transpose()?;
         let port = port.or(scheme.is_empty().then_some(WEB_PORT));
         let endpoint = port.map_or_else(OnceLock::new, |port| OnceLock::from(Endpoint { is_https, port }));
-        Ok(Self { host: host.to_owned(), is_https, endpoint: Arc::new(endpoint), trust: None, authorization })
+        Ok(Self {
+            host: host.to_owned(),
+            is_https,
+            endpoint: Arc::new(endpoint),
+            trust: None,
+            authorization,
+            own_cluster: None,
+        })
     }
 }
 

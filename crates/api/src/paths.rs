@@ -178,6 +178,27 @@ pub const SSO_BEGIN: &str = "/api/v1/login/sso";
 /// Finishes it.
 pub const SSO_FINISH: &str = "/api/v1/login/sso/finish";
 
+/// Begins and polls the login of a command line.
+pub const DEVICE_LOGIN: &str = "/api/v1/login/device";
+
+/// Tells a browser which machine has a code.
+pub const DEVICE_SHOW: &str = "/api/v1/login/device/show";
+
+/// Signs that machine in.
+pub const DEVICE_CONFIRM: &str = "/api/v1/login/device/confirm";
+
+/// The people who have signed in at the identity provider.
+pub const PEOPLE: &str = "/api/v1/people";
+
+/// Takes a person's access away.
+pub const PEOPLE_SUSPEND: &str = "/api/v1/people/suspend";
+
+/// Gives it back.
+pub const PEOPLE_RESUME: &str = "/api/v1/people/resume";
+
+/// Tries the settings of single sign-on.
+pub const ACCESS_CHECK: &str = "/api/v1/access/check";
+
 /// Signs a user out.
 pub const LOGOUT: &str = "/api/v1/logout";
 

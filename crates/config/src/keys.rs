@@ -35,10 +35,10 @@ sections! {
     WEB_USER = "master.web.auth_users[]" ["name" "password" "hash" "role"];
     OIDC = "master.web.oidc" [
         "issuer" "client_id" "client_secret" "redirect_url" "scopes" "name_claim" "roles_claim" "roles"
-        "session_lifetime" "token_lifetime_days" "ca"
+        "session_lifetime" "token_lifetime_days" "ca" "proxy"
     ];
     OIDC_ROLES = "master.web.oidc.roles" ["viewer" "tester" "operator"];
-    PIPELINE = "master.web.pipelines[]" ["name" "issuer" "audience" "claims" "role" "keys_url" "token_file" "ca"];
+    PIPELINE = "master.web.pipelines[]" ["name" "issuer" "audience" "claims" "role" "keys_url" "token_file" "ca" "proxy"];
     WORKERS = "master.workers" ["expect_workers" "expect_workers_max_wait" "heartbeat_liveness" "heartbeat_interval"];
     LOAD_DISTRIBUTION = "master.load_distribution" ["strategy" "rebalance_interval"];
     FAULT_TOLERANCE = "master.fault_tolerance" ["worker_timeout" "retry_failed_workers" "max_retries" "on_loss"];

@@ -16,6 +16,7 @@ pub mod master;
 pub mod monitoring;
 pub mod network;
 pub mod oidc;
+pub mod owner_claims;
 pub mod quantity;
 pub mod secret;
 mod settings_text;

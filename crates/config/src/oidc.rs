@@ -8,6 +8,7 @@ use akrida_model::receiver::parse_url;
 use akrida_state::access::{PIPELINE_PREFIX, Role};
 use url::{Host, Url};
 
+use crate::owner_claims::{Reach, find_reach};
 use crate::secret::Secret;
 
 /// `master.web.oidc` and `master.web.pipelines`.
@@ -20,7 +21,7 @@ pub struct OidcConfig {
 /// `master.web.oidc`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProviderConfig {
-    /// Exactly as in its tokens.
+    /// As in its tokens. Discovery corrects a slash at its end.
     pub issuer: String,
     pub client_id: String,
     /// A public client has none.
@@ -38,6 +39,8 @@ pub struct ProviderConfig {
     pub token_lifetime_days: u32,
     /// Certificates that are trusted in addition to the system's.
     pub ca: Option<PathBuf>,
+    /// The URL of an HTTP proxy, which may have a password.
+    pub proxy: Option<Secret>,
 }
 
 /// One entry of `master.web.pipelines`.
@@ -54,7 +57,7 @@ pub struct PipelineConfig {
 /// An issuer of tokens, and how its keys are fetched.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IssuerConfig {
-    /// Exactly as in its tokens.
+    /// As in its tokens. Discovery corrects a slash at its end.
     pub issuer: String,
     /// Takes the place of discovery.
     pub keys_url: Option<Url>,
@@ -62,6 +65,8 @@ pub struct IssuerConfig {
     pub token_file: Option<PathBuf>,
     /// Certificates that are trusted in addition to the system's.
     pub ca: Option<PathBuf>,
+    /// The URL of an HTTP proxy, which may have a password.
+    pub proxy: Option<Secret>,
 }
 
 impl PipelineConfig {
@@ -69,6 +74,29 @@ impl PipelineConfig {
     #[must_use]
     pub fn account(&self) -> String {
         format!("{PIPELINE_PREFIX}{}", self.name)
+    }
+
+    #[must_use]
+    pub fn find_reach(&self) -> Reach {
+        find_reach(&self.issuer.issuer, &self.claims)
+    }
+
+    /// What is wrong with its claims, and what to write.
+    #[must_use]
+    pub fn describe_reach(&self) -> Option<(String, String)> {
+        let Self { name, issuer: IssuerConfig { issuer, .. }, .. } = self;
+        let (cause, claim) = match self.find_reach() {
+            Reach::Owners => return None,
+            Reach::WholeIssuer => (
+                format!("pipeline {name} may admit any project of {issuer}"),
+                "`sub`, `repository` or `project_path`".to_owned(),
+            ),
+            Reach::Strangers { claim } => (
+                format!("pipeline {name} admits nobody, because the tokens of strangers at {issuer} would fit"),
+                format!("`{claim}`"),
+            ),
+        };
+        Some((cause, format!("add {claim} to its claims, with no `*` in the owner")))
     }
 }
 

@@ -316,10 +316,17 @@ impl Yaml {
         self.plain("session_lifetime", span_text(provider.session_lifetime));
         self.plain("token_lifetime_days", provider.token_lifetime_days);
         self.path_or("ca", provider.ca.as_deref(), "the system's");
+        self.proxy(provider.proxy.as_ref());
+    }
+
+    fn proxy(&mut self, proxy: Option<&Secret>) {
+        let quote =
+            |url: &Secret| if url.expose().contains('@') { self.quote_secret(url) } else { quoted(url.expose()) };
+        self.or("proxy", proxy.map(quote), "none");
     }
 
     fn pipeline(&mut self, pipeline: &PipelineConfig) {
-        let IssuerConfig { issuer, keys_url, token_file, ca } = &pipeline.issuer;
+        let IssuerConfig { issuer, keys_url, token_file, ca, proxy } = &pipeline.issuer;
         self.line(&format!("- name: {}", quoted(&pipeline.name)));
         self.depth += 1;
         self.text("issuer", issuer);
@@ -331,6 +338,7 @@ impl Yaml {
         self.or("keys_url", keys_url.as_ref().map(|url| quoted(url.as_str())), "by discovery");
         self.path_or("token_file", token_file.as_deref(), "none");
         self.path_or("ca", ca.as_deref(), "the system's");
+        self.proxy(proxy.as_ref());
         self.depth -= 1;
     }
 

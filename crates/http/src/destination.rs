@@ -3,16 +3,23 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use actix_rt::net::TcpStream;
+use actix_service::fn_service;
+use actix_tls::connect::{self, ConnectInfo, Connection};
+use akrida_model::http::connection::Proxy;
 use akrida_text::url_credentials::basic_authorization;
 use akrida_tls::client::TlsOptions;
 use akrida_tls::fault;
 use awc::error::{ConnectError, PayloadError, SendRequestError};
 use awc::http::header::{AUTHORIZATION, HttpDate, RETRY_AFTER, USER_AGENT};
-use awc::http::{Method, StatusCode};
+use awc::http::{Method, StatusCode, Uri};
 use bytes::Bytes;
 use rustls::ClientConfig;
 use tokio::time::{Instant, timeout_at};
 use url::{Position, Url};
+
+use crate::error::HttpError;
+use crate::proxy;
 
 /// A longer response body is not read.
 const BODY_BYTES_MAX: usize = 64 * 1024;
@@ -22,6 +29,7 @@ const BODY_BYTES_MAX: usize = 64 * 1024;
 pub struct Destination {
     url: Url,
     tls: Option<Arc<ClientConfig>>,
+    proxy: Option<Proxy>,
     body_bytes_max: usize,
 }
 
@@ -50,13 +58,19 @@ impl Destination {
             .then(|| akrida_tls::client::build(tls))
             .transpose()
             .map_err(|error| error.to_string())?;
-        Ok(Self { url, tls, body_bytes_max: BODY_BYTES_MAX })
+        Ok(Self { url, tls, proxy: None, body_bytes_max: BODY_BYTES_MAX })
     }
 
     /// The same with another limit for the bodies of responses.
     #[must_use]
     pub fn with_body_limit(self, body_bytes_max: usize) -> Self {
         Self { body_bytes_max, ..self }
+    }
+
+    /// The same through a proxy. Only HTTPS goes there, which the proxy can neither read nor change.
+    #[must_use]
+    pub fn with_proxy(self, proxy: Option<Proxy>) -> Self {
+        Self { proxy, ..self }
     }
 
     /// Another URL, with the same settings.
@@ -92,7 +106,13 @@ impl Destination {
         if let Some(tls) = &self.tls {
             connector = connector.rustls_0_23(Arc::clone(tls));
         }
-        let client = awc::Client::builder().connector(connector).disable_redirects().disable_timeout().finish();
+        let builder = awc::Client::builder().disable_redirects().disable_timeout();
+        let client = match self.proxy.clone().filter(|_| self.url.scheme() == "https") {
+            Some(proxy) => {
+                builder.connector(connector.connector(fn_service(move |to| open_through(proxy.clone(), to)))).finish()
+            }
+            None => builder.connector(connector).finish(),
+        };
         let url = format!("{}://{}", self.url.scheme(), &self.url[Position::BeforeHost..Position::AfterQuery]);
         let mut request = client.request(method, url).force_close().no_decompress();
         request = request.insert_header((USER_AGENT, concat!("akrida/", env!("CARGO_PKG_VERSION"))));
@@ -116,6 +136,14 @@ impl Destination {
             body: body.ok().and_then(Result::ok).unwrap_or_default(),
         })
     }
+}
+
+async fn open_through(proxy: Proxy, to: ConnectInfo<Uri>) -> Result<Connection<Uri, TcpStream>, connect::ConnectError> {
+    let failed = |error: HttpError| connect::ConnectError::Io(std::io::Error::other(error.to_string()));
+    let stream = TcpStream::connect((&*proxy.host, proxy.port)).await;
+    let mut stream = stream.map_err(|error| failed(proxy::unreachable(HttpError::from_io(&error))))?;
+    proxy::open_tunnel(&mut stream, &proxy, (to.hostname(), to.port()), false).await.map_err(failed)?;
+    Ok(Connection::new(to.request().clone(), stream))
 }
 
 fn describe(error: &SendRequestError) -> String {

@@ -34,6 +34,14 @@ impl Attempt {
         if hmac::verify(&attempt.key, attempt.message("state").as_bytes(), &tag).is_err() {
             return Err(Rejection::invalid("this sign-in was not begun in this browser, or is finished already"));
         }
+        Self::reopen(id, key, now_unix_ms)
+    }
+
+    /// The attempt of a command line, which has only its id.
+    ///
+    /// # Errors
+    /// When it is too old.
+    pub fn reopen(id: &str, key: &RelayKey, now_unix_ms: u64) -> Result<Self, Rejection> {
         let began_unix_ms = id.split_once('.').and_then(|(began, _)| began.parse().ok()).unwrap_or(0);
         // The clock of the master that began it may be ahead.
         if Duration::from_millis(now_unix_ms.abs_diff(began_unix_ms)) > ATTEMPT_AGE_MAX {
@@ -42,7 +50,7 @@ impl Attempt {
                 ATTEMPT_AGE_MAX.as_secs() / 60
             )));
         }
-        Ok(attempt)
+        Ok(Self::with_id(id.to_owned(), key))
     }
 
     fn with_id(id: String, key: &RelayKey) -> Self {
@@ -55,7 +63,8 @@ impl Attempt {
     }
 
     /// The value for one purpose: 43 characters, as a PKCE verifier needs.
-    pub(crate) fn derive(&self, purpose: &str) -> String {
+    #[must_use]
+    pub fn derive(&self, purpose: &str) -> String {
         BASE64_URL_SAFE_NO_PAD.encode(hmac::sign(&self.key, self.message(purpose).as_bytes()))
     }
 

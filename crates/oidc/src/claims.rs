@@ -27,6 +27,11 @@ impl Claims {
         find(&self.0, name).is_some_and(|value| !value.is_null())
     }
 
+    /// A claim with one value, which may be sent as a number.
+    pub(crate) fn single(&self, name: &str) -> Option<String> {
+        self.values(name).pop().filter(|_| find(&self.0, name).is_some_and(|value| !value.is_array()))
+    }
+
     /// Whether any value of a claim fits any pattern.
     pub(crate) fn matches(&self, name: &str, patterns: &[String]) -> bool {
         self.values(name).iter().any(|value| patterns.iter().any(|pattern| matches(pattern, value)))
@@ -35,7 +40,7 @@ impl Claims {
     /// Adds the claims that it lacks.
     pub(crate) fn complete_with(&mut self, other: Self) {
         if let (Value::Object(own), Value::Object(other)) = (&mut self.0, other.0) {
-            own.retain(|_, value| !value.is_null());
+            own.retain(|_, value| !value.is_null() && value.as_array().is_none_or(|items| !items.is_empty()));
             for (name, value) in other {
                 own.entry(name).or_insert(value);
             }

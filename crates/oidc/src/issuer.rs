@@ -4,6 +4,9 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use akrida_config::oidc::{IssuerConfig, parse_secure_url};
 use akrida_http::destination::{Destination, Response};
+use akrida_model::http::connection::Proxy;
+use akrida_os::wall_clock::now_unix_ms;
+use akrida_state::access::{Access, AccessChange, IssuerKeys};
 use akrida_text::excerpt::cut_text;
 use akrida_tls::client::TlsOptions;
 use serde_json::Value;
@@ -30,7 +33,10 @@ pub(crate) struct Issuer {
 pub(crate) struct Published {
     /// The discovery document; null if the configuration names the keys.
     pub(crate) metadata: Value,
-    keys: KeySet,
+    /// The issuer as its tokens name it.
+    pub(crate) name: String,
+    pub(crate) keys: KeySet,
+    fetched_ms: u64,
 }
 
 #[derive(Debug)]
@@ -43,7 +49,8 @@ impl Issuer {
     pub(crate) fn new(config: IssuerConfig) -> Result<Self, String> {
         let url = config.keys_url.clone().map_or_else(|| parse_secure_url(&config.issuer), Ok)?;
         let destination = Destination::new(url, &TlsOptions { ca_file: config.ca.clone(), ..TlsOptions::default() })?;
-        let destination = destination.with_body_limit(limits::RESPONSE_BYTES_MAX);
+        let proxy = config.proxy.as_ref().map(|url| Proxy::parse(url.expose())).transpose()?;
+        let destination = destination.with_body_limit(limits::RESPONSE_BYTES_MAX).with_proxy(proxy);
         Ok(Self { config, published: RwLock::default(), last_fetch: Mutex::default(), destination })
     }
 
@@ -77,19 +84,46 @@ impl Issuer {
         }
     }
 
-    /// Validates a token. If it names a key that is not cached, the issuer may have rotated its keys, and is asked.
-    pub(crate) async fn verify(&self, token: &str, audiences: &[&str]) -> Result<Claims, Rejection> {
+    /// The keys for a token. If it names one that is not known, the issuer may have rotated its keys, and is asked.
+    pub(crate) async fn find_keys(&self, token: &str, stored: Option<&Access>) -> Result<Arc<Published>, Rejection> {
         let header = read_header(token)?;
-        let published = match self.cached().filter(|published| published.keys.knows_key_of(&header)) {
-            Some(published) => published,
-            None => self.fetch().await?,
-        };
-        published.keys.verify(token, &self.config.issuer, audiences)
+        match self.cached_or_stored(stored).filter(|published| published.keys.knows_key_of(&header)) {
+            Some(published) => Ok(published),
+            None => self.fetch().await,
+        }
     }
 
-    /// The same with the cached keys alone.
-    pub(crate) fn verify_cached(&self, token: &str, audiences: &[&str]) -> Option<Claims> {
-        self.cached()?.keys.verify(token, &self.config.issuer, audiences).ok()
+    /// The keys that the cluster has stored serve only until this master has fetched its own.
+    pub(crate) fn cached_or_stored(&self, access: Option<&Access>) -> Option<Arc<Published>> {
+        self.cached().or_else(|| {
+            let IssuerKeys { issuer, json, fetched_ms } = access?.issuer_keys(self.name_source(), now_unix_ms())?;
+            let keys = KeySet::parse(&serde_json::from_str(json).ok()?).ok()?;
+            let published =
+                Published { metadata: Value::Null, name: issuer.to_string(), keys, fetched_ms: *fetched_ms };
+            is_same_issuer(issuer, &self.config.issuer).then(|| Arc::new(published))
+        })
+    }
+
+    /// Stores keys that are newer than the stored ones, if they differ or those have aged.
+    pub(crate) fn find_keys_to_store(&self, access: &Access) -> Option<AccessChange> {
+        let (own, now_ms, every_ms) = (self.cached()?, now_unix_ms(), limits::KEYS_STORED_EVERY.as_millis() as u64);
+        let is_due = access.issuer_keys(self.name_source(), now_ms).is_none_or(|stored| {
+            own.fetched_ms > stored.fetched_ms + if *stored.json == own.keys.json { every_ms } else { 0 }
+        });
+        let is_storable =
+            now_ms.abs_diff(own.fetched_ms) < every_ms && own.keys.json.len() <= limits::STORED_KEYS_BYTES_MAX;
+        (is_due && is_storable).then(|| AccessChange::SetIssuerKeys {
+            url: self.name_source().into(),
+            keys: IssuerKeys {
+                issuer: own.name.as_str().into(),
+                json: own.keys.json.as_str().into(),
+                fetched_ms: own.fetched_ms,
+            },
+        })
+    }
+
+    fn name_source(&self) -> &str {
+        self.config.keys_url.as_ref().map_or(&self.config.issuer, Url::as_str)
     }
 
     /// The outcome of a fetch that began no earlier than `asked`. All who wait share one.
@@ -119,11 +153,11 @@ impl Issuer {
             Some(url) => (Value::Null, url.clone()),
             None => {
                 let url = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
-                let metadata = self.get(parse_secure_url(&url)?, token).await?;
+                let metadata = self.get_json(parse_secure_url(&url)?, token).await?;
                 let named = metadata["issuer"].as_str().unwrap_or_default();
-                if named != issuer {
+                if !is_same_issuer(named, issuer) {
                     return Err(format!(
-                        "it calls itself {:?}, and `issuer` must be exactly that",
+                        "it calls itself {:?}, and `issuer` must be that",
                         cut_text(named, limits::NAME_CHARS_MAX)
                     ));
                 }
@@ -131,27 +165,43 @@ impl Issuer {
                 (metadata, keys_url)
             }
         };
-        let keys = KeySet::parse(&self.get(keys_url.clone(), token).await?);
-        Ok(Published { metadata, keys: keys.map_err(|error| format!("{keys_url}: {error}"))? })
+        let keys = KeySet::parse(&self.get_json(keys_url.clone(), token).await?);
+        let keys = keys.map_err(|error| format!("{keys_url}: {error}"))?;
+        let name = metadata["issuer"].as_str().unwrap_or(issuer).to_owned();
+        Ok(Published { metadata, name, keys, fetched_ms: now_unix_ms() })
     }
 
-    /// A JSON document.
-    pub(crate) async fn get(&self, url: Url, token: Option<&str>) -> Result<Value, String> {
+    async fn get_json(&self, url: Url, token: Option<&str>) -> Result<Value, String> {
+        serde_json::from_slice(&self.get(&url, token).await?).map_err(|_| format!("{url}: the response is not JSON"))
+    }
+
+    pub(crate) async fn get(&self, url: &Url, token: Option<&str>) -> Result<Vec<u8>, String> {
         let bearer = token.map(|token| format!("Bearer {token}"));
         let headers = Vec::from_iter(bearer.as_deref().map(|bearer| ("authorization", bearer)));
         let response = self.destination.at(url.clone()).get(&headers, limits::EXCHANGE_TIMEOUT).await;
-        let document = response.and_then(|response| match response.status.as_u16() {
+        let body = response.and_then(|response| match response.status.as_u16() {
             200 if response.is_too_large => Err("the response is too large".to_owned()),
-            200 => serde_json::from_slice(&response.body).map_err(|_| "the response is not JSON".to_owned()),
+            200 => Ok(response.body.into()),
             status => Err(format!("status {status}")),
         });
-        document.map_err(|error| format!("{url}: {error}"))
+        body.map_err(|error| format!("{url}: {error}"))
     }
 
     pub(crate) async fn post(&self, url: &Url, headers: &[(&str, &str)], body: Vec<u8>) -> Result<Response, String> {
         let response = self.destination.at(url.clone()).post(headers, body.into(), limits::EXCHANGE_TIMEOUT).await;
         response.map_err(|error| format!("{url}: {error}"))
     }
+}
+
+impl Published {
+    pub(crate) fn verify(&self, token: &str, audiences: &[&str]) -> Result<Claims, Rejection> {
+        self.keys.verify(token, &self.name, audiences)
+    }
+}
+
+/// Both spellings have the same discovery document, which says which one is in tokens.
+pub(crate) fn is_same_issuer(one: &str, other: &str) -> bool {
+    one.trim_end_matches('/') == other.trim_end_matches('/')
 }
 
 /// A URL of a discovery document.

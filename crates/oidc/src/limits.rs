@@ -24,3 +24,12 @@ pub(crate) const RESPONSE_BYTES_MAX: usize = 1024 * 1024;
 
 /// The longest name of a person.
 pub(crate) const NAME_CHARS_MAX: usize = 200;
+
+/// How far the clock of an issuer may differ.
+pub(crate) const CLOCK_LEEWAY: Duration = Duration::from_secs(60);
+
+/// How often keys that have not changed are stored again, with a later time.
+pub(crate) const KEYS_STORED_EVERY: Duration = Duration::from_secs(3_600);
+
+/// Larger sets of keys are not stored.
+pub(crate) const STORED_KEYS_BYTES_MAX: usize = 64 * 1024;

@@ -2,16 +2,17 @@
 
 use akrida_config::oidc::ProviderConfig;
 use akrida_state::access::SSO_PREFIX;
+use akrida_state::people::GrantedRole;
 
 use crate::claims::Claims;
 use crate::limits::NAME_CHARS_MAX;
-use crate::{Principal, Rejection};
+use crate::{Rejection, SignedIn};
 
-pub(crate) fn identify(config: &ProviderConfig, claims: &Claims) -> Result<Principal, Rejection> {
+pub(crate) fn identify(config: &ProviderConfig, claims: &Claims) -> Result<SignedIn, Rejection> {
     let ProviderConfig { name_claim, roles_claim, .. } = config;
     let is_name =
-        |name: &&str| (1..=NAME_CHARS_MAX).contains(&name.chars().count()) && !name.contains(char::is_control);
-    let Some(name) = claims.text(name_claim).filter(is_name) else {
+        |name: &String| (1..=NAME_CHARS_MAX).contains(&name.chars().count()) && !name.contains(char::is_control);
+    let Some(name) = claims.single(name_claim).filter(is_name) else {
         let reason = format!("the provider sent no usable claim `{name_claim}`; check `name_claim` and `scopes`");
         return Err(Rejection::Invalid(reason));
     };
@@ -20,9 +21,11 @@ pub(crate) fn identify(config: &ProviderConfig, claims: &Claims) -> Result<Princ
         return Err(Rejection::invalid("the provider has not verified this email address"));
     }
     let name = format!("{SSO_PREFIX}{name}");
-    let granted = config.roles.iter().filter(|(_, patterns)| claims.matches(roles_claim, patterns));
-    if let Some(role) = granted.map(|(role, _)| *role).max() {
-        return Ok(Principal { name, role });
+    let mut sources =
+        config.roles.iter().rev().flat_map(|(role, patterns)| patterns.iter().map(move |one| (role, one)));
+    if let Some((role, source)) = sources.find(|(_, source)| claims.matches(roles_claim, std::slice::from_ref(source)))
+    {
+        return Ok(SignedIn { name, role: Ok(GrantedRole { role: *role, source: source.as_str().into() }) });
     }
     let reason = if claims.has(roles_claim) {
         format!("no value of the claim `{roles_claim}` is listed in `roles`")
@@ -31,7 +34,7 @@ pub(crate) fn identify(config: &ProviderConfig, claims: &Claims) -> Result<Princ
     } else {
         format!("the provider sent no claim `{roles_claim}`")
     };
-    Err(Rejection::NoRole { name, reason })
+    Ok(SignedIn { name, role: Err(reason) })
 }
 
 #[cfg(test)]
@@ -43,7 +46,7 @@ mod tests {
 
     use super::*;
 
-    fn identify_by(claims: Value) -> Result<Principal, String> {
+    fn identify_by(claims: Value) -> Result<(String, GrantedRole), String> {
         let config = ProviderConfig {
             issuer: "https://login.test".to_owned(),
             client_id: "akrida".to_owned(),
@@ -56,20 +59,22 @@ mod tests {
             session_lifetime: Duration::from_secs(60),
             token_lifetime_days: 1,
             ca: None,
+            proxy: None,
         };
-        identify(&config, &Claims(claims)).map_err(|rejection| rejection.to_string())
+        let SignedIn { name, role } = identify(&config, &Claims(claims)).map_err(|rejection| rejection.to_string())?;
+        Ok((name, role?))
     }
 
     #[test]
     fn the_highest_role_counts() {
         let person = identify_by(json!({ "email": "a@b", "groups": ["staff", "sre", "other"] }));
-        assert_eq!(person, Ok(Principal { name: "sso:a@b".to_owned(), role: Role::Operator }));
+        assert_eq!(person, Ok(("sso:a@b".to_owned(), GrantedRole { role: Role::Operator, source: "sre".into() })));
     }
 
     #[test]
     fn a_rejection_names_its_cause() {
         for (claims, cause) in [
-            (json!({ "email": "a@b", "groups": ["SRE"] }), "sso:a@b has no role here: no value"),
+            (json!({ "email": "a@b", "groups": ["SRE"] }), "no value of the claim"),
             (json!({ "email": "a@b" }), "sent no claim `groups`"),
             (json!({ "email": "a@b", "_claim_names": { "groups": "src1" } }), "too many values"),
             (json!({ "email": "a@b", "email_verified": false, "groups": "sre" }), "not verified"),

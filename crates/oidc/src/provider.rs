@@ -1,42 +1,15 @@
 //! The authorization code flow with PKCE, by which people sign in.
 
-use std::io;
-
+use akrida_api::AccessFinding;
 use akrida_config::oidc::{IssuerConfig, ProviderConfig};
-use akrida_text::excerpt::cut_text;
-use oauth2::basic::{
-    BasicErrorResponse, BasicRevocationErrorResponse, BasicTokenIntrospectionResponse, BasicTokenType,
-};
-use oauth2::{
-    AuthType, AuthUrl, AuthorizationCode, ClientId, ClientSecret, CsrfToken, ExtraTokenFields, HttpRequest,
-    HttpResponse, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, RequestTokenError, Scope, StandardRevocableToken,
-    StandardTokenResponse, TokenResponse as _, TokenUrl,
-};
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use oauth2::basic::BasicClient;
+use oauth2::{AuthUrl, ClientId, CsrfToken, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, Scope};
 use url::Url;
 
 use crate::claims::Claims;
 use crate::issuer::{Issuer, find_endpoint, within_wait};
-use crate::limits::NAME_CHARS_MAX;
-use crate::{Attempt, Principal, Rejection, person};
-
-#[derive(Debug, Serialize, Deserialize)]
-struct IdTokenField {
-    id_token: String,
-}
-
-impl ExtraTokenFields for IdTokenField {}
-
-type Tokens = StandardTokenResponse<IdTokenField, BasicTokenType>;
-
-type Client = oauth2::Client<
-    BasicErrorResponse,
-    Tokens,
-    BasicTokenIntrospectionResponse,
-    StandardRevocableToken,
-    BasicRevocationErrorResponse,
->;
+use crate::redemption::{Refused, redeem};
+use crate::{Attempt, Rejection, SignedIn, person};
 
 /// The identity provider of people.
 #[derive(Debug)]
@@ -47,8 +20,8 @@ pub struct Provider {
 
 impl Provider {
     pub(crate) fn new(config: &ProviderConfig) -> Result<Self, String> {
-        let issuer =
-            IssuerConfig { issuer: config.issuer.clone(), keys_url: None, token_file: None, ca: config.ca.clone() };
+        let ProviderConfig { issuer, ca, proxy, .. } = config.clone();
+        let issuer = IssuerConfig { issuer, keys_url: None, token_file: None, ca, proxy };
         let issuer = Issuer::new(issuer).map_err(|error| format!("master.web.oidc: {error}"))?;
         Ok(Self { config: config.clone(), issuer })
     }
@@ -73,41 +46,44 @@ impl Provider {
     /// When the provider is down. The browser then stays at the form, where a password still works.
     pub async fn authorization_url(&self, attempt: &Attempt) -> Result<Url, Rejection> {
         let endpoint = find_endpoint(&self.issuer.fetch().await?.metadata, "authorization_endpoint");
-        let client = self.client().set_auth_uri(AuthUrl::from_url(endpoint.map_err(Rejection::Unavailable)?));
+        let client = BasicClient::new(ClientId::new(self.config.client_id.clone()))
+            .set_redirect_uri(RedirectUrl::from_url(self.config.redirect_url.clone()))
+            .set_auth_uri(AuthUrl::from_url(endpoint.map_err(Rejection::Unavailable)?));
+        let verifier = PkceCodeVerifier::new(attempt.derive("verifier"));
         let scopes = self.config.scopes.iter().map(String::as_str).filter(|scope| *scope != "openid");
         let request = client
             .authorize_url(|| CsrfToken::new(attempt.derive("state")))
             .add_scopes(std::iter::once("openid").chain(scopes).map(|scope| Scope::new(scope.to_owned())))
             .add_extra_param("nonce", attempt.derive("nonce"))
-            .set_pkce_challenge(PkceCodeChallenge::from_code_verifier_sha256(&verifier_of(attempt)));
+            .set_pkce_challenge(PkceCodeChallenge::from_code_verifier_sha256(&verifier));
         Ok(request.url().0)
     }
 
     /// The person who has returned with this code.
     ///
     /// # Errors
-    /// When the provider does not vouch for them, or they have no role.
-    pub async fn identify(&self, attempt: &Attempt, code: &str) -> Result<Principal, Rejection> {
+    /// When the provider does not vouch for them.
+    pub async fn identify(&self, attempt: &Attempt, code: &str) -> Result<SignedIn, Rejection> {
         person::identify(&self.config, &within_wait(self.fetch_claims(attempt, code)).await?)
     }
 
     async fn fetch_claims(&self, attempt: &Attempt, code: &str) -> Result<Claims, Rejection> {
         let ProviderConfig { client_id, name_claim, roles_claim, .. } = &self.config;
         let metadata = &self.issuer.cached_or_fetch().await?.metadata;
-        let tokens = self.redeem(metadata, attempt, code).await?;
-        let mut claims = self.issuer.verify(&tokens.extra_fields().id_token, &[client_id]).await?;
+        let tokens = redeem(&self.issuer, &self.config, metadata, [code, &attempt.derive("verifier")]).await??;
+        let mut claims = self.verify(&tokens.id_token).await?;
         if claims.text("nonce") != Some(&attempt.derive("nonce"))
-            || claims.text("azp").is_some_and(|to| to != client_id)
+            || claims.single("azp").is_some_and(|to| to != *client_id)
         {
             return Err(Rejection::invalid("the ID token is of another sign-in"));
         }
         // Providers may keep all but the subject out of the ID token.
-        if !(claims.has(name_claim) && claims.has(roles_claim))
+        if [name_claim, roles_claim].iter().any(|name| claims.values(name).is_empty())
             && let Ok(endpoint) = find_endpoint(metadata, "userinfo_endpoint")
+            && let Some(access_token) = &tokens.access_token
         {
-            let more = self.issuer.get(endpoint, Some(tokens.access_token().secret())).await;
-            let more = Claims(more.map_err(Rejection::Unavailable)?);
-            if more.text("sub") != claims.text("sub") {
+            let more = self.fetch_user_info(&endpoint, access_token).await?;
+            if more.single("sub") != claims.single("sub") {
                 return Err(Rejection::invalid("the provider's user info is of another person"));
             }
             claims.complete_with(more);
@@ -115,48 +91,52 @@ impl Provider {
         Ok(claims)
     }
 
-    async fn redeem(&self, metadata: &Value, attempt: &Attempt, code: &str) -> Result<Tokens, Rejection> {
-        let endpoint = find_endpoint(metadata, "token_endpoint").map_err(Rejection::Unavailable)?;
-        let methods = metadata["token_endpoint_auth_methods_supported"].as_array();
-        let takes_basic = methods.is_none_or(|methods| methods.iter().any(|method| method == "client_secret_basic"));
-        let client = self.client().set_token_uri(TokenUrl::from_url(endpoint.clone()));
-        let client = client.set_auth_type(if takes_basic { AuthType::BasicAuth } else { AuthType::RequestBody });
-        let request =
-            client.exchange_code(AuthorizationCode::new(code.to_owned())).set_pkce_verifier(verifier_of(attempt));
-        request.request_async(&|request| self.send(&endpoint, request)).await.map_err(|error| match error {
-            RequestTokenError::ServerResponse(refusal) => Rejection::Invalid(format!(
-                "the provider refused the code: {}",
-                cut_text(refusal.error().as_ref(), NAME_CHARS_MAX)
-            )),
-            RequestTokenError::Request(error) => Rejection::Unavailable(error.to_string()),
-            // Its message may quote a token.
-            _ => Rejection::Unavailable(format!("{endpoint}: the response has no ID token")),
-        })
+    async fn verify(&self, id_token: &str) -> Result<Claims, Rejection> {
+        self.issuer.find_keys(id_token, None).await?.verify(id_token, &[&self.config.client_id])
     }
 
-    async fn send(&self, endpoint: &Url, request: HttpRequest) -> io::Result<HttpResponse> {
-        let (head, body) = request.into_parts();
-        let headers = head.headers.iter().filter_map(|(name, value)| Some((name.as_str(), value.to_str().ok()?)));
-        let response = self.issuer.post(endpoint, &Vec::from_iter(headers), body).await.map_err(io::Error::other)?;
-        if response.status.is_server_error() {
-            return Err(io::Error::other(format!("{endpoint}: status {}", response.status.as_u16())));
+    /// It is JSON, or a signed token.
+    async fn fetch_user_info(&self, endpoint: &Url, access_token: &str) -> Result<Claims, Rejection> {
+        let body = self.issuer.get(endpoint, Some(access_token)).await.map_err(Rejection::Unavailable)?;
+        if let Ok(document) = serde_json::from_slice(&body) {
+            return Ok(Claims(document));
         }
-        oauth2::http::Response::builder()
-            .status(response.status.as_u16())
-            .body(response.body.into())
-            .map_err(io::Error::other)
-    }
-
-    fn client(&self) -> Client {
-        let client = Client::new(ClientId::new(self.config.client_id.clone()));
-        let client = client.set_redirect_uri(RedirectUrl::from_url(self.config.redirect_url.clone()));
-        match &self.config.client_secret {
-            Some(secret) => client.set_client_secret(ClientSecret::new(secret.expose().to_owned())),
-            None => client,
+        let token = std::str::from_utf8(&body).unwrap_or_default().trim();
+        if token.split('.').count() != 3 {
+            return Err(Rejection::Unavailable(format!("{endpoint}: the response is neither JSON nor a signed token")));
         }
+        let published = self.issuer.find_keys(token, None).await?;
+        let claims = published.keys.verify_signature(token);
+        let claims =
+            claims.map_err(|_| Rejection::invalid("the user info is not signed with a key of the provider"))?;
+        let expected = [("iss", &published.name), ("aud", &self.config.client_id)];
+        if expected.iter().any(|(name, value)| claims.has(name) && !claims.values(name).contains(value)) {
+            return Err(Rejection::invalid("the user info is of another issuer, or for another client"));
+        }
+        Ok(claims)
     }
-}
 
-fn verifier_of(attempt: &Attempt) -> PkceCodeVerifier {
-    PkceCodeVerifier::new(attempt.derive("verifier"))
+    /// Tries all that needs no person. A provider authenticates its client before it looks at a code.
+    pub(crate) async fn check(&self) -> AccessFinding {
+        let checking = async {
+            let metadata = &self.issuer.fetch().await?.metadata;
+            find_endpoint(metadata, "authorization_endpoint").map_err(Rejection::Unavailable)?;
+            let unknown = "akrida-checks-its-configuration-with-this-code";
+            match redeem(&self.issuer, &self.config, metadata, [unknown; 2]).await? {
+                Err(refused @ Refused::Client(_)) => Err(refused.into()),
+                _ => Ok("it publishes its endpoints and keys, and does not refuse the client".to_owned()),
+            }
+        };
+        crate::to_finding(format!("provider {}", self.config.issuer), within_wait(checking).await)
+    }
+
+    /// Who an ID token would sign in.
+    pub(crate) async fn explain(&self, id_token: &str, unverified: &Claims) -> Vec<AccessFinding> {
+        let person = person::identify(&self.config, unverified).and_then(|SignedIn { name, role }| match role {
+            Ok(granted) => Ok(format!("{name} is {}, because of {:?}", granted.role, granted.source)),
+            Err(reason) => Err(Rejection::NoRole { name, reason }),
+        });
+        let validity = self.verify(id_token).await.map(|_| "it is valid".to_owned());
+        vec![crate::to_finding("ID token".to_owned(), validity), crate::to_finding("person".to_owned(), person)]
+    }
 }

@@ -3,7 +3,7 @@
 //! Of a secret that a client else keeps, only a hash is here. People and their passwords are in the configuration of
 //! the masters.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use akrida_model::layout;
@@ -12,6 +12,8 @@ use serde::{Deserialize, Serialize};
 use crate::audit::Author;
 use crate::cluster_version::{RELEASE_0_3, RELEASE_0_5};
 use crate::command::Refusal;
+pub use crate::people::Role;
+use crate::people::{GrantedRole, Person};
 pub use crate::secret_hash::SecretHash;
 use crate::{ClusterState, limits};
 
@@ -30,18 +32,6 @@ pub const LOCAL_OPERATOR: &str = "local:operator";
 /// The name of every caller on a cluster without accounts.
 pub const ANYBODY: &str = "anonymous";
 
-/// What a user may do. The greater may do all that the lesser may.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Role {
-    /// Read-only access.
-    Viewer,
-    /// Start runs, and change and stop their own. From cluster version 5 on.
-    Tester,
-    /// Start, change and stop runs, and change the cluster.
-    Operator,
-}
-
 /// The HMAC key that authenticates the client details which masters forward. Every replica of the state has it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RelayKey(pub [u8; 32]);
@@ -52,7 +42,7 @@ impl std::fmt::Debug for RelayKey {
     }
 }
 
-/// A user who is signed in with a browser.
+/// A user who is signed in.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Session {
     pub user: Arc<str>,
@@ -64,9 +54,34 @@ pub struct Session {
     /// Present if the user is not in the configuration, but has signed in at the identity provider.
     #[serde(default)]
     pub sso: Option<SsoGrant>,
+    /// Present if it is not a browser's, but was opened for `akrida login`.
+    #[serde(default)]
+    pub command_line: Option<CommandLine>,
 }
 
-layout!(Session { user, from, since_ms, used_ms } since 7 { sso });
+layout!(Session { user, from, since_ms, used_ms } since 7 { sso } since 8 { command_line });
+
+/// A command line that a user has confirmed in a browser.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CommandLine {
+    /// The name that its machine has given itself.
+    pub machine: Arc<str>,
+    /// The address from which it has asked.
+    pub from: Arc<str>,
+    /// What it knows its login by, until it has its credential.
+    pub attempt: SecretHash,
+}
+
+/// The public keys of a pipeline's issuer, for masters that start while it is down.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IssuerKeys {
+    /// The issuer as its tokens name it.
+    pub issuer: Arc<str>,
+    /// A JWK set.
+    pub json: Arc<str>,
+    /// In milliseconds since the Unix epoch.
+    pub fetched_ms: u64,
+}
 
 /// What a session of single sign-on allows, and for how long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,9 +118,14 @@ pub struct Access {
     /// The latest attempts of single sign-on that have opened a session, and when; oldest first.
     #[serde(default)]
     finished: VecDeque<(SecretHash, u64)>,
+    #[serde(default)]
+    people: BTreeMap<Arc<str>, Person>,
+    /// By the URL that they are from.
+    #[serde(default)]
+    issuer_keys: BTreeMap<Arc<str>, IssuerKeys>,
 }
 
-layout!(Access { relay_key, sessions, tokens } since 7 { finished });
+layout!(Access { relay_key, sessions, tokens } since 7 { finished } since 8 { people, issuer_keys });
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccessChange {
@@ -144,6 +164,27 @@ pub enum AccessChange {
     Refuse,
     /// A person has signed in at the identity provider. Each attempt opens one session. From cluster version 7 on.
     OpenSsoSession { hash: SecretHash, grant: SsoGrant, attempt: SecretHash },
+    /// The identity provider has vouched for the author. This and the following are from cluster version 8 on.
+    SetRole(Option<GrantedRole>),
+    /// Suspending a person also ends their sessions, and pauses their schedules.
+    SetSuspended { user: Arc<str>, is_suspended: bool },
+    /// The author has confirmed a command line. Each attempt opens one session.
+    OpenCommandLineSession { hash: SecretHash, grant: Option<SsoGrant>, command_line: CommandLine },
+    /// Replaces those from this URL.
+    SetIssuerKeys { url: Arc<str>, keys: IssuerKeys },
+}
+
+/// The name of a token that acts as the tester or viewer who made it. Other tokens have no colon in their names, and own
+/// their runs themselves.
+#[must_use]
+pub fn name_personal_token(user: &str, name: &str) -> String {
+    format!("{user}:{name}")
+}
+
+/// The user whose personal token this is.
+#[must_use]
+pub fn find_token_user(name: &str) -> Option<&str> {
+    name.rsplit_once(':').map(|(user, _)| user)
 }
 
 impl Access {
@@ -207,6 +248,24 @@ impl Access {
         &self.tokens
     }
 
+    /// Those who have signed in at the identity provider, by name.
+    #[must_use]
+    pub fn people(&self) -> &BTreeMap<Arc<str>, Person> {
+        &self.people
+    }
+
+    /// The users with a session or a token, some of them several times.
+    pub fn list_holders(&self) -> impl Iterator<Item = &Arc<str>> {
+        let of_tokens = self.tokens.values().filter_map(|token| self.account_of(token));
+        self.sessions.values().map(|session| &session.user).chain(of_tokens)
+    }
+
+    /// The keys from a URL, unless they are too old.
+    #[must_use]
+    pub fn issuer_keys(&self, url: &str, time_ms: u64) -> Option<&IssuerKeys> {
+        self.issuer_keys.get(url).filter(|keys| !keys.is_over(time_ms))
+    }
+
     /// Whether something would go if time came to this.
     #[must_use]
     pub fn has_expired_at(&self, time_ms: u64) -> bool {
@@ -220,14 +279,33 @@ impl Access {
     }
 
     fn change(&mut self, change: &AccessChange, author: &Author, time_ms: u64, version: u32) -> Result<(), Refusal> {
+        let (user, from) = (Arc::clone(&author.who), Arc::clone(&author.from));
+        let session = Session { user, from, since_ms: time_ms, used_ms: time_ms, sso: None, command_line: None };
         match change {
             AccessChange::SetRelayKey(key) => {
                 self.relay_key.get_or_insert_with(|| key.clone());
             }
-            AccessChange::OpenSession { hash } => self.open(*hash, author, time_ms, None, version),
+            AccessChange::OpenSession { hash } => self.open(*hash, session, version),
             AccessChange::OpenSsoSession { hash, grant, attempt } => {
                 self.finish(*attempt, time_ms)?;
-                self.open(*hash, author, time_ms, Some(*grant), version);
+                self.open(*hash, Session { sso: Some(*grant), ..session }, version);
+            }
+            AccessChange::OpenCommandLineSession { hash, grant, command_line } => {
+                self.finish(command_line.attempt, time_ms)?;
+                let (from, command_line) = (Arc::clone(&command_line.from), Some(command_line.clone()));
+                self.open(*hash, Session { from, sso: *grant, command_line, ..session }, version);
+            }
+            AccessChange::SetRole(role) => {
+                let person = self.find_or_add_person(&author.who);
+                (person.role, person.signed_in_ms) = (role.clone(), Some(time_ms));
+            }
+            AccessChange::SetSuspended { user, is_suspended } => {
+                self.find_or_add_person(user).is_suspended = *is_suspended;
+                self.sessions.retain(|_, session| !is_suspended || session.user != *user);
+            }
+            AccessChange::SetIssuerKeys { url, keys } => {
+                self.issuer_keys.retain(|_, keys| !keys.is_over(time_ms));
+                self.issuer_keys.insert(Arc::clone(url), keys.clone());
             }
             AccessChange::UseSession { hash } => {
                 // One whose time is over stays until `Expire`, and must not begin again until then.
@@ -243,7 +321,7 @@ impl Access {
                 if self.tokens.contains_key(name) {
                     return Err(Refusal::TokenExists);
                 }
-                if self.tokens.len() >= limits::API_TOKENS_MAX {
+                if !self.has_room_for_token(name) {
                     return Err(Refusal::TooManyTokens);
                 }
                 let expires_ms = lives_ms.map(|lives_ms| time_ms.saturating_add(lives_ms));
@@ -262,6 +340,29 @@ impl Access {
         Ok(())
     }
 
+    /// Personal tokens take no room from those of operators, and each user has only a part of theirs.
+    fn has_room_for_token(&self, name: &str) -> bool {
+        let users = || self.tokens.keys().map(|name| find_token_user(name));
+        match find_token_user(name) {
+            None => users().filter(Option::is_none).count() < limits::API_TOKENS_MAX,
+            Some(user) => {
+                users().flatten().count() < limits::PERSONAL_TOKENS_MAX
+                    && users().flatten().filter(|other| *other == user).count() < limits::PERSONAL_TOKENS_OF_ONE_MAX
+            }
+        }
+    }
+
+    /// To make room, it forgets who has not signed in for longest, of those whose access does not depend on it.
+    fn find_or_add_person(&mut self, name: &Arc<str>) -> &mut Person {
+        if self.people.len() >= limits::PEOPLE_MAX && !self.people.contains_key(name) {
+            let holders = BTreeSet::from_iter(self.list_holders());
+            let idle = self.people.iter().filter(|(name, person)| !person.is_suspended && !holders.contains(name));
+            let oldest = idle.min_by_key(|(_, person)| person.signed_in_ms).map(|(name, _)| Arc::clone(name));
+            oldest.and_then(|oldest| self.people.remove(&oldest));
+        }
+        self.people.entry(Arc::clone(name)).or_default()
+    }
+
     fn finish(&mut self, attempt: SecretHash, time_ms: u64) -> Result<(), Refusal> {
         if self.is_finished(&attempt) {
             return Err(Refusal::NotLetIn);
@@ -276,8 +377,8 @@ impl Access {
 
     /// Evicts the least recently used session to make room, so that abandoned sessions lock no user out. A user who
     /// opens too many loses one of their own.
-    fn open(&mut self, hash: SecretHash, author: &Author, time_ms: u64, sso: Option<SsoGrant>, version: u32) {
-        let (user, from) = (Arc::clone(&author.who), Arc::clone(&author.from));
+    fn open(&mut self, hash: SecretHash, opened: Session, version: u32) {
+        let user = Arc::clone(&opened.user);
         let own = self.sessions.values().filter(|session| session.user == user).count();
         let is_full = self.sessions.len() >= limits::SESSIONS_MAX;
         // Masters of earlier versions evict anybody's session from a full table.
@@ -287,7 +388,7 @@ impl Access {
             let oldest = of_them.min_by_key(|(_, session)| session.used_ms).map(|(hash, _)| *hash);
             oldest.and_then(|oldest| self.sessions.remove(&oldest));
         }
-        self.sessions.insert(hash, Session { user, from, since_ms: time_ms, used_ms: time_ms, sso });
+        self.sessions.insert(hash, opened);
     }
 }
 
@@ -315,6 +416,12 @@ impl ApiToken {
     }
 }
 
+impl IssuerKeys {
+    fn is_over(&self, time_ms: u64) -> bool {
+        time_ms.abs_diff(self.fetched_ms) > limits::ISSUER_KEYS_AGE_MAX.as_millis() as u64
+    }
+}
+
 impl ClusterState {
     /// Who is signed in, and which API tokens there are. It is another one whenever something has changed.
     #[must_use]
@@ -323,6 +430,15 @@ impl ClusterState {
     }
 
     pub(super) fn change_access(&mut self, change: &AccessChange, author: &Author) -> Result<(), Refusal> {
-        Arc::make_mut(&mut self.access).change(change, author, self.clock_ms, self.cluster_version)
+        Arc::make_mut(&mut self.access).change(change, author, self.clock_ms, self.cluster_version)?;
+        if let AccessChange::SetSuspended { user, is_suspended: true } = change {
+            let access = &self.access;
+            let is_theirs = |owner: &Arc<str>| {
+                owner == user || access.find_by_author(owner).and_then(|token| access.account_of(token)) == Some(user)
+            };
+            let theirs = self.schedules.values_mut().filter(|schedule| is_theirs(&schedule.spec.owner.name));
+            theirs.for_each(|schedule| schedule.is_paused = true);
+        }
+        Ok(())
     }
 }

@@ -136,7 +136,10 @@ fn detail_of(command: &Command) -> String {
         Command::Settings(change) => change.summary.to_string(),
         Command::Access { change, .. } => match change {
             AccessChange::MakeToken { name, .. } | AccessChange::RevokeToken { name } => name.to_string(),
-            AccessChange::CloseSessionsOf { user } => user.to_string(),
+            AccessChange::CloseSessionsOf { user } | AccessChange::SetSuspended { user, .. } => user.to_string(),
+            AccessChange::OpenCommandLineSession { command_line, .. } => {
+                format!("{} at {}", command_line.machine, command_line.from)
+            }
             _ => String::new(),
         },
         _ => String::new(),

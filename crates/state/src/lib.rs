@@ -51,6 +51,7 @@ pub mod ownership;
 pub mod packed_size;
 pub mod participant;
 mod participants;
+pub mod people;
 mod placement;
 pub mod provenance;
 pub mod queue;

@@ -20,8 +20,18 @@ pub const SESSION_NOTED_EVERY: Duration = Duration::from_secs(5 * 60);
 /// How long a person may take to sign in at the identity provider.
 pub const SSO_ATTEMPT_AGE_MAX: Duration = Duration::from_secs(15 * 60);
 
-/// API tokens at once.
+/// API tokens of operators at once.
 pub const API_TOKENS_MAX: usize = 200;
+
+/// Those of testers and viewers, and of one of them.
+pub const PERSONAL_TOKENS_MAX: usize = 2_000;
+pub const PERSONAL_TOKENS_OF_ONE_MAX: usize = 10;
+
+/// People of the identity provider who are remembered: more than can have a session or a token.
+pub const PEOPLE_MAX: usize = 5_000;
+
+/// How long after they were fetched the stored keys of an issuer are used.
+pub const ISSUER_KEYS_AGE_MAX: Duration = Duration::from_secs(24 * 3_600);
 
 /// Actions and logins that masters remember.
 pub const AUDIT_KEPT_MAX: usize = 1_000;

@@ -4,7 +4,7 @@ use akrida_model::layout::Versioned;
 use akrida_model::settings::{NOTICE_CODES, REPLAY};
 use akrida_model::stop_reason::StopReason;
 
-use crate::access::AccessChange;
+use crate::access::{AccessChange, find_token_user};
 use crate::cluster_version::{RELEASE_0_3, RELEASE_0_4, RELEASE_0_5};
 use crate::command::{Command, RunSpec};
 use crate::hooks::HookChange;
@@ -48,7 +48,7 @@ impl Command {
             Self::Webhook(WebhookChange::Subscribe(wanted)) => {
                 wanted.iter().find_map(|one| since(one.event.first_version(), one.event.as_str()))
             }
-            Self::Access { change: AccessChange::OpenSsoSession { .. }, .. } => since(RELEASE_0_4, "single sign-on"),
+            Self::Access { change, .. } => change.find_first_version().and_then(|(first, name)| since(first, name)),
             Self::RecordNotice { .. } | Self::HostAct { action: HostAction::Notice(_), .. } => {
                 since(RELEASE_0_5, "notices")
             }
@@ -82,7 +82,6 @@ impl Command {
             | Self::RaiseVersion(..)
             | Self::NoteLeader { .. }
             | Self::DescribeRun { .. }
-            | Self::Access { .. }
             | Self::Hook { .. }
             | Self::Library(..)
             | Self::Webhook(..)
@@ -91,6 +90,26 @@ impl Command {
             | Self::LoseHost { .. }
             | Self::TimeOutHostClaim { .. }
             | Self::NoteWarning { .. } => None,
+        }
+    }
+}
+
+impl AccessChange {
+    fn find_first_version(&self) -> Option<(u32, &'static str)> {
+        match self {
+            Self::OpenSsoSession { .. } => Some((RELEASE_0_4, "single sign-on")),
+            Self::SetRole(_) | Self::SetSuspended { .. } => Some((RELEASE_0_5, "the roles of people")),
+            Self::OpenCommandLineSession { .. } => Some((RELEASE_0_5, "akrida login")),
+            Self::SetIssuerKeys { .. } => Some((RELEASE_0_5, "the keys of issuers")),
+            Self::MakeToken { name, .. } => find_token_user(name).map(|_| (RELEASE_0_5, "personal tokens")),
+            Self::SetRelayKey(_)
+            | Self::OpenSession { .. }
+            | Self::UseSession { .. }
+            | Self::CloseSession { .. }
+            | Self::CloseSessionsOf { .. }
+            | Self::RevokeToken { .. }
+            | Self::Expire
+            | Self::Refuse => None,
         }
     }
 }

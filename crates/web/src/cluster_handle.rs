@@ -40,6 +40,11 @@ pub trait MasterControl: Send + Sync + 'static {
         None
     }
 
+    /// The id of its cluster, once it has one. It never blocks or makes a request.
+    fn cluster_id(&self) -> Option<String> {
+        None
+    }
+
     /// The health of this process. It never blocks or makes a request.
     fn health(&self) -> Health;
 

@@ -38,6 +38,11 @@ impl Failure {
         Self::new(StatusCode::UNAUTHORIZED, NOT_LET_IN, reason)
     }
 
+    /// The caller may not do this.
+    pub(super) fn forbidden(reason: impl Into<String>) -> Self {
+        Self::new(StatusCode::FORBIDDEN, "role", reason)
+    }
+
     /// Passwords or tokens were wrong too often; in so many seconds there is one more attempt.
     pub(super) fn too_many_attempts(what: &str, seconds: u64) -> Self {
         let reason = format!("too many {what}; retry in {seconds} s");

@@ -150,3 +150,16 @@ pub const WEB_JOIN_BYTES_MAX: usize = 8 * 1024;
 
 /// Such requests that are handled at once.
 pub const WEB_JOINS_AT_ONCE_MAX: usize = 32;
+
+/// Logins of command lines that wait for their confirmation, and of them from one network.
+pub(crate) const DEVICE_LOGINS_MAX: usize = 2_000;
+pub(crate) const DEVICE_LOGINS_OF_NETWORK_MAX: usize = 50;
+
+/// How long a code stays valid after its command line has last asked.
+pub(crate) const DEVICE_SILENCE_MAX: Duration = Duration::from_secs(15);
+
+/// How long the leader waits for a command line with a code that it does not know: longer than a client pauses.
+pub(crate) const DEVICE_CODE_WAIT: Duration = Duration::from_secs(3);
+
+/// The longest name of a machine.
+pub(crate) const MACHINE_CHARS_MAX: usize = 100;

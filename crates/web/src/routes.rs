@@ -9,7 +9,7 @@ use akrida_api::{openapi, paths};
 
 use crate::failure::Failure;
 use crate::schedules;
-use crate::security::{login, sso, tokens};
+use crate::security::{device_login, login, people, sso, tokens};
 #[cfg(feature = "ui")]
 use crate::ui;
 use crate::{
@@ -130,6 +130,13 @@ fn of_people(config: &mut ServiceConfig) {
         .service(at(paths::LOGIN_METHODS).route(web::get().to(sso::methods)))
         .service(at(paths::SSO_BEGIN).route(web::post().to(sso::begin)))
         .service(at(paths::SSO_FINISH).route(web::post().to(sso::finish)))
+        .service(at(paths::DEVICE_LOGIN).route(web::post().to(device_login::poll)))
+        .service(at(paths::DEVICE_SHOW).route(web::post().to(device_login::show)))
+        .service(at(paths::DEVICE_CONFIRM).route(web::post().to(device_login::confirm)))
+        .service(at(paths::PEOPLE).route(web::get().to(people::list)))
+        .service(at(paths::PEOPLE_SUSPEND).route(web::post().to(people::suspend)))
+        .service(at(paths::PEOPLE_RESUME).route(web::post().to(people::resume)))
+        .service(at(paths::ACCESS_CHECK).route(web::post().to(people::check)))
         .service(at(paths::LOGOUT).route(web::post().to(login::logout)))
         .service(at(paths::TOKENS).route(web::get().to(tokens::list)).route(web::post().to(tokens::make)))
         .service(at(paths::TOKENS_REVOKE).route(web::post().to(tokens::revoke)))

@@ -6,13 +6,15 @@ use utoipa::openapi::schema::ArrayBuilder;
 use super::of_core::{anything, bytes, drill_note};
 use super::run_summary;
 use super::writer::Writer;
+use crate::device_login::{Device, DeviceCode, DeviceLogin, PollDeviceLogin};
 use crate::enrollment::{CreateJoinToken, Join, JoinTokenCreated, JoinTokenListed, Joined, NodeListed, Renew};
 use crate::settings::{ApplySettings, SettingsApplied, SettingsShown};
 use crate::{
-    AddMember, AuditListed, BYTES, BeginSso, Chunks, ClusterStatus, DescribeRun, Done, DrillCheckpoint, DrillVerdict,
-    EditRun, Fault, FaultBegins, FinishSso, Identity, JSON, JudgeDrill, KeepScenario, Login, LoginMethods, MSGPACK,
-    MadeToken, MakeToken, NamedMember, NamedToken, NamedUser, NamedWorker, QueueEntry, QueueStatus, RunListed,
-    ScenarioText, SessionListed, SessionsEnded, SsoBegun, StartRun, Started, StateDigest, TokenListed, Transfer, paths,
+    AccessFinding, AddMember, AuditListed, BYTES, BeginSso, CheckAccess, Chunks, ClusterStatus, DescribeRun, Done,
+    DrillCheckpoint, DrillVerdict, EditRun, Fault, FaultBegins, FinishSso, Identity, JSON, JudgeDrill, KeepScenario,
+    Login, LoginMethods, MSGPACK, MadeToken, MakeToken, NamedMember, NamedToken, NamedUser, NamedWorker, PersonListed,
+    QueueEntry, QueueStatus, RunListed, ScenarioText, SessionListed, SessionsEnded, SsoBegun, StartRun, Started,
+    StateDigest, TokenListed, Transfer, paths,
 };
 
 /// What holds for all of them.
@@ -196,8 +198,25 @@ fn access(api: &mut Writer) {
         .takes::<FinishSso>()
         .fails(&[424])
         .gives::<Identity>(200);
+    api.post(
+        "pollDeviceLogin",
+        paths::DEVICE_LOGIN,
+        "Begins the login of a command line, or asks what has become of it.",
+    )
+    .takes::<PollDeviceLogin>()
+    .fails(&[429])
+    .gives::<DeviceLogin>(200);
+    api.post("showDevice", paths::DEVICE_SHOW, "Tells a browser's session which machine has a code.")
+        .takes::<DeviceCode>()
+        .fails(&[404, 429])
+        .gives::<Device>(200);
+    api.post("confirmDevice", paths::DEVICE_CONFIRM, "Signs that machine in as the user of a browser's session.")
+        .takes::<DeviceCode>()
+        .fails(&[404, 429])
+        .gives::<Device>(200);
     api.post("logout", paths::LOGOUT, "Ends the session.").gives_nothing(204);
-    api.get("listTokens", paths::TOKENS, "Lists the API tokens.").lists::<TokenListed>();
+    api.get("listTokens", paths::TOKENS, "Lists the API tokens; for a tester or viewer, their own.")
+        .lists::<TokenListed>();
     api.post("makeToken", paths::TOKENS, "Creates an API token, which is returned only once.")
         .takes::<MakeToken>()
         .gives::<MadeToken>(201);
@@ -209,5 +228,17 @@ fn access(api: &mut Writer) {
     api.post("endSessions", paths::SESSIONS_END, "Ends all sessions of a user.")
         .takes::<NamedUser>()
         .gives::<SessionsEnded>(200);
+    api.get("listPeople", paths::PEOPLE, "Lists the people of the identity provider.").lists::<PersonListed>();
+    api.post("suspendPerson", paths::PEOPLE_SUSPEND, "Takes a person's access away, and pauses their schedules.")
+        .takes::<NamedUser>()
+        .fails(&[404])
+        .gives::<Done>(200);
+    api.post("resumePerson", paths::PEOPLE_RESUME, "Gives a person's access back.")
+        .takes::<NamedUser>()
+        .fails(&[404])
+        .gives::<Done>(200);
+    api.post("checkAccess", paths::ACCESS_CHECK, "Tries the settings of single sign-on, and a token against them.")
+        .takes::<CheckAccess>()
+        .lists::<AccessFinding>();
     api.get("listAudit", paths::AUDIT, "The audit log, newest first.").lists::<AuditListed>();
 }

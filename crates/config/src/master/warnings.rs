@@ -6,6 +6,7 @@ use super::MasterConfig;
 use crate::credentials::WebUser;
 use crate::limits::WEB_HOLD;
 use crate::network::is_loopback;
+use crate::oidc::PipelineConfig;
 use crate::quantity::span_text;
 use crate::secret::Secret;
 
@@ -23,6 +24,8 @@ pub(super) fn collect(config: &MasterConfig, bind_port: Option<u16>, has_worker_
         warnings.extend(of_group(config));
     }
     warnings.extend(of_trust(config));
+    let open = config.web.oidc.pipelines.iter().filter_map(PipelineConfig::describe_reach);
+    warnings.extend(open.map(|(cause, remedy)| format!("{cause}; {remedy}")));
     if let Some(bind_port) = bind_port.filter(|port| *port != config.node.port && config.bind.port == config.node.port)
     {
         let port = config.bind.port;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use akrida_document::cursor::{Cursor, Object};
+use akrida_model::http::connection::Proxy;
 use akrida_model::receiver::parse_url;
 use akrida_state::access::Role;
 use akrida_state::limits::SESSION_AGE_MAX;
@@ -58,7 +59,7 @@ fn decode_provider(reader: &mut Reader<'_>, web: &Object<'_>) -> Option<Provider
     let roles = decode_roles(reader, &object);
     let session_lifetime = reader.span_within(&object, "session_lifetime", Duration::from_secs(1), SESSION_AGE_MAX);
     let token_lifetime_days = reader.whole_u32(&object, "token_lifetime_days", 1, 3_650);
-    let ca = reader.read_path(&object, "ca");
+    let (ca, proxy) = (reader.read_path(&object, "ca"), decode_proxy(reader, &object));
     Some(ProviderConfig {
         issuer: issuer?,
         client_id: client_id?,
@@ -71,7 +72,12 @@ fn decode_provider(reader: &mut Reader<'_>, web: &Object<'_>) -> Option<Provider
         session_lifetime: session_lifetime.unwrap_or(DEFAULT_SESSION_LIFETIME),
         token_lifetime_days: token_lifetime_days.unwrap_or(DEFAULT_TOKEN_LIFETIME_DAYS),
         ca,
+        proxy,
     })
+}
+
+fn decode_proxy(reader: &mut Reader<'_>, object: &Object<'_>) -> Option<Secret> {
+    reader.parsed_secret(object, "proxy", "a URL", |text| Proxy::parse(text).map(|_| Secret::new(text)))
 }
 
 fn parse_redirect_url(text: &str) -> Result<Url, String> {
@@ -124,7 +130,9 @@ fn decode_pipelines(reader: &mut Reader<'_>, web: &Object<'_>) -> Vec<PipelineCo
         let Some(pipeline) = decode_pipeline(reader, item) else { continue };
         let mut issuers = pipelines.iter().map(|earlier| &earlier.issuer);
         if issuers.any(|earlier| earlier.issuer == pipeline.issuer.issuer && *earlier != pipeline.issuer) {
-            reader.problems.of_node(item, "pipelines of one issuer need the same `keys_url`, `token_file` and `ca`");
+            reader
+                .problems
+                .of_node(item, "pipelines of one issuer need the same `keys_url`, `token_file`, `ca` and `proxy`");
         }
         if pipelines.iter().any(|earlier| earlier.name == pipeline.name) {
             reader.problems.of_node(item, format!("duplicate pipeline name {:?}", pipeline.name));
@@ -148,7 +156,8 @@ fn decode_pipeline(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> Option<Pipel
     let audience = reader.parsed(&object, "audience", "an audience", non_empty);
     let claims = object.get("claims").and_then(|claims| decode_claims(reader, &claims));
     let role = reader.word(&object, "role", ROLES);
-    let issuer = IssuerConfig { issuer: issuer?, keys_url, token_file, ca };
+    let proxy = decode_proxy(reader, &object);
+    let issuer = IssuerConfig { issuer: issuer?, keys_url, token_file, ca, proxy };
     Some(PipelineConfig { name: name?, issuer, audience: audience?, claims: claims?, role: role? })
 }
 
@@ -162,7 +171,7 @@ fn decode_claims(reader: &mut Reader<'_>, cursor: &Cursor<'_>) -> Option<BTreeMa
         (entry.key.to_string(), reader.list_at(&values, VALUES, non_empty))
     });
     let claims = BTreeMap::from_iter(claims);
-    // A public issuer such as GitHub gives anybody a token, for any audience.
+    // This refuses what is plainly open. `owner_claims` decides the rest, but must not keep a master from starting.
     let restricts = |(name, patterns): (&String, &Vec<String>)| {
         !CLAIMS_OF_ANYBODY.split(' ').any(|claim| claim == name)
             && patterns.iter().all(|pattern| names_owner(name, pattern))

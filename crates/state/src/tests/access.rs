@@ -1,8 +1,11 @@
 use super::*;
-use crate::access::{AccessChange, RelayKey, Role, SSO_PREFIX, SecretHash, SsoGrant};
+use crate::access::{AccessChange, IssuerKeys, RelayKey, Role, SSO_PREFIX, SecretHash, SsoGrant};
 use crate::audit::{Audited, Author};
 use crate::cluster_version::{RELEASE_0_4, RELEASE_0_5};
-use crate::limits::{AUDIT_KEPT_MAX, AUDIT_NOT_LET_IN_MAX, SESSION_IDLE_MAX, SESSIONS_MAX, SESSIONS_OF_ONE_MAX};
+use crate::limits::{
+    API_TOKENS_MAX, AUDIT_KEPT_MAX, AUDIT_NOT_LET_IN_MAX, PEOPLE_MAX, PERSONAL_TOKENS_OF_ONE_MAX, SESSION_IDLE_MAX,
+    SESSIONS_MAX, SESSIONS_OF_ONE_MAX,
+};
 
 fn author(who: &str, what: &str) -> Author {
     Author { who: who.into(), from: "10.0.0.1".into(), what: what.into(), is_restricted: false }
@@ -238,4 +241,42 @@ fn the_token_of_a_person_is_orphaned_only_without_single_sign_on() {
     log.access("sso:ann", make).unwrap();
     let is_orphaned = |account: &str| log.state.access().find_orphaned_token(&[account.to_owned()]).is_some();
     assert_eq!([SSO_PREFIX, "ann"].map(is_orphaned), [false, true]);
+}
+
+#[test]
+fn personal_tokens_take_no_room_from_others() {
+    let mut log = Log::new();
+    let mut count_made = |prefix: &str| {
+        let make = |at: u16| AccessChange::MakeToken {
+            name: format!("{prefix}{at}").into(),
+            role: Role::Viewer,
+            hash: hash(at),
+            lives_ms: None,
+        };
+        (0..300).filter(|at| log.access("ann", make(*at)).is_ok()).count()
+    };
+    let made = ["sso:ann:", "", "bo:"].map(&mut count_made);
+    assert_eq!(made, [PERSONAL_TOKENS_OF_ONE_MAX, API_TOKENS_MAX, PERSONAL_TOKENS_OF_ONE_MAX]);
+}
+
+#[test]
+fn no_crowd_makes_the_state_forget_a_suspension_or_the_role_behind_a_session() {
+    let mut log = Log::new();
+    log.access("ann", AccessChange::SetSuspended { user: "sso:0".into(), is_suspended: true }).expect("suspends");
+    log.open("sso:1", 1);
+    for at in 1..=PEOPLE_MAX {
+        log.time_ms += 1;
+        log.access(&format!("sso:{at}"), AccessChange::SetRole(None)).expect("records");
+    }
+    let people = log.state.access().people();
+    assert_eq!(["sso:0", "sso:1", "sso:2", "sso:3"].map(|name| people.contains_key(name)), [true, true, false, true]);
+    assert_eq!(people.len(), PEOPLE_MAX);
+}
+
+#[test]
+fn stored_keys_last_for_a_day() {
+    let (mut log, day_ms) = (Log::new(), 24 * 3_600_000);
+    let keys = IssuerKeys { issuer: "i".into(), json: "{}".into(), fetched_ms: 5 };
+    log.access("", AccessChange::SetIssuerKeys { url: "u".into(), keys }).expect("stores");
+    assert_eq!([5, 6].map(|ms| log.state.access().issuer_keys("u", day_ms + ms).is_some()), [true, false]);
 }

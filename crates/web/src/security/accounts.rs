@@ -7,7 +7,8 @@ use std::time::Instant;
 use akrida_config::credentials::{Proof, WebUser};
 use akrida_config::limits::WEB_USERS_MAX;
 use akrida_config::oidc::OidcConfig;
-use akrida_state::access::{LOCAL_OPERATOR, RelayKey, Role, SSO_PREFIX};
+use akrida_state::access::{Access, LOCAL_OPERATOR, RelayKey, Role, SSO_PREFIX, find_token_user};
+use akrida_state::people::{GrantedRole, Person};
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit, Mac};
@@ -35,10 +36,13 @@ pub(super) struct Accounts {
 }
 
 /// The settings that decide who the people of the identity provider are. They seal what such a person gets, as a password
-/// does. Tokens last longer and only operators make them, so theirs are fewer.
+/// does. Tokens last longer, so theirs are fewer.
 struct SsoSettings {
     of_sessions: String,
+    /// Those of operators.
     of_tokens: String,
+    of_personal_tokens: String,
+    roles: BTreeMap<Role, Vec<String>>,
 }
 
 struct Account {
@@ -66,6 +70,8 @@ impl Accounts {
             SsoSettings {
                 of_sessions: json!([provider, one.roles, one.session_lifetime.as_secs()]).to_string(),
                 of_tokens: json!([provider, one.roles.get(&Role::Operator)]).to_string(),
+                of_personal_tokens: provider.to_string(),
+                roles: one.roles.clone(),
             }
         });
         Self { has_pipelines: !oidc.pipelines.is_empty(), sso, ..self }
@@ -79,21 +85,40 @@ impl Accounts {
         !self.by_name.is_empty()
     }
 
-    /// The most that a token of this account may do.
-    pub(super) fn limit_token(&self, account: &str, token: &str, key: Option<&RelayKey>) -> Option<Role> {
+    /// The most that a token of this name and account may do.
+    pub(super) fn limit_token(&self, name: &str, account: &str, token: &str, access: &Access) -> Option<Role> {
         if account == LOCAL_OPERATOR {
             return Some(Role::Operator);
         }
         if !account.starts_with(SSO_PREFIX) {
             return self.role_of(account);
         }
-        let sealed = self.seal_sso_token(token.split_once('.')?.0, key?)?;
-        same(sealed.as_bytes(), token.as_bytes()).then_some(Role::Operator)
+        let sealed = self.seal_sso_token(name, token.split_once('.')?.0, access.relay_key()?)?;
+        self.find_role_of_person(account, access, Role::Operator).filter(|_| same(sealed.as_bytes(), token.as_bytes()))
     }
 
-    /// A token of a person of the identity provider: it is worth nothing once others are operators.
-    pub(super) fn seal_sso_token(&self, secret: &str, key: &RelayKey) -> Option<String> {
-        Some(format!("{secret}.{}", compute_seal(secret, &self.sso.as_ref()?.of_tokens, key)))
+    /// A token of a person of the identity provider. An operator's is worth nothing once others are operators.
+    pub(super) fn seal_sso_token(&self, name: &str, secret: &str, key: &RelayKey) -> Option<String> {
+        let sso = self.sso.as_ref()?;
+        let settings = if find_token_user(name).is_some() { &sso.of_personal_tokens } else { &sso.of_tokens };
+        Some(format!("{secret}.{}", compute_seal(secret, settings, key)))
+    }
+
+    /// The role of their last sign-in, while the settings still give it. `unrecorded` is that of a person whose sign-ins were
+    /// all before cluster version 8.
+    pub(super) fn find_role_of_person(&self, name: &str, access: &Access, unrecorded: Role) -> Option<Role> {
+        match access.people().get(name) {
+            Some(Person { is_suspended: true, .. }) => None,
+            None | Some(Person { signed_in_ms: None, .. }) => Some(unrecorded),
+            Some(Person { role, .. }) => {
+                role.as_ref().filter(|role| self.still_grants(role)).map(|granted| granted.role)
+            }
+        }
+    }
+
+    pub(super) fn still_grants(&self, GrantedRole { role, source }: &GrantedRole) -> bool {
+        let sources = self.sso.as_ref().and_then(|sso| sso.roles.get(role));
+        sources.is_some_and(|sources| sources.iter().any(|listed| *listed == **source))
     }
 
     pub(super) fn role_of(&self, name: &str) -> Option<Role> {

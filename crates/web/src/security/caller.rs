@@ -42,6 +42,11 @@ impl Caller {
         self.credential.as_ref().is_some_and(Credential::is_read_only)
     }
 
+    /// Whether they came with a password or a browser's session, and not with something that a program keeps.
+    pub(super) fn is_in_person(&self) -> bool {
+        matches!(self.credential, Some(Credential::Session(_) | Credential::Password { .. })) && !self.is_read_only()
+    }
+
     /// As the audit names them, with what they ask for: one short line, whatever a client sent.
     pub(crate) fn author(&self, what: &str) -> Author {
         let what: String = what.chars().map(|c| if c.is_control() { ' ' } else { c }).take(WHAT_CHARS_MAX).collect();

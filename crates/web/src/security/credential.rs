@@ -21,14 +21,14 @@ const PLAIN_COOKIE: &str = "akrida_session";
 const HOST_COOKIE: &str = "__Host-akrida_session";
 
 /// What an API token begins with, so that people and scanners recognise one that lies about.
-const TOKEN_PREFIX: &str = "akrida_";
+pub(super) const TOKEN_PREFIX: &str = "akrida_";
 
 /// The credential of a request.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Credential {
     /// The secret of a session.
     Session(Arc<str>),
-    /// An API token.
+    /// An API token, that of a pipeline, or the session of a command line.
     Token(Arc<str>),
     /// A name and a password.
     Password {

@@ -10,7 +10,7 @@ use akrida_api::{FORWARDED_BY, Identity, paths};
 use akrida_config::limits;
 use akrida_oidc::{Pipelines, Principal, Rejection};
 use akrida_os::wall_clock::now_unix_ms;
-use akrida_state::access::{AccessChange, LOCAL_OPERATOR, Role, SecretHash, TOKEN_PREFIX};
+use akrida_state::access::{AccessChange, LOCAL_OPERATOR, Role, SecretHash, TOKEN_PREFIX, find_token_user};
 use akrida_state::audit::Author;
 use tokio::time::timeout;
 
@@ -88,7 +88,7 @@ impl AppState {
             }
             if needed > Role::Viewer {
                 let reason = format!("{name} is a tester, and is treated as a viewer until all masters are upgraded");
-                return Err(Failure::new(StatusCode::FORBIDDEN, "role", reason));
+                return Err(Failure::forbidden(reason));
             }
             role = Role::Viewer;
         }
@@ -103,7 +103,7 @@ impl AppState {
             } else {
                 format!("this is for operators, and {name} is a viewer")
             };
-            return Err(Failure::new(StatusCode::FORBIDDEN, "role", reason));
+            return Err(Failure::forbidden(reason));
         }
         Ok(Caller { who: name.into(), role, client, credential: Some(credential) })
     }
@@ -124,7 +124,7 @@ impl AppState {
                 Some(Identity::new(user, role))
             }
             Credential::Token(token) if Pipelines::is_jwt(token) => {
-                return match self.security.policy().oidc.pipelines.verify(token).await {
+                return match self.security.policy().oidc.pipelines.verify(token, &self.cluster().access()).await {
                     Ok(Principal { name, role }) => Ok(Identity::new(&name, role)),
                     Err(rejection) => self.reject_at_leader(credential, &rejection, client, was_forwarded).await,
                 };
@@ -162,12 +162,13 @@ impl AppState {
         // Asked after the time was read, so that no jump lies between them.
         let is_right = !self.cluster().has_clock_jumped();
         let (Credential::Session(secret) | Credential::Token(secret)) = credential else { return None };
-        if matches!(credential, Credential::Token(_)) {
-            let (name, token) = access.token(&hash).filter(|(_, token)| !(is_right && token.is_over(now_ms)))?;
+        let is_bearer = matches!(credential, Credential::Token(_));
+        if is_bearer && let Some((name, token)) = access.token(&hash) {
             let role_max = access.account_of(token).map_or(Some(token.role), |account| {
-                self.security.policy().accounts.limit_token(account, secret, access.relay_key())
+                self.security.policy().accounts.limit_token(name, account, secret, &access)
             })?;
-            return Some(Identity::new(&format!("{TOKEN_PREFIX}{name}"), token.role.min(role_max)));
+            let who = find_token_user(name).map_or_else(|| format!("{TOKEN_PREFIX}{name}"), str::to_owned);
+            return (!(is_right && token.is_over(now_ms))).then(|| Identity::new(&who, token.role.min(role_max)));
         }
         if credential.is_read_only() {
             let key = access.relay_key().unwrap_or(&self.security.local_key);
@@ -175,12 +176,13 @@ impl AppState {
                 read_only::verify(&self.security.policy().accounts, key, secret, now_ms, self.cluster().outage()?)?;
             return Some(Identity::read_only(&user));
         }
-        let session = access.session(&hash)?;
+        // Only a browser's session may make further credentials, so that of a command line must not pass for one.
+        let session = access.session(&hash).filter(|session| session.command_line.is_some() == is_bearer)?;
         let is_over = session.is_over(now_ms);
         if is_over && is_right {
             return None;
         }
-        let role = self.security.role_in(secret, session, access.relay_key())?;
+        let role = self.security.role_in(secret, session, &access)?;
         let leads = matches!(self.cluster().leadership().role, MasterRole::Leading { is_ready: true });
         if leads && !is_over && session.should_be_noted_at(now_ms) {
             let cluster = self.cluster().clone();
@@ -230,19 +232,21 @@ impl AppState {
         answer.filter(|answer| answer.status() == StatusCode::OK).and_then(login::read).ok_or_else(|| rejection.into())
     }
 
-    /// Whether a user who was admitted before still may be here.
+    /// Whether a user who was admitted before still may be here, in that role.
     pub(crate) fn still_welcomes(&self, caller: &Caller) -> bool {
-        match &caller.credential {
-            Some(Credential::Token(token)) if self.is_local_token(token) => true,
+        let policy = self.security.policy();
+        let role = match &caller.credential {
+            Some(Credential::Token(token)) if self.is_local_token(token) => return true,
             Some(Credential::Token(token)) if Pipelines::is_jwt(token) => {
-                self.security.policy().oidc.pipelines.is_valid(token)
+                policy.oidc.pipelines.verify_cached(token, &self.cluster().access()).map(|pipeline| pipeline.role)
             }
             Some(credential @ (Credential::Session(secret) | Credential::Token(secret))) => {
-                self.known(credential, hash_of(secret)).is_some()
+                self.known(credential, hash_of(secret)).map(|identity| identity.role)
             }
-            Some(Credential::Password { user, .. }) => self.security.policy().accounts.role_of(user).is_some(),
-            None => !self.security.policy().asks(),
-        }
+            Some(Credential::Password { user, .. }) => policy.accounts.role_of(user),
+            None => return !policy.asks(),
+        };
+        role >= Some(caller.role)
     }
 }
 

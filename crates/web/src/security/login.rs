@@ -65,7 +65,9 @@ pub(super) fn set_cookie(relayed: &Relayed, answer: HttpResponse) -> Answer {
 pub(crate) async fn logout(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let local = async || {
-        if let Some(Credential::Session(secret)) = &relayed.caller.credential {
+        if let Some(Credential::Session(secret) | Credential::Token(secret)) = &relayed.caller.credential
+            && app.cluster().access().session(&hash_of(secret)).is_some()
+        {
             let change = AccessChange::CloseSession { hash: hash_of(secret) };
             app.cluster().change_access(change, relayed.caller.author("sign out"), None).await?;
         }

@@ -14,6 +14,7 @@
 //! - `origin`: from which page of a browser a request comes; `client_address`: from which machine
 //! - `login`: signs people in and out; `tokens`: makes and ends API tokens
 //! - `sso`: signs people in at the identity provider; `rejection`: when an issuer does not vouch for a caller
+//! - `people`: lists and suspends those; `device_login`, `device_codes`: sign a command line in through a browser
 //! - `access_digest`: whether masters admit the same callers
 //! - `read_only`: sessions that are opened without a quorum
 
@@ -23,6 +24,8 @@ mod attempts;
 mod caller;
 mod client_address;
 mod credential;
+mod device_codes;
+pub(super) mod device_login;
 #[cfg(feature = "ui")]
 mod form;
 pub(super) mod guard;
@@ -30,6 +33,7 @@ pub(super) mod login;
 pub(super) mod origin;
 mod owner;
 pub(super) mod password;
+pub(super) mod people;
 pub(super) mod policy;
 mod read_only;
 mod rejection;
@@ -41,13 +45,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use akrida_config::limits::WEB_HOLD;
-use akrida_state::access::{RelayKey, Role, Session};
+use akrida_state::access::{Access, RelayKey, Role, Session};
 use akrida_wire::refused::RefusedCallers;
 use attempts::Attempts;
 pub(super) use caller::Caller;
 use client_address::Client;
 pub(super) use credential::is_session_cookie;
 pub use credential::new_secret;
+use device_codes::DeviceCodes;
 use policy::{AccessControl, AccessPolicy};
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::timeout;
@@ -61,6 +66,7 @@ pub(super) struct Security {
     /// Wrong join tokens, by the client's network.
     joins: Mutex<Attempts>,
     attempts: Mutex<Attempts>,
+    devices: Mutex<DeviceCodes>,
     /// Those for which no issuer has vouched, and that were audited.
     rejections: Mutex<Attempts>,
     /// Those that were rejected, for the log.
@@ -98,6 +104,7 @@ impl Security {
             joins: Mutex::default(),
             rejections: Mutex::default(),
             attempts: Mutex::default(),
+            devices: Mutex::default(),
             refused: Mutex::default(),
             started: Instant::now(),
             turns: Semaphore::new(limits::PASSWORD_CHECKS_AT_ONCE_MAX),
@@ -131,9 +138,13 @@ impl Security {
     }
 
     /// What a user may do who has this session; nothing if their password, or the provider's settings, have changed since.
-    fn role_in(&self, secret: &str, session: &Session, key: Option<&RelayKey>) -> Option<Role> {
-        let role = session.sso.map(|grant| grant.role).or_else(|| self.policy().accounts.role_of(&session.user));
-        role.filter(|_| key.is_some_and(|key| self.policy().accounts.opened(&session.user, secret, key)))
+    fn role_in(&self, secret: &str, session: &Session, access: &Access) -> Option<Role> {
+        let accounts = &self.policy().accounts;
+        let role = match session.sso {
+            Some(grant) => accounts.find_role_of_person(&session.user, access, grant.role),
+            None => accounts.role_of(&session.user),
+        };
+        role.filter(|_| access.relay_key().is_some_and(|key| accounts.opened(&session.user, secret, key)))
     }
 
     /// The secret of a new session of a user whom the configuration admits.
@@ -195,6 +206,10 @@ impl Security {
         // Programs that send their password with each request have signed in once.
         metrics::signed_in("ok");
         Ok(role)
+    }
+
+    fn devices(&self) -> std::sync::MutexGuard<'_, DeviceCodes> {
+        self.devices.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn attempts(&self) -> std::sync::MutexGuard<'_, Attempts> {

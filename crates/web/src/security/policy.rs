@@ -7,6 +7,7 @@ use akrida_config::credentials::WebUser;
 use akrida_config::network::TrustedProxy;
 use akrida_config::oidc::OidcConfig;
 use akrida_oidc::Oidc;
+use akrida_state::access::{Access, AccessChange};
 use tokio::sync::watch;
 
 use super::access_digest::AccessDigest;
@@ -71,6 +72,12 @@ impl AccessControl {
         if old.settings != policy.settings {
             self.0.send_replace(Arc::new(policy));
         }
+    }
+
+    /// The next change that brings the issuers' keys in the state up to date.
+    #[must_use]
+    pub fn find_keys_to_store(&self, access: &Access) -> Option<AccessChange> {
+        self.current().oidc.pipelines.find_keys_to_store(access)
     }
 
     pub(super) fn current(&self) -> Arc<AccessPolicy> {

@@ -32,8 +32,12 @@ const OPEN: [&str; 10] = [
 ];
 
 /// The changes that bring their own proof: people sign in, and machines join or renew their certificates.
-const LOGINS: [&str; 5] =
-    [paths::LOGIN, paths::SSO_BEGIN, paths::SSO_FINISH, paths::CLUSTER_JOIN, paths::CLUSTER_RENEW];
+const LOGINS: [&str; 6] =
+    [paths::LOGIN, paths::DEVICE_LOGIN, paths::SSO_BEGIN, paths::SSO_FINISH, paths::CLUSTER_JOIN, paths::CLUSTER_RENEW];
+
+/// The changes with which any user manages their own credentials.
+const FOR_VIEWERS: [&str; 5] =
+    [paths::LOGOUT, paths::TOKENS, paths::TOKENS_REVOKE, paths::DEVICE_SHOW, paths::DEVICE_CONFIRM];
 
 /// The path prefix of the web UI's assets.
 const FILES: &str = "/assets/";
@@ -44,7 +48,7 @@ const LOOKED_AT_BY_OPERATORS: [&str; 8] = [
     paths::CLUSTER_TOKENS,
     paths::CLUSTER_SNAPSHOT,
     paths::CLUSTER_DIGEST,
-    paths::TOKENS,
+    paths::PEOPLE,
     paths::SESSIONS,
     paths::AUDIT,
     paths::CHUNK,
@@ -101,7 +105,7 @@ pub(super) fn need(method: &Method, path: &str) -> Need {
     {
         return Need::Nothing;
     }
-    let is_own = method == Method::POST && path == paths::LOGOUT;
+    let is_own = method == Method::POST && FOR_VIEWERS.contains(&path);
     if FOR_TESTERS.iter().any(|pattern| matches(pattern, path)) && !looks || matches(paths::RUN_HOST, path) {
         return Need::Somebody(Role::Tester);
     }

@@ -6,9 +6,10 @@ use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{BeginSso, FinishSso, Identity, LoginMethods, SsoBegun};
 use akrida_config::limits::WEB_HOLD;
-use akrida_oidc::{Attempt, Principal, Provider, Rejection};
+use akrida_oidc::{Attempt, Principal, Provider, Rejection, SignedIn};
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::access::{AccessChange, RelayKey, SsoGrant};
+use akrida_state::command::Refusal;
 
 use super::credential::{hash_of, new_secret};
 use super::policy::AccessPolicy;
@@ -26,10 +27,10 @@ const ACTION: &str = "sign in with single sign-on";
 
 /// Tells the login page what to offer.
 pub(crate) async fn methods(app: Data<AppState>) -> HttpResponse {
-    let sso_login_url =
-        app.security.policy().oidc.provider.as_ref().map(|provider| provider.config.redirect_url.to_string());
-    HttpResponse::Ok()
-        .json(LoginMethods { has_passwords: app.security.policy().accounts.has_passwords(), sso_login_url })
+    let policy = app.security.policy();
+    let sso_login_url = policy.oidc.provider.as_ref().map(|provider| provider.config.redirect_url.to_string());
+    let (has_passwords, cluster_id) = (policy.accounts.has_passwords(), app.cluster().cluster_id());
+    HttpResponse::Ok().json(LoginMethods { has_passwords, sso_login_url, cluster_id })
 }
 
 pub(crate) async fn begin(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
@@ -75,7 +76,11 @@ impl AppState {
             }
             provider.identify(&resumed, &returned.code).await
         };
-        let Principal { name, role } = match identified.await {
+        let admitted = match identified.await {
+            Ok(person) => self.record_sign_in(caller, person).await?,
+            Err(rejection) => Err(rejection),
+        };
+        let Principal { name, role } = match admitted {
             Ok(person) => person,
             Err(rejection) => return Err(self.reject(caller, ACTION, &rejection).await.into()),
         };
@@ -85,5 +90,35 @@ impl AppState {
         let author = Caller { who: name.as_str().into(), ..caller.clone() }.author(ACTION);
         self.cluster().change_access(change, author, None).await?;
         Ok(HttpResponse::Ok().json(login::Opened { secret, identity: Identity::new(&name, role) }))
+    }
+
+    /// Gives a person the role that the provider now vouches for. A stranger without one leaves no record.
+    async fn record_sign_in(
+        &self,
+        caller: &Caller,
+        SignedIn { name, role }: SignedIn,
+    ) -> Result<Result<Principal, Rejection>, ControlError> {
+        let access = self.cluster().access();
+        let (known, now) = (access.people().get(&*name), role.as_ref().ok());
+        if now.is_some() || known.is_some() || access.list_holders().any(|holder| **holder == *name) {
+            let [before, after] =
+                [known.and_then(|person| person.role.as_ref()), now].map(|one| one.map(|one| one.role));
+            let what = match after {
+                _ if before == after || known.is_none() => String::new(),
+                Some(role) => format!("become {role}, by the provider"),
+                None => "lose their role, by the provider".to_owned(),
+            };
+            let author = Caller { who: name.as_str().into(), ..caller.clone() }.author(&what);
+            match self.cluster().change_access(AccessChange::SetRole(now.cloned()), author, None).await {
+                // Until all masters are upgraded, each session keeps its own role.
+                Ok(()) | Err(ControlError::Refused(Refusal::Unsupported { .. })) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        let is_suspended = known.is_some_and(|person| person.is_suspended);
+        Ok(match if is_suspended { Err("an operator has suspended them".to_owned()) } else { role } {
+            Ok(granted) => Ok(Principal { name, role: granted.role }),
+            Err(reason) => Err(Rejection::NoRole { name, reason }),
+        })
     }
 }

@@ -1,16 +1,18 @@
 //! Makes, lists and ends API tokens, which programs sign in with, and lists sessions.
 
-use actix_web::http::StatusCode;
 use actix_web::web::{Data, Payload};
 use actix_web::{HttpRequest, HttpResponse};
 use akrida_api::{Done, MadeToken, MakeToken, NamedToken, NamedUser, SessionListed, SessionsEnded, TokenListed};
 use akrida_config::credentials::user_name;
 use akrida_config::limits;
 use akrida_os::wall_clock::now_unix_ms;
-use akrida_state::access::{AccessChange, PIPELINE_PREFIX, Role, SSO_PREFIX};
+use akrida_state::access::{
+    AccessChange, LOCAL_OPERATOR, PIPELINE_PREFIX, Role, SSO_PREFIX, find_token_user, name_personal_token,
+};
 use akrida_state::request::RequestKey;
 use serde::Serialize;
 
+use super::caller::Caller;
 use super::credential::{hash_of, new_token};
 use crate::app_state::AppState;
 use crate::cluster_handle::ControlError;
@@ -25,9 +27,13 @@ const DAY_MS: u64 = 24 * 3_600 * 1_000;
 
 /// Lists the tokens, without their secrets, which cannot be recovered.
 pub(crate) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
+    let caller = Caller::from_request(&request);
+    require_own_credential(&caller)?;
     app.listed(&request, |app| {
         let access = app.cluster().access();
-        access.tokens().iter().map(|(name, token)| TokenListed::new(name, token)).collect::<Vec<_>>()
+        let is_shown = |name: &str| caller.role == Role::Operator || find_token_user(name) == Some(&caller.who);
+        let shown = access.tokens().iter().filter(|(name, _)| is_shown(name));
+        Vec::from_iter(shown.map(|(name, token)| TokenListed::new(name, token)))
     })
     .await
 }
@@ -47,8 +53,19 @@ pub(crate) async fn sessions(request: HttpRequest, app: Data<AppState>) -> Answe
 pub(crate) async fn make(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, WEB_BODY_BYTES_MAX).await?;
     let relayed = Relayed { key: None, ..relayed };
-    let wanted: MakeToken = relayed.parsed()?;
+    let caller = &relayed.caller;
+    require_own_credential(caller)?;
+    let mut wanted: MakeToken = relayed.parsed()?;
+    if wanted.role > caller.role {
+        return Err(Failure::forbidden(format!(
+            "{} is a {}, and a token gets no higher role",
+            caller.who, caller.role
+        )));
+    }
     user_name(&wanted.name).map_err(Failure::bad_request)?;
+    if caller.role < Role::Operator {
+        wanted.name = name_personal_token(&caller.who, &wanted.name);
+    }
     if wanted.days == Some(0) {
         return Err(Failure::bad_request("a token must be valid for at least one day"));
     }
@@ -62,7 +79,16 @@ pub(crate) async fn make(request: HttpRequest, payload: Payload, app: Data<AppSt
 /// Ends a token.
 pub(crate) async fn revoke(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, WEB_BODY_BYTES_MAX).await?;
-    let NamedToken { name } = relayed.parsed()?;
+    let caller = &relayed.caller;
+    require_own_credential(caller)?;
+    let NamedToken { mut name } = relayed.parsed()?;
+    if caller.role < Role::Operator {
+        match find_token_user(&name) {
+            None => name = name_personal_token(&caller.who, &name),
+            Some(user) if *user == *caller.who => {}
+            Some(_) => return Err(Failure::forbidden("only operators revoke the tokens of others")),
+        }
+    }
     let local = async || {
         app.change_access(&relayed, "revoke token", AccessChange::RevokeToken { name: name.as_str().into() }).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
@@ -87,8 +113,16 @@ pub(crate) async fn end_sessions(request: HttpRequest, payload: Payload, app: Da
     app.at_leader(&relayed, limits::WEB_HOLD, local).await
 }
 
+/// Below the operator role, tokens are managed by their user, and not by a program with one of them.
+fn require_own_credential(caller: &Caller) -> Result<(), Failure> {
+    if caller.role == Role::Operator || caller.is_in_person() {
+        return Ok(());
+    }
+    Err(Failure::forbidden("a tester or viewer manages their tokens in the web UI, or with their password"))
+}
+
 impl AppState {
-    async fn listed<T: Serialize>(&self, request: &HttpRequest, list: impl Fn(&Self) -> T) -> Answer {
+    pub(super) async fn listed<T: Serialize>(&self, request: &HttpRequest, list: impl Fn(&Self) -> T) -> Answer {
         let relayed = Relayed::reading(request);
         let local = async || {
             self.cluster().read_barrier().await?;
@@ -98,13 +132,13 @@ impl AppState {
     }
 
     async fn token_made(&self, relayed: &Relayed, wanted: &MakeToken) -> Local {
-        let (mut token, days) = (new_token(), self.limit_days(&relayed.caller.who, wanted.days)?);
+        let (mut token, days) = (new_token(), self.limit_days(&relayed.caller, wanted.days)?);
         if relayed.caller.who.starts_with(SSO_PREFIX) {
             token = self
                 .security
                 .policy()
                 .accounts
-                .seal_sso_token(&token, &self.relay_key()?)
+                .seal_sso_token(&wanted.name, &token, &self.relay_key()?)
                 .ok_or(ControlError::Unavailable)?;
         }
         let change = AccessChange::MakeToken {
@@ -118,12 +152,14 @@ impl AppState {
     }
 
     /// An issuer does not say when a caller has left, so nothing that they make may last without end.
-    fn limit_days(&self, who: &str, wanted: Option<u32>) -> Result<Option<u32>, Failure> {
-        let access = self.cluster().access();
-        let account = access.find_by_author(who).and_then(|token| access.account_of(token));
-        if who.starts_with(PIPELINE_PREFIX) || account.is_some_and(|account| account.starts_with(SSO_PREFIX)) {
-            let reason = "neither a pipeline nor a token of single sign-on can create tokens; sign in to create one";
-            return Err(Failure::new(StatusCode::FORBIDDEN, "role", reason));
+    fn limit_days(&self, caller: &Caller, wanted: Option<u32>) -> Result<Option<u32>, Failure> {
+        let (access, who) = (self.cluster().access(), &*caller.who);
+        let is_of_account = |token| access.account_of(token).is_none_or(|account| !account.starts_with(SSO_PREFIX));
+        let is_lasting = caller.credential.is_none() || who == LOCAL_OPERATOR;
+        if !(caller.is_in_person() || is_lasting || access.find_by_author(who).is_some_and(is_of_account)) {
+            return Err(Failure::forbidden(
+                "neither a pipeline, nor 'akrida login', nor a token of single sign-on can create tokens; sign in to create one",
+            ));
         }
         let policy = self.security.policy();
         let provider = policy.oidc.provider.as_ref().filter(|_| who.starts_with(SSO_PREFIX));
@@ -148,7 +184,12 @@ impl AppState {
         }
     }
 
-    async fn change_access(&self, relayed: &Relayed, what: &str, change: AccessChange) -> Result<(), ControlError> {
+    pub(super) async fn change_access(
+        &self,
+        relayed: &Relayed,
+        what: &str,
+        change: AccessChange,
+    ) -> Result<(), ControlError> {
         let author = relayed.caller.author(what);
         let key = relayed.request_key().map(|key| RequestKey { author: Some(Box::new(author.clone())), ..key });
         self.cluster().change_access(change, author, key).await.map(drop)

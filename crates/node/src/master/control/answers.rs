@@ -42,6 +42,10 @@ use crate::master::status;
 use crate::master::status::steady_clock::Steadiness;
 
 impl MasterControl for Control {
+    fn cluster_id(&self) -> Option<String> {
+        self.raft.status().borrow().cluster.map(|id| id.to_string())
+    }
+
     fn leadership(&self) -> Leadership {
         let status = self.raft.status().borrow().clone();
         let term = status.group.as_ref().map_or(0, |group| group.term);

@@ -1,7 +1,8 @@
-//! A leader's regular work on access: the key of the masters, and the end of sessions and tokens.
+//! A leader's regular work on access: the keys of the masters and of issuers, and the end of sessions and tokens.
 
 use akrida_state::access::AccessChange;
 use akrida_state::audit::Author;
+use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::command::Command;
 use akrida_web::new_relay_key;
 
@@ -14,6 +15,7 @@ impl Control {
         if !self.raft_status().borrow().leads() {
             return;
         }
+        self.store_issuer_keys().await;
         let access = self.access_now();
         let accounts = self.current_settings().map(|settings| settings.config.web.list_accounts());
         let change = match access.relay_key() {
@@ -32,5 +34,14 @@ impl Control {
         };
         // On failure, the next reconciliation retries.
         let _ = self.propose(Command::Access { change, author: Author::default() }).await;
+    }
+
+    async fn store_issuer_keys(&self) {
+        if let Some(change) = self.settings.access.find_keys_to_store(&self.access_now())
+            && self.inspect(|snapshot| snapshot.state.cluster_version() >= RELEASE_0_5).await == Ok(true)
+        {
+            // On failure, the next reconciliation retries.
+            let _ = self.propose(Command::Access { change, author: Author::default() }).await;
+        }
     }
 }

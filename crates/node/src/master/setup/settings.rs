@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use akrida_config::oidc::PipelineConfig;
 use akrida_config::{MasterConfig, shared};
 use akrida_coordinator::messages::ChangeSettings;
 use akrida_encryption::Keyring;
@@ -110,7 +111,9 @@ impl Settings {
                 "remove that from the file, or use 'akrida cluster config apply'",
             )
         });
-        error.into_iter().chain(ignored).collect()
+        let open = current.config.web.oidc.pipelines.iter().filter_map(PipelineConfig::describe_reach);
+        let open = open.map(|(cause, remedy)| Problem::warning("pipeline_without_owner", cause, remedy));
+        error.into_iter().chain(ignored).chain(open).collect()
     }
 
     fn decode(&self, shared: &SharedSettings, keys: &Keyring) -> anyhow::Result<Effective> {

@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use akrida_api::settings::{ApplySettings, SettingChanged, SettingsApplied};
+use akrida_config::oidc::PipelineConfig;
+use akrida_config::owner_claims::Reach;
 use akrida_config::{MasterConfig, shared};
 use akrida_enrollment::keys::derive_setup_keys;
 use akrida_state::command::Command;
@@ -119,6 +121,11 @@ fn validate(wanted: &ApplySettings, file: &MasterConfig, current: &MasterConfig)
     let mut with_token_file = new.web.oidc.pipelines.iter().filter(|pipeline| pipeline.issuer.token_file.is_some());
     if with_token_file.any(|new| file.web.oidc.pipelines.iter().all(|own| own.issuer != new.issuer)) {
         return refuse("a pipeline with a token_file needs the same issuer and token_file in the masters' own files");
+    }
+    let mut added = new.web.oidc.pipelines.iter().filter(|pipeline| !current.web.oidc.pipelines.contains(pipeline));
+    let open = added.find(|pipeline| matches!(pipeline.find_reach(), Reach::Strangers { .. }));
+    if let Some((cause, remedy)) = open.and_then(PipelineConfig::describe_reach) {
+        return refuse(&format!("{cause}; {remedy}"));
     }
     settings::check(&new).map_err(|error| ControlError::Invalid(format!("{}: {error:#}", wanted.file)))?;
     Ok(new)
