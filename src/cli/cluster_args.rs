@@ -10,7 +10,9 @@ use akrida_state::command::LossPolicy;
 use akrida_text::line_break::without_line_break;
 use akrida_tls::master_client;
 
+use super::access_args::AccessCommand;
 use super::setup_args::{BalancerArgs, ConfigCommand, InitArgs, TokenCommand};
+use super::stored_logins::LoginFile;
 use super::{Environment, duration, local_master};
 
 /// The variable that names the masters of a cluster.
@@ -34,7 +36,7 @@ pub(crate) struct MastersArgs {
     /// Masters of the cluster, or the URL of their load balancer; any one that responds is used [default: AKRIDA_MASTERS, or this machine]
     #[arg(long, value_name = "HOST[:PORT],...", global = true, help_heading = "Cluster")]
     pub(crate) masters: Option<String>,
-    /// API token to authenticate with [default: AKRIDA_TOKEN, the output of AKRIDA_TOKEN_COMMAND, or user and password from AKRIDA_WEB_AUTH]
+    /// API token to authenticate with [default: AKRIDA_TOKEN, the output of AKRIDA_TOKEN_COMMAND, user and password from AKRIDA_WEB_AUTH, or that of 'akrida login']
     #[arg(long, value_name = "TOKEN", global = true, help_heading = "Cluster")]
     pub(crate) token: Option<String>,
     /// CA certificates (PEM) to trust for the masters' HTTPS, in addition to the system's [default: AKRIDA_MASTERS_CA]
@@ -109,7 +111,22 @@ impl MastersArgs {
     /// The masters with what to sign in with there.
     fn signed_in(&self, masters: Vec<MasterUrl>, environment: &Environment) -> Result<Vec<MasterUrl>, String> {
         let authorization = self.authorization(environment)?;
-        Ok(masters.into_iter().map(|master| master.or_with(authorization.as_ref())).collect())
+        let file = LoginFile::find(environment).filter(|_| authorization.is_none());
+        let logins = file.map_or(Ok(Vec::new()), |file| file.read())?;
+        let masters = masters.into_iter().map(|master| master.or_with(authorization.as_ref()));
+        Ok(masters.map(|master| logins.iter().fold(master, |master, login| login.apply(master))).collect())
+    }
+
+    /// The option or variable that takes precedence over a stored login.
+    pub(super) fn find_explicit_credential(&self, environment: &Environment) -> Option<&'static str> {
+        let mut variables = [TOKEN_COMMAND_VARIABLE, TOKEN_VARIABLE, LOGIN_VARIABLE].into_iter();
+        self.token.as_ref().map(|_| "--token").or_else(|| variables.find(|name| environment.variable(name).is_some()))
+    }
+
+    /// The masters that were named, or the one of this machine, with only the certificates to trust.
+    pub(super) fn without_credentials(&self, environment: &Environment) -> Result<Vec<MasterUrl>, String> {
+        let named = self.parse_named(environment)?;
+        self.trusted(named.map_or_else(|| parse_list(&format!("127.0.0.1:{WEB_PORT}")), Ok)?, environment)
     }
 
     /// What to sign in with, here or in the surroundings.
@@ -369,6 +386,9 @@ pub enum ClusterCommand {
     /// Show or change the settings that all masters share
     #[command(subcommand)]
     Config(ConfigCommand),
+    /// List or suspend the people of single sign-on, or try its settings
+    #[command(subcommand)]
+    Access(AccessCommand),
     /// Print the shipped configuration of nginx or HAProxy, filled in for this cluster
     Balancer(BalancerArgs),
     /// Transfer leadership to another master

@@ -6,6 +6,7 @@
 //! process.
 
 mod abbreviations;
+mod access_args;
 mod argument_text;
 mod checked;
 mod class_changes;
@@ -22,6 +23,7 @@ mod import_args;
 pub mod layers;
 mod local_master;
 mod locustfile_options;
+mod login_args;
 mod node_file;
 mod opentelemetry;
 mod option_notices;
@@ -40,6 +42,7 @@ mod script_options;
 mod setup_args;
 mod short_help;
 mod start_mode;
+mod stored_logins;
 mod subcommand;
 mod target_args;
 mod values;
@@ -47,6 +50,7 @@ mod values;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+pub use access_args::AccessCommand;
 use akrida_api::MasterUrl;
 pub use akrida_cluster::exit::Exit;
 use akrida_config::ConfigFile;
@@ -69,12 +73,14 @@ pub use flags::{Flags, command};
 pub use import_args::{ImportArgs, ImportFrom};
 use layers::{Effective, Reading};
 use locustfile_options::{Claims, OfLocustfile};
+pub use login_args::LoginCommand;
 use roles::Role;
 pub use scenario_args::{ScenariosCommand, StartChanges, TurnArgs};
 use scenario_source::Source;
 pub use schedule_args::{AddScheduleArgs, SchedulesCommand};
 pub(crate) use setup_args::read_text;
 pub use setup_args::{BalancerArgs, BalancerSource, ConfigCommand, Setup, TokenCommand};
+pub use stored_logins::{LoginFile, StoredLogin};
 pub use subcommand::as_user_class;
 pub(crate) use subcommand::has_other_options;
 pub use target_args::TargetArgs;
@@ -171,6 +177,13 @@ pub enum Invocation {
         files: Vec<PathBuf>,
         /// The master whose settings are meant; the first one if `None`.
         node: Option<String>,
+    },
+    /// Sign in to a cluster or out of it, or show as whom.
+    Login {
+        /// The masters to ask.
+        masters: Vec<MasterUrl>,
+        /// What to do there.
+        command: LoginCommand,
     },
     /// Read a password and print its hash.
     HashPassword,

@@ -23,7 +23,7 @@ Common options:
 Commands:
   Write and try a test:  demo, init, import, replay, check, target
   Read a result:         explain, compare
-  Use a cluster:         run, runs, scenarios, schedules
+  Use a cluster:         run, runs, scenarios, schedules, login, logout, whoami
   Operate a cluster:     cluster, join, master, worker, bridge, doctor, drill
   Set up:                check-config, hash-password, schema, completions, man
 

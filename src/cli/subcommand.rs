@@ -3,10 +3,12 @@
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
+use akrida_api::MasterUrl;
 use akrida_kind::option_problem::Problem;
 use clap::FromArgMatches;
 
 use super::flags::{CommandLine, Subcommand};
+use super::login_args::{self, LoginCommand};
 use super::{
     CliError, ClusterCommand, DoctorArgs, Environment, ImportArgs, Invocation, RestoreArgs, Setup, command,
     local_master,
@@ -29,7 +31,7 @@ const NODE_VARIABLE: &str = "AKRIDA_NODE";
 const DATA_VARIABLE: &str = "AKRIDA_DATA_DIR";
 
 /// Commands that 0.4.0 did not have. A user class of such a name ran then, so it still does.
-const LATER: [&str; 2] = ["explain", "join"];
+const LATER: [&str; 5] = ["explain", "join", "login", "logout", "whoami"];
 
 /// The name of a later command that these arguments begin with, and the arguments that run the class of that name.
 pub fn as_user_class(arguments: &[OsString]) -> Option<(&'static str, Vec<OsString>)> {
@@ -142,6 +144,13 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
             };
             Ok(Invocation::Cluster { masters: masters.named_or_local(environment).map_err(on_command_line)?, command })
         }
+        Some(Subcommand::Login(masters)) => to_login(login_args::to_login(&masters, environment)),
+        Some(Subcommand::Logout(masters)) => to_login(login_args::to_logout(masters, environment)),
+        Some(Subcommand::Whoami { masters, json }) => {
+            let masters =
+                login_args::or_signed_in(masters, environment).and_then(|all| all.named_or_local(environment));
+            to_login(masters.map(|masters| (masters, LoginCommand::Show { json })))
+        }
         Some(Subcommand::Join(arguments)) => to_invocation(arguments.into_setup(environment)),
         Some(Subcommand::Doctor { mut masters, config, node: asked, json }) => {
             let is_local = matches!(masters.parse_named(environment), Ok(None));
@@ -185,6 +194,10 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
         )
         | None => Err(on_command_line("no command was specified".to_owned())),
     }
+}
+
+fn to_login(login: Result<(Vec<MasterUrl>, LoginCommand), String>) -> Result<Invocation, CliError> {
+    login.map(|(masters, command)| Invocation::Login { masters, command }).map_err(on_command_line)
 }
 
 fn to_invocation(setup: Result<Setup, String>) -> Result<Invocation, CliError> {

@@ -7,7 +7,7 @@ use akrida_node::master::backup;
 use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::fit::Layout;
 
-use super::{ask, ask_any, cluster_setup, restore, status_text};
+use super::{access, ask, ask_any, cluster_setup, restore, status_text};
 use crate::cli::ClusterCommand;
 
 /// Does what was asked of a cluster.
@@ -34,6 +34,7 @@ async fn done(client: &ClusterClient, command: ClusterCommand) -> anyhow::Result
         ClusterCommand::Token(command) => cluster_setup::manage_tokens(client, command).await?,
         ClusterCommand::Nodes { json } => cluster_setup::list_nodes(client, json).await?,
         ClusterCommand::Config(command) => cluster_setup::manage_settings(client, command).await?,
+        ClusterCommand::Access(command) => return access::execute(client, command).await,
         ClusterCommand::Init(_) | ClusterCommand::Balancer(_) => anyhow::bail!("this command asks no cluster"),
         ClusterCommand::Transfer { to } => {
             client.transfer(&to).await?;

@@ -59,11 +59,14 @@ pub(super) async fn list_nodes(client: &ClusterClient, json: bool) -> anyhow::Re
     )
 }
 
-fn print_table<const N: usize>(headers: [&str; N], rows: impl Iterator<Item = [String; N]>) -> anyhow::Result<()> {
+pub(super) fn print_table<const N: usize>(
+    headers: [&str; N],
+    rows: impl Iterator<Item = [String; N]>,
+) -> anyhow::Result<()> {
     print_all(table::render(&[Column::TEXT; N], std::iter::once(headers.map(str::to_owned)).chain(rows)))
 }
 
-fn format_time(unix_ms: u64) -> String {
+pub(super) fn format_time(unix_ms: u64) -> String {
     let time = jiff::Timestamp::from_millisecond(unix_ms.cast_signed());
     time.map_or_else(|_| "?".to_owned(), |time| time.strftime("%Y-%m-%d %H:%M UTC").to_string())
 }

@@ -1,5 +1,6 @@
 //! Executes what the command line asks for, with a file for each subcommand.
 
+mod access;
 mod attend;
 mod check;
 mod cluster;
@@ -15,6 +16,7 @@ mod follow;
 mod import;
 mod key_rotation;
 mod listings;
+mod login;
 mod password;
 mod queue;
 mod restore;
@@ -66,6 +68,7 @@ pub(crate) fn execute(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::R
         Invocation::Scenarios { masters, command } => return scenarios::execute(masters, &command),
         Invocation::Schedules { masters, command } => return schedules::execute(masters, &command),
         Invocation::Cluster { masters, command } => return cluster::execute(masters, command),
+        Invocation::Login { masters, command } => return login::execute(masters, command),
         Invocation::Setup(setup) => return setup::execute(*setup),
         Invocation::Demo => return demo::run(),
         Invocation::Doctor(arguments) => return doctor::examine(&arguments),

@@ -1,6 +1,7 @@
 //! Sends a request to one master after the other until one answers it.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use akrida_api::cluster_choice::{Clusters, Membership};
@@ -19,7 +20,7 @@ use crate::error::ClientError;
 use crate::fault::Fault;
 use crate::http_client::http_client;
 use crate::limits;
-use crate::locate::locate;
+use crate::locate::{fetch_cluster_id, locate};
 use crate::retry::{self, RetryPolicy};
 
 /// The word for a master that has given no answer, or none that can be used.
@@ -251,6 +252,15 @@ impl Masters {
         }
     }
 
+    /// The clusters of those that answer, asked without credentials.
+    pub(super) async fn list_cluster_ids(&self) -> BTreeSet<String> {
+        let ask = async |master| {
+            locate(&self.http, master).await.ok()?;
+            fetch_cluster_id(&self.http, master).await.ok()
+        };
+        join_all(self.all.iter().map(ask)).await.into_iter().flatten().collect()
+    }
+
     pub(super) fn addresses(&self) -> impl Iterator<Item = String> {
         self.all.iter().map(ToString::to_string)
     }
@@ -321,6 +331,10 @@ fn judged(master: &MasterUrl, status: u16, body: Bytes, took: Duration) -> Maste
         return MasterResponse::MayPass(Fault { is_answer: true, ..Fault::passing(format!("{master}: {reason}")) });
     }
     MasterResponse::Refused(match error {
+        Some(ApiError { error, reason }) if status == 401 && master.may_need_login() => {
+            let reason = format!("{reason}; sign in with 'akrida login', or set AKRIDA_TOKEN");
+            ClientError::Refused { status, error: ApiError { error, reason } }
+        }
         Some(error) => ClientError::Refused { status, error },
         None => ClientError::Malformed { master: master.to_string(), reason: format!("status {status}") },
     })

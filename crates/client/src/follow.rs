@@ -105,7 +105,11 @@ async fn publish(
                 tracing::warn!("no master reports on the run ({last}); the load continues, retrying");
             }
             Err(error) if error.is_no_such_run() => return Err(format!("the cluster no longer knows run {run}")),
-            Err(error) => return Err(error.to_string()),
+            Err(error) => {
+                return Err(format!(
+                    "{error}\nThe run goes on. Follow it with 'akrida runs follow {run}', or stop it with 'akrida runs stop {run}'."
+                ));
+            }
         }
     }
     Ok(())

@@ -5,6 +5,7 @@
 //! A request is made of one master after the other until one answers it (`exchange`); its key makes that harmless. So
 //! neither a master that is gone nor an election is an error, as long as it ends within the client's timeout.
 
+mod access;
 mod cluster_client;
 pub mod error;
 mod exchange;

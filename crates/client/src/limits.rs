@@ -51,3 +51,6 @@ pub const CLIENT_BALANCER_SAMPLES: usize = 15;
 /// The shortest and the longest time between two runs of the command that prints a token.
 pub(crate) const TOKEN_RENEWAL_MIN: Duration = Duration::from_secs(1);
 pub(crate) const TOKEN_RENEWAL_MAX: Duration = Duration::from_secs(60);
+
+/// How often `akrida login` asks whether it is confirmed.
+pub const LOGIN_POLL_EVERY: Duration = Duration::from_secs(1);

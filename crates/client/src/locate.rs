@@ -4,12 +4,13 @@
 //! does is used. If none does, a login on the masters' port is taken for that of a proxy in front of a master.
 
 use akrida_api::masters::Endpoint;
-use akrida_api::{ApiError, ClusterStatus, MasterUrl, NOT_LET_IN, limits as api_limits, paths};
+use akrida_api::{ApiError, ClusterStatus, LoginMethods, MasterUrl, NOT_LET_IN, limits as api_limits, paths};
 use awc::http::header::LOCATION;
+use bytes::Bytes;
 use tokio::time::timeout;
 
 use crate::fault::Fault;
-use crate::limits;
+use crate::{limits, retry};
 
 /// The errors that a request without credentials can get from a master, or from a shipped balancer that reaches none.
 const KNOWN_ERRORS: [&str; 5] = [NOT_LET_IN, "no_master", "no_leader", "busy", "https"];
@@ -22,16 +23,34 @@ enum Service {
     Other { status: u16 },
 }
 
-/// Gives a URL its port, unless it has one.
+/// Gives a URL its port, unless it has one, and checks that a stored credential is for the cluster there.
 ///
 /// # Errors
 /// Why each port is of no use. The fault is lasting if that of the masters' port is: a master that is down comes back,
 /// whatever else runs on its host.
 pub(super) async fn locate(http: &awc::Client, master: &MasterUrl) -> Result<(), Fault> {
-    match master.candidates() {
-        Some(candidates) => find(http, master, candidates, Endpoint::HTTPS).await.map(|found| master.settle(found)),
-        None => Ok(()),
+    if let Some(candidates) = master.candidates() {
+        master.settle(find(http, master, candidates, Endpoint::HTTPS).await?);
     }
+    match master.find_unconfirmed_cluster() {
+        Some(own) if fetch_cluster_id(http, master).await? != own => Err(Fault {
+            is_lasting: true,
+            ..Fault::passing("it is not the cluster that you signed in to at this address; run 'akrida login' again")
+        }),
+        _ => {
+            master.confirm_cluster();
+            Ok(())
+        }
+    }
+}
+
+/// It needs no credentials. It is empty for a master before 0.5.0, and for another service.
+pub(super) async fn fetch_cluster_id(http: &awc::Client, master: &MasterUrl) -> Result<String, Fault> {
+    let (status, _, body) = fetch(http, &master.url(paths::LOGIN_METHODS)).await?;
+    if retry::may_pass(status) {
+        return Err(Fault::passing(format!("status {status}")));
+    }
+    Ok(serde_json::from_slice::<LoginMethods>(&body).ok().and_then(|methods| methods.cluster_id).unwrap_or_default())
 }
 
 /// The first of the candidates that is Akrida's; `secure` stands in for the last one if that redirects to HTTPS.
@@ -68,12 +87,17 @@ async fn find(
 }
 
 async fn probe(http: &awc::Client, url: &str) -> Result<Service, Fault> {
+    fetch(http, url).await.map(|(status, location, body)| identify(status, location.as_deref(), &body))
+}
+
+/// The status, the `Location` and the body.
+async fn fetch(http: &awc::Client, url: &str) -> Result<(u16, Option<String>, Bytes), Fault> {
     let exchange = async {
         let mut response = http.get(url).send().await.map_err(|error| Fault::from_error(&error))?;
         let body = response.body().limit(api_limits::WEB_ANSWER_BYTES_MAX).await;
         let body = body.map_err(|error| Fault::passing(error.to_string()))?;
         let location = response.headers().get(LOCATION).and_then(|value| value.to_str().ok());
-        Ok(identify(response.status().as_u16(), location, &body))
+        Ok((response.status().as_u16(), location.map(str::to_owned), body))
     };
     timeout(limits::CLIENT_ANSWER_WAIT, exchange).await.unwrap_or_else(|_| Err(Fault::passing("no response")))
 }

@@ -35,9 +35,9 @@ impl RetryPolicy {
 }
 
 /// Whether a request that failed with this status may succeed on another master, or on a retry. Masters and load
-/// balancers return 408 when a request did not arrive in time.
+/// balancers return 408 when a request did not arrive in time, and masters 424 while a pipeline's issuer is down.
 pub(super) fn may_pass(status: u16) -> bool {
-    matches!(status, 408 | 502..=504)
+    matches!(status, 408 | 424 | 502..=504)
 }
 
 #[cfg(test)]
@@ -54,7 +54,7 @@ mod tests {
 
     #[test]
     fn only_what_may_pass_is_tried_again() {
-        assert!([408, 502, 503, 504].into_iter().all(may_pass));
+        assert!([408, 424, 502, 503, 504].into_iter().all(may_pass));
         assert!(![200, 400, 404, 409, 413, 422, 500].into_iter().any(may_pass));
     }
 }

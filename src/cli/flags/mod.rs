@@ -124,6 +124,18 @@ pub(crate) enum Subcommand {
         #[command(subcommand)]
         command: ClusterCommand,
     },
+    /// Sign in to a cluster by confirming a code in any browser
+    Login(MastersArgs),
+    /// End the session of 'akrida login', and delete its credential
+    Logout(MastersArgs),
+    /// Show as whom, and with which role, commands reach a cluster
+    Whoami {
+        #[command(flatten)]
+        masters: MastersArgs,
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
     /// Make this machine a master or worker of a cluster, with a token
     Join(super::setup_args::JoinArgs),
     /// Check whether this host and a cluster are ready for a test, and suggest fixes
