@@ -31,6 +31,7 @@ export const TITLES = {
   comparison: "Comparison with the baseline",
   phases: "Request phases",
   trend: "Trend",
+  device: "Sign in a command line",
 };
 
 export type PageName = keyof typeof TITLES;

@@ -11,6 +11,7 @@ import { ApiPage } from "./pages/api";
 import { BaselineComparison } from "./pages/baseline_comparison";
 import { Charts } from "./pages/charts";
 import { ClusterPage } from "./pages/cluster";
+import { DevicePage } from "./pages/device";
 import { Downloads } from "./pages/downloads";
 import { EndpointPage } from "./pages/endpoint";
 import { Exceptions } from "./pages/exceptions";
@@ -78,6 +79,8 @@ function Content({ page, feed, state, cluster, logs, theme, mayAct }: Props & { 
       return <LogPage logs={logs} />;
     case "access":
       return <Access />;
+    case "device":
+      return <DevicePage key={query.get("code")} code={query.get("code") ?? ""} />;
     case "api":
       return <ApiPage />;
     case "scenario":

@@ -3,9 +3,10 @@ import { useState } from "preact/hooks";
 import { act, actOnce, problemOf } from "../api";
 import { dateTime, NONE } from "../format";
 import { useLook } from "../hooks";
-import { useIdentity } from "../identity";
+import { type Identity, useIdentity } from "../identity";
 import { Field, useAction } from "../parts/form";
 import { ASKING, Notice, Waiting } from "../parts/notice";
+import { People } from "../parts/people";
 import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
 import { isDistributed, supportsSharing, useCluster } from "../sharing";
@@ -15,19 +16,30 @@ import type { Audited, Session, Token } from "../types";
 export function Access() {
   const identity = useIdentity();
   const remedy = isDistributed(useCluster()) ? "set master.web.auth_hash on every master" : "start with --web-auth";
+  const [peopleChange, setPeopleChange] = useState(0);
   if (identity !== null && identity.role !== "operator") {
-    return <Notice kind="hint">The audit log, API tokens and sessions require the operator role.</Notice>;
+    return (
+      <>
+        <Notice kind="hint">
+          The audit log, people and sessions require the operator role. The tokens that you create here act as you.
+        </Notice>
+        <Tokens ownRole={identity.role} />
+      </>
+    );
   }
   return (
     <>
       {identity?.may_sign_out === false && (
         <Notice kind="hint">Authentication is disabled. To require a login, {remedy}.</Notice>
       )}
+      {identity?.may_sign_out === true && (
+        <People change={peopleChange} onChange={() => setPeopleChange((before) => before + 1)} />
+      )}
       <Audit />
       {identity?.may_sign_out === true && (
         <>
-          <Tokens />
-          <Sessions />
+          <Tokens ownRole="operator" />
+          <Sessions key={peopleChange} />
         </>
       )}
     </>
@@ -78,7 +90,8 @@ interface MadeToken {
 
 const roleOf = (token: Token) => token.restricted_to ?? token.role;
 
-function Tokens() {
+/** An operator has all of them, and any other user their own. */
+function Tokens({ ownRole }: { ownRole: Identity["role"] }) {
   const hasTesters = supportsSharing(useCluster());
   const [made, setMade] = useState<MadeToken | null>(null);
   const [change, setChange] = useState(0);
@@ -144,8 +157,8 @@ function Tokens() {
         <label>
           Role
           <select name="role">
-            <option value="operator">operator</option>
-            {hasTesters && <option value="tester">tester</option>}
+            {ownRole === "operator" && <option value="operator">operator</option>}
+            {ownRole !== "viewer" && hasTesters && <option value="tester">tester</option>}
             <option value="viewer">viewer</option>
           </select>
         </label>
@@ -162,6 +175,12 @@ function Tokens() {
 const SESSIONS: Column<Session>[] = [
   { key: "user", title: "User", show: (row) => row.user, sort: (row) => row.user, isText: true, isWide: true },
   { key: "from", title: "Address", show: (row) => row.from, sort: (row) => row.from, isText: true },
+  {
+    key: "client",
+    title: "Client",
+    show: ({ machine }) => (machine ? `akrida on ${machine}` : "browser"),
+    isText: true,
+  },
   { key: "since", title: "Signed in", show: (row) => dateTime(row.since_unix_ms), isText: true },
   { key: "used", title: "Last used", show: (row) => dateTime(row.used_unix_ms), isText: true },
 ];
