@@ -8,7 +8,10 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from clusters import AKRIDA, ROOT
+from clusters import AKRIDA, ROOT, Cluster
+from issuers import Issuer
+from servers import Recorder
+from sign_on import ROLES
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -27,6 +30,10 @@ class Handler(BaseHTTPRequestHandler):
 
     do_GET = do_POST = do_PUT = respond
 
+    def do_CONNECT(self):
+        self.close_connection = True
+        self.server.answer(self)
+
     def log_message(self, *_):
         pass
 
@@ -40,12 +47,14 @@ def serve():
     """Starts a server, and returns its URL. The function returns a status, a body and headers."""
     with contextlib.ExitStack() as servers:
 
-        def start(answer):
+        def start(answer, tls=None):
             server = servers.enter_context(Server(("127.0.0.1", 0), Handler))
             server.answer = answer
+            if tls:
+                server.socket = tls.wrap_socket(server.socket, server_side=True)
             threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
             servers.callback(server.shutdown)
-            return f"http://127.0.0.1:{server.server_port}"
+            return f"{'https://localhost' if tls else 'http://127.0.0.1'}:{server.server_port}"
 
         yield start
 
@@ -87,3 +96,20 @@ def run(tmp_path, akrida):
         return done
 
     return start
+
+
+@pytest.fixture
+def issuer(serve):
+    issuer = Issuer(serve)
+    yield issuer
+    issuer.is_responsive.set()
+
+
+@pytest.fixture
+def cluster(tmp_path, issuer):
+    """Not started yet."""
+    with contextlib.closing(Recorder()) as target, contextlib.closing(Cluster(tmp_path, target)) as cluster:
+        cluster.accounts = {"admin": "operator", **{role: role for role in ROLES}}
+        yield cluster
+    logs = "".join(log.read_text() for log in tmp_path.glob("*.log"))
+    assert "panicked" not in logs and not [token for token in issuer.issued if token.split(".")[1] in logs]

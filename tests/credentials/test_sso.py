@@ -1,82 +1,17 @@
 """People who sign in at a provider, and pipelines that bring a token of their issuer."""
 
-import contextlib
-import http.client
 import json
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from clusters import AKRIDA, Cluster, request, wait_for
-from issuers import NEW_KEYS, Issuer
-from servers import Recorder
+from clusters import AKRIDA, request, wait_for
+from issuers import NEW_KEYS
+from sign_on import ROLES, bearer, begin, finish, identify, ports, refusals, start
 
-ROLES = ["viewer", "tester", "operator"]
 # For so long after its expiry a token is accepted, since clocks differ.
 LEEWAY_S = 60
-
-
-@pytest.fixture
-def issuer(serve):
-    issuer = Issuer(serve)
-    yield issuer
-    issuer.is_responsive.set()
-
-
-@pytest.fixture
-def cluster(tmp_path, issuer):
-    """Not started yet."""
-    with contextlib.closing(Recorder()) as target, contextlib.closing(Cluster(tmp_path, target)) as cluster:
-        cluster.accounts = {"admin": "operator", **{role: role for role in ROLES}}
-        yield cluster
-    logs = "".join(log.read_text() for log in tmp_path.glob("*.log"))
-    assert "panicked" not in logs and not [token for token in issuer.issued if token.split(".")[1] in logs]
-
-
-def start(cluster, issuer, masters=1, **oidc):
-    provider = {"issuer": issuer.url, "client_id": "akrida", "redirect_url": "https://akrida.test/ui/login"}
-    trusted = {"issuer": issuer.url, "audience": "akrida"}
-    pipelines = [{**trusted, "name": role, "role": role, "claims": {"repository": f"{role}/*"}} for role in ROLES]
-    web = {"oidc": {**provider, "roles": {role: role for role in ROLES}, **oidc}, "pipelines": pipelines}
-    cluster.start(masters, web=web)
-    wait_for("version 7", lambda: cluster.api("cluster")["cluster_version"] >= 7)
-
-
-def ports(cluster):
-    """Those of the living masters, the leader's last."""
-    names = sorted(filter(cluster.is_alive, cluster.nodes), key=cluster.leader().__eq__)
-    return [cluster.nodes[name]["web_port"] for name in names]
-
-
-def bearer(token):
-    return {"Authorization": f"Bearer {token}"}
-
-
-def identify(port, headers):
-    """The status, and the name or the reason."""
-    status, text = request(port, "/api/v1/session", headers=headers)
-    return status, json.loads(text).get("name") or json.loads(text)["reason"]
-
-
-def begin(cluster, issuer, **claims):
-    status, text = request(ports(cluster)[0], "/api/v1/login/sso", {"next": "#runs"})
-    assert status == 200, text
-    begun = json.loads(text)
-    return {"attempt": begun["attempt"], **issuer.authorize(begun["url"], **{"groups": ["operator"], **claims})}
-
-
-def finish(cluster, returned):
-    """The headers of the session, or why there is none."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", ports(cluster)[0])) as connection:
-        connection.request("POST", "/api/v1/login/sso/finish", json.dumps(returned))
-        reply = connection.getresponse()
-        cookie = reply.getheader("Set-Cookie")
-        return {"Cookie": cookie.partition(";")[0]} if cookie else json.loads(reply.read())["reason"]
-
-
-def refusals(cluster):
-    return "\n".join(f"{one['who']}: {one['what']}" for one in cluster.api("audit") if one["refusal"])
 
 
 def test_a_bad_token_of_a_pipeline_is_refused_and_audited(cluster, issuer):
@@ -88,7 +23,8 @@ def test_a_bad_token_of_a_pipeline_is_refused_and_audited(cluster, issuer):
         ("no valid claim `exp`", {"exp": None}),
         ("not valid yet", {"nbf": now + 600}),
         ("another audience", {"aud": "other"}),
-        ("issuer is not in", {"iss": f"{issuer.url}/"}),
+        ("issuer is not in", {"iss": f"{issuer.url}/other"}),
+        ("another issuer", {"iss": f"{issuer.url}/"}),
         ("not signed", {"key": "", "algorithm": "none"}),
         ("not signed", {"key": "k" * 32, "algorithm": "HS256"}),
         ("not signed", {"key": NEW_KEYS["RS256"]()}),
@@ -178,8 +114,12 @@ def test_both_ways_in_allow_on_each_route_what_a_password_of_that_role_does(clus
     for role in ROLES:
         forbidden.append(table(lambda path, body, role=role: cluster.request(path, body, user=role)))
         session = finish(cluster, begin(cluster, issuer, groups=[role, "viewer"]))
-        for headers in (session, bearer(issuer.sign(repository=f"{role}/x"))):
-            assert table(lambda path, body, headers=headers: request(port, path, body, headers)) == forbidden[-1]
+        assert table(lambda path, body, headers=session: request(port, path, body, headers)) == forbidden[-1]
+        pipeline = bearer(issuer.sign(repository=f"{role}/x"))
+        of_people = {route for route in routes if route[0].startswith("/api/v1/tokens") and role != "operator"}
+        assert (
+            table(lambda path, body, headers=pipeline: request(port, path, body, headers)) == forbidden[-1] | of_people
+        )
     assert forbidden[0] > forbidden[1] > forbidden[2]
 
 
@@ -205,7 +145,8 @@ def test_a_master_that_admits_other_callers_is_reported(cluster, issuer):
     cluster.kill(follower)
     cluster.revive(follower)
     address = f"127.0.0.1:{cluster.nodes[follower]['web_port']}"
-    wait_for("the difference", lambda: "admit different callers" in cluster.attempt("doctor").stdout)
+    difference = f"{follower} has other settings than the rest: master.web.pipelines[operator]"
+    wait_for("the difference", lambda: difference in cluster.attempt("doctor").stdout)
     wait_for(
         "the warning", lambda: "has other users" in cluster.attempt("cluster", "status", "--masters", address).stdout
     )
@@ -258,6 +199,7 @@ def test_a_run_outlasts_its_first_token_only_with_a_command(cluster, issuer, ser
     assert cluster.api("runs")[0]["owner"] == "pipeline:tester"
     fixed = run("/fixed", AKRIDA_TOKEN=subprocess.check_output(["curl", "-fsS", tokens], text=True))
     assert fixed.returncode != 0 and "the token has expired" in fixed.stderr
+    assert f"The run goes on. Follow it with 'akrida runs follow {cluster.api('runs')[0]['id']}'" in fixed.stderr
     assert "AKRIDA_TOKEN_COMMAND: the command has failed" in run("/failed", AKRIDA_TOKEN_COMMAND="false").stderr
 
 

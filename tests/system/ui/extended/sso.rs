@@ -1,5 +1,6 @@
 //! Single sign-on at a real provider, behind the shipped balancers.
 
+use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
@@ -7,9 +8,9 @@ use crate::support::cluster::free_ports;
 use crate::support::waiting::listens;
 use crate::system::ui::*;
 
-struct Provider(Child);
+struct Process(Child);
 
-impl Drop for Provider {
+impl Drop for Process {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -17,13 +18,13 @@ impl Drop for Provider {
 }
 
 /// Masters that trust a provider, and the balancer at which people reach them.
-fn start(kind: Kind) -> (Site, Balancer, Provider) {
+fn start(kind: Kind) -> (Site, Balancer, Process) {
     let ports = free_ports(4);
     let (port, login_url) = (ports[3], format!("https://127.0.0.1:{}/login", ports[1]));
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut node = Command::new("node");
     node.arg(root.join("tests/system/ui/extended/provider.mjs")).arg(root.join("target/tools/oidc-provider"));
-    let mut provider = Provider(node.args([&port.to_string(), &login_url]).stdin(Stdio::null()).spawn().expect("node"));
+    let mut provider = Process(node.args([&port.to_string(), &login_url]).stdin(Stdio::null()).spawn().expect("node"));
     assert!(listens(&mut provider.0, port), "the provider does not start");
     let web = format!(
         "oidc: {{ issuer: 'http://localhost:{port}', client_id: akrida, client_secret: 'a secret: with+signs', \
@@ -91,4 +92,35 @@ fn a_person_without_a_role_is_told_why_and_a_password_works_without_the_provider
     browser.await_that(&shows("the identity provider is unavailable"));
     sign_in(&browser, "root", "of-root");
     browser.await_that("document.querySelector('nav [aria-current]')?.innerText === 'Workers'");
+}
+
+#[test]
+fn a_command_line_is_confirmed_behind_nginx_although_the_leader_is_killed_meanwhile() {
+    let (mut site, balancer, _provider) = start(Kind::Nginx);
+    let home = tempfile::tempdir().expect("a directory");
+    let masters = [0, 1, 2].map(|master| site.cluster.address(master)).join(",");
+    let akrida = |command: &str| {
+        let mut akrida = Command::new(env!("CARGO_BIN_EXE_akrida"));
+        akrida.env_clear().env("HOME", home.path()).args([command, "--masters", &masters]).stdin(Stdio::null());
+        akrida
+    };
+    let mut login = Process(akrida("login").stderr(Stdio::piped()).spawn().expect("akrida"));
+    let mut lines = BufReader::new(login.0.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
+    let page = lines.find(|line| line.contains("#device")).expect("a link");
+    assert!(page.trim().starts_with(&balancer.tls_url()), "{page}");
+
+    let browser = Browser::open(page.trim());
+    go_to_provider(&browser, "ann");
+    browser.press("Continue");
+    browser.await_that("document.querySelector('main')?.innerText.includes('sso:ann@shop.test (operator)') === true");
+    assert!(browser.text("main").contains("127.0.0.1") && !akrida("whoami").output().expect("akrida").status.success());
+    site.cluster.kill_master(site.cluster.leader());
+    site.cluster.leader();
+    browser.press("Confirm");
+    browser.await_that("document.querySelector('main').innerText.includes('is signed in')");
+    assert!(login.0.wait().expect("it ends").success());
+    assert_eq!(akrida("whoami").output().expect("akrida").stdout, b"sso:ann@shop.test (operator)\n");
+
+    browser.go_to(&format!("{}/#access", balancer.tls_url()));
+    browser.await_that("document.querySelector('[aria-label=People]')?.innerText.includes('groups: sre') === true");
 }
