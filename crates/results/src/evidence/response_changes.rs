@@ -82,15 +82,23 @@ impl<'r> Change<'r> {
 
     /// An upper bound on the tail of the binomial distribution, after Chernoff. It is exact for a shape that is new.
     fn find_ln_chance_between(&self, from_us: u64, to_us: u64) -> f64 {
-        let (all, share) = (self.seen.count as f64, self.find_share_between(from_us, to_us));
+        let share = self.find_share_between(from_us, to_us);
         if self.is_new() {
-            return all * share.ln();
+            return self.seen.count as f64 * share.ln();
         }
-        let weigh = |count: f64, share: f64| if count > 0.0 { count * (share * all / count).ln() } else { 0.0 };
-        let (later, earlier) = (self.count_later(), self.count_earlier());
-        let bound = if later > share * all { weigh(later, share) + weigh(earlier, 1.0 - share) } else { 0.0 };
-        // Its start was chosen to fit.
-        (bound + (SPANS_MAX as f64).ln()).min(0.0)
+        let (later, responses) = (self.count_later(), self.estimate_until(u64::MAX));
+        let weigh_since = |since_us: u64| {
+            let earlier = self.seen.count as f64 - later - self.seen.estimate_until(since_us);
+            let share = share / (1.0 - self.estimate_until(since_us) / responses);
+            let all = later + earlier;
+            let weigh = |count: f64, share: f64| if count > 0.0 { count * (share * all / count).ln() } else { 0.0 };
+            if share < 1.0 && later > share * all { weigh(later, share) + weigh(earlier, 1.0 - share) } else { 0.0 }
+        };
+        // What users get at their start is not usual for the time after it. Each time that is chosen to fit has its price.
+        let ln_choices = (SPANS_MAX as f64).ln();
+        let ends_us = self.seen.spans.iter().map(|(times_us, _)| times_us.end).filter(|end_us| *end_us < self.from_us);
+        let bound = ends_us.map(|end_us| weigh_since(end_us) + ln_choices).fold(weigh_since(0), f64::min);
+        (bound + ln_choices).min(0.0)
     }
 
     /// The share of the endpoint's responses that came between two plan times.

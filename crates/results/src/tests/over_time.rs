@@ -159,6 +159,7 @@ fn a_login_form_that_was_there_from_the_start_is_a_gap_if_its_share_grows() {
         [5, 0, 0, 0, 20, 20, 20, 20, 20, 20],
         [5, 0, 0, 0, 8, 8, 8, 8, 8, 8],
         [5, 0, 0, 0, 20, 20, 0, 0, 0, 0],
+        [12, 0, 0, 0, 0, 7, 7, 7, 7, 7],
         [3, 3, 3, 3, 3, 20, 20, 20, 20, 20],
     ] {
         assert_eq!(judge(lost), [(Code::ResponsesDiverted, Status::Gap)], "{lost:?}");
