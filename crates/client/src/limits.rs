@@ -54,3 +54,6 @@ pub(crate) const TOKEN_RENEWAL_MAX: Duration = Duration::from_secs(60);
 
 /// How often `akrida login` asks whether it is confirmed.
 pub const LOGIN_POLL_EVERY: Duration = Duration::from_secs(1);
+
+/// How long a command that gives no first token is run again, in case its issuer is down.
+pub const TOKEN_COMMAND_PATIENCE: Duration = Duration::from_secs(15);

@@ -3,27 +3,27 @@
 
 use std::process::{Command, Stdio};
 use std::thread;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use akrida_api::masters::Authorization;
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use serde_json::Value;
 
-use crate::limits::{TOKEN_RENEWAL_MAX, TOKEN_RENEWAL_MIN};
+use crate::limits::{TOKEN_COMMAND_PATIENCE, TOKEN_RENEWAL_MAX, TOKEN_RENEWAL_MIN};
 
 /// Authenticates with what a shell command prints.
 ///
 /// # Errors
-/// When its first run fails, without its output.
+/// When it gives no token, without its output.
 pub fn authorize_by_command(command: String) -> Result<Authorization, String> {
-    let mut token = run(&command)?;
+    let mut token = run_with_retries(&command)?;
     let authorization = Authorization::of_token(&token)?;
     let shared = authorization.clone();
     let renew = move || {
         loop {
             thread::sleep(find_renewal_delay(&token, SystemTime::now()));
-            match run(&command).and_then(|new| shared.replace_token(&new).map(|()| new)) {
+            match run(&command).map_err(String::from).and_then(|new| shared.replace_token(&new).map(|()| new)) {
                 Ok(new) => token = new,
                 Err(error) => tracing::warn!("cannot renew the token: {error}"),
             }
@@ -33,17 +33,45 @@ pub fn authorize_by_command(command: String) -> Result<Authorization, String> {
     Ok(authorization)
 }
 
-fn run(command: &str) -> Result<String, String> {
-    let output = Command::new("/bin/sh").args(["-c", command]).stdin(Stdio::null()).stderr(Stdio::inherit()).output();
-    let output = output.map_err(|error| format!("cannot run the command: {error}"))?;
-    let token = String::from_utf8_lossy(&output.stdout).trim().to_owned();
-    match output.status {
-        status if !status.success() => Err(format!("the command has failed ({status})")),
-        // `jq -r` prints this for a missing field.
-        _ if token.is_empty() || token == "null" => Err("the command has printed no token".to_owned()),
-        _ if token.starts_with('{') || token.contains('\n') => {
-            Err("the command must print the token alone, and has printed JSON or several lines".to_owned())
+/// Why a command has given no token.
+enum Failed {
+    /// As when the issuer is down.
+    Transient(String),
+    Permanent(String),
+}
+
+impl From<Failed> for String {
+    fn from((Failed::Transient(reason) | Failed::Permanent(reason)): Failed) -> Self {
+        reason
+    }
+}
+
+fn run_with_retries(command: &str) -> Result<String, Failed> {
+    let deadline = Instant::now() + TOKEN_COMMAND_PATIENCE;
+    loop {
+        match run(command) {
+            Err(Failed::Transient(_)) if Instant::now() < deadline => thread::sleep(TOKEN_RENEWAL_MIN),
+            outcome => return outcome,
         }
+    }
+}
+
+fn run(command: &str) -> Result<String, Failed> {
+    let output = Command::new("/bin/sh").args(["-c", command]).stdin(Stdio::null()).stderr(Stdio::inherit()).output();
+    let output = output.map_err(|error| Failed::Permanent(format!("cannot run the command: {error}")))?;
+    let token = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+    let failure = format!("the command has failed ({})", output.status);
+    match output.status.code() {
+        // The shell cannot find or run it, or a signal has ended it.
+        Some(126 | 127) | None => Err(Failed::Permanent(failure)),
+        Some(1..) => Err(Failed::Transient(failure)),
+        // `jq -r` prints this for a missing field.
+        _ if token.is_empty() || token == "null" => {
+            Err(Failed::Transient("the command has printed no token".to_owned()))
+        }
+        _ if token.starts_with('{') || token.contains('\n') => Err(Failed::Permanent(
+            "the command must print the token alone, and has printed JSON or several lines".to_owned(),
+        )),
         _ => Ok(token),
     }
 }
