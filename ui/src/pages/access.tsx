@@ -33,15 +33,13 @@ export function Access() {
         <Notice kind="hint">Authentication is disabled. To require a login, {remedy}.</Notice>
       )}
       {identity?.may_sign_out === true && (
-        <People change={peopleChange} onChange={() => setPeopleChange((before) => before + 1)} />
-      )}
-      <Audit />
-      {identity?.may_sign_out === true && (
         <>
+          <People change={peopleChange} onChange={() => setPeopleChange((before) => before + 1)} />
           <Tokens ownRole="operator" />
           <Sessions key={peopleChange} />
         </>
       )}
+      <Audit />
     </>
   );
 }
@@ -93,6 +91,7 @@ const roleOf = (token: Token) => token.restricted_to ?? token.role;
 /** An operator has all of them, and any other user their own. */
 function Tokens({ ownRole }: { ownRole: Identity["role"] }) {
   const hasTesters = supportsSharing(useCluster());
+  const unlimited = useIdentity()?.name.startsWith("sso:") ? "as late as allowed" : "never";
   const [made, setMade] = useState<MadeToken | null>(null);
   const [change, setChange] = useState(0);
   const [problem, setProblem] = useState<string | null>(null);
@@ -162,7 +161,7 @@ function Tokens({ ownRole }: { ownRole: Identity["role"] }) {
             <option value="viewer">viewer</option>
           </select>
         </label>
-        <Field label="Expires in days (0: never)" name="days" type="number" min={0} value={30} />
+        <Field label={`Expires in days (0: ${unlimited})`} name="days" type="number" min={0} value={30} />
         <button type="submit" class="main" disabled={isBusy}>
           Create token
         </button>

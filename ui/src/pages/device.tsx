@@ -26,7 +26,6 @@ export function DevicePage({ code }: { code: string }) {
   const problem = refusal ?? problemOfLink;
   return (
     <section class="card">
-      <h2>Sign in a command line</h2>
       {asking === null ? (
         <form class="line" onSubmit={submit}>
           <Field label="The code that akrida login shows" name="code" value={code} maxLength={20} required />
@@ -62,7 +61,10 @@ function Confirmation({ asking: { code, machine, from } }: { asking: Asking }) {
           ["Will act as", identity === null ? "you" : `${identity.name} (${identity.role})`],
         ]}
       />
-      <p>Confirm only if you have just run akrida login yourself, and it shows this code.</p>
+      <p>
+        Confirm only if you have just run <code>akrida login</code> yourself, and it shows this code. Otherwise, close
+        this page.
+      </p>
       <button type="submit" class="main" disabled={isBusy}>
         Confirm
       </button>
