@@ -60,5 +60,8 @@ class Issuer:
     def authorize(self, url, **claims):
         """What a browser returns with from this URL."""
         asked, code = dict(parse_qsl(urlsplit(url).query)), secrets.token_hex()
-        self.id_tokens[code] = self.sign(**{"nonce": asked["nonce"], "email": "ann@shop.test", **claims})
+        email = claims.get("email", "ann@shop.test")
+        self.id_tokens[code] = self.sign(
+            **{"nonce": asked["nonce"], "email": email, "sub": email or "someone", **claims}
+        )
         return {"state": asked["state"], "code": code}

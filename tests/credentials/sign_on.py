@@ -9,7 +9,7 @@ from clusters import request, wait_for
 ROLES = ["viewer", "tester", "operator"]
 
 
-def start(cluster, issuer, masters=1, issuer_suffix="", of_pipelines=None, **oidc):
+def start(cluster, issuer, masters=1, issuer_suffix="", of_pipelines=None, of_cluster=None, **oidc):
     provider = {
         "issuer": issuer.url + issuer_suffix,
         "client_id": "akrida",
@@ -18,7 +18,7 @@ def start(cluster, issuer, masters=1, issuer_suffix="", of_pipelines=None, **oid
     trusted = {"issuer": issuer.url + issuer_suffix, "audience": "akrida", **(of_pipelines or {})}
     pipelines = [{**trusted, "name": role, "role": role, "claims": {"repository": f"{role}/*"}} for role in ROLES]
     web = {"oidc": {**provider, "roles": {role: role for role in ROLES}, **oidc}, "pipelines": pipelines}
-    cluster.start(masters, web=web)
+    cluster.start(masters, web=web, **({"cluster": of_cluster} if of_cluster else {}))
     wait_for("version 8", lambda: cluster.api("cluster")["cluster_version"] >= 8)
 
 

@@ -92,6 +92,53 @@ def test_a_suspension_ends_access_and_pauses_schedules(cluster, issuer):
     assert find_roles(cluster, session, token) == [None, "tester"]
 
 
+def test_a_person_is_their_account_at_the_provider_under_any_name(cluster, issuer):
+    start(cluster, issuer)
+    session = sign_in(cluster, issuer, "operator", sub="1")
+    held = [session, make_token(cluster, session, "ci", "operator")]
+    renamed = sign_in(cluster, issuer, "tester", sub="1", email="Ann@shop.test")
+    assert find_roles(cluster, *held) == ["tester", "tester"]
+    assert [one["name"] for one in call(cluster, "tokens", renamed)[1]] == ["ci"]
+    assert "has no role" in sign_in(cluster, issuer, "sales", sub="2")
+    assert find_roles(cluster, *held) == ["tester", "tester"], "a namesake without a role changes nothing"
+    assert "has no role" in sign_in(cluster, issuer, "sales", sub="1", email="third@shop.test")
+    assert find_roles(cluster, renamed, *held) == [None] * 3
+
+    cluster.command("cluster", "access", "suspend", ANN)
+    assert "suspended" in sign_in(cluster, issuer, "tester", sub="1", email="fourth@shop.test")
+    cluster.command("cluster", "access", "resume", "sso:fourth@shop.test")
+    assert find_roles(cluster, renamed, *held) == [None, None, "tester"]
+    successor = sign_in(cluster, issuer, "operator", sub="2")
+    assert find_roles(cluster, successor, *held) == ["operator", None, None]
+
+
+def test_a_demoted_operator_still_revokes_their_tokens(cluster, issuer):
+    start(cluster, issuer)
+    session = sign_in(cluster, issuer, "operator")
+    token = make_token(cluster, session, "ci", "operator")
+    cluster.api("tokens", {"name": "other", "role": "viewer"})
+    sign_in(cluster, issuer, "viewer")
+    assert [one["name"] for one in call(cluster, "tokens", session)[1]] == ["ci"]
+    assert [call(cluster, "tokens/revoke", session, {"name": name})[0] for name in ("other", "ci")] == [404, 200]
+    assert find_roles(cluster, token) == [None]
+
+
+def test_a_login_changes_settings_but_admits_nobody(cluster, issuer):
+    start(cluster, issuer, of_cluster={"encryption_key": "only the masters have this key"})
+    terminal, session = Terminal(cluster), sign_in(cluster, issuer, "operator")
+    first, second = (terminal.log_in(session) for _ in range(2))
+    assert find_roles(cluster, first, second) == [None, "operator"]
+    shown = terminal.run("cluster", "config", "show").stdout
+
+    def apply(old, new):
+        assert old in shown
+        return terminal.run("cluster", "config", "apply", cluster.write("settings.yml", shown.replace(old, new)))
+
+    assert "can change master.web.pipelines" in apply("viewer/*", "mine/*").stderr
+    assert "can create join tokens" in terminal.run("cluster", "token", "create", "master").stderr
+    assert apply("max_attempts: 8", "max_attempts: 7").returncode == 0
+
+
 def test_a_tester_has_tokens_of_their_own(cluster, issuer):
     start(cluster, issuer)
     ann, bo = (sign_in(cluster, issuer, "tester", email=f"{name}@shop.test") for name in ("ann", "bo"))

@@ -76,6 +76,17 @@ def test_a_secret_with_special_characters(cluster, issuer, reader):
         assert (find_role(cluster, outcome), checked.returncode) == ("tester", 0)
 
 
+@pytest.mark.parametrize(("secret", "code"), [("right", 0), ("wrong", 1)])
+def test_a_check_tells_an_unknown_code_from_a_wrong_secret_as_gitea_words_them(cluster, issuer, secret, code):
+    def redeem(request):
+        why = "client is not authorized" if read_basic(request) == "right" else "invalid client secret"
+        return 400, {"error": "unauthorized_client", "error_description": why}
+
+    issuer.routes["/token"] = redeem
+    start(cluster, issuer, client_secret=secret)
+    assert cluster.attempt("cluster", "access", "check").returncode == code
+
+
 def test_masters_reach_an_issuer_through_a_proxy(cluster, serve, tmp_path):
     make = "openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out ca.pem -subj /CN=issuer.test"
     names = ["-addext", "subjectAltName=DNS:issuer.test", "-addext", "basicConstraints=CA:FALSE"]

@@ -47,6 +47,8 @@ def test_keys_are_cached_and_follow_a_rotation(cluster, issuer):
         assert [identify(port, token)[0] for _ in range(20)] == [200] * 20 and issuer.key_fetches == fetches
         earlier.append(token)
     assert identify(port, earlier[0])[0] == 401
+    issuer.key = NEW_KEYS[issuer.algorithm]()
+    assert identify(port, bearer(issuer.sign(repository="viewer/x")))[0] == 200, "a new key with the old id"
 
 
 def test_a_provider_that_hangs_holds_up_no_other_request(cluster, issuer):
@@ -186,7 +188,13 @@ def test_a_person_loses_access_with_time_and_with_the_settings(cluster, issuer):
 def test_a_run_outlasts_its_first_token_only_with_a_command(cluster, issuer, serve, file):
     start(cluster, issuer)
     cluster.add_worker("a", *(("-f", "-") if file.endswith(".py") else ()))
-    tokens = serve(lambda _: (200, issuer.sign(repository="tester/x", exp=int(time.time()) - LEEWAY_S + 10)))
+    outage = [(503, "")] * 2
+
+    def mint(_):
+        token = issuer.sign(repository="tester/x", exp=int(time.time()) - LEEWAY_S + 10)
+        return outage.pop() if outage else (200, token)
+
+    tokens = serve(mint)
 
     def run(path, **variables):
         command = [AKRIDA, "run", *cluster.options_of(path, file), "-u", "2", "-t", "15s", "--summary-json", "s.json"]

@@ -30,7 +30,13 @@ fn people_command_lines_and_keys_keep_their_bytes_and_need_version_8() {
     let command_line = CommandLine { machine: "laptop".into(), from: "10.0.0.1".into(), attempt: SecretHash([2; 32]) };
     let keys = IssuerKeys { issuer: "https://ci.test/".into(), json: "{}".into(), fetched_ms: 900 };
     let changes = [
-        ("role", AccessChange::SetRole(Some(GrantedRole { role: Role::Tester, source: "qa".into() }))),
+        (
+            "role",
+            AccessChange::SetRole {
+                subject: hash,
+                role: Some(GrantedRole { role: Role::Tester, source: "qa".into() }),
+            },
+        ),
         ("suspend", AccessChange::SetSuspended { user: "sso:bo".into(), is_suspended: true }),
         ("command-line", AccessChange::OpenCommandLineSession { hash, grant, command_line }),
         ("keys", AccessChange::SetIssuerKeys { url: "https://ci.test".into(), keys }),

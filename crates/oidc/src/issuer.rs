@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use url::Url;
 
 use crate::claims::Claims;
-use crate::key_set::{KeySet, read_header};
+use crate::key_set::{KeySet, accept, read_header};
 use crate::{Rejection, limits};
 
 #[derive(Debug)]
@@ -84,12 +84,31 @@ impl Issuer {
         }
     }
 
-    /// The keys for a token. If it names one that is not known, the issuer may have rotated its keys, and is asked.
-    pub(crate) async fn find_keys(&self, token: &str, stored: Option<&Access>) -> Result<Arc<Published>, Rejection> {
-        let header = read_header(token)?;
-        match self.cached_or_stored(stored).filter(|published| published.keys.knows_key_of(&header)) {
-            Some(published) => Ok(published),
-            None => self.fetch().await,
+    /// The claims of a token for one of these audiences that is valid now.
+    pub(crate) async fn verify(
+        &self,
+        token: &str,
+        stored: Option<&Access>,
+        audiences: &[&str],
+    ) -> Result<Claims, Rejection> {
+        let (published, claims) = self.verify_signature(token, stored).await?;
+        accept(claims?, &published.name, audiences)
+    }
+
+    /// If no known key has signed a token, the issuer may have rotated its keys, with or without new ids, and is asked.
+    pub(crate) async fn verify_signature(
+        &self,
+        token: &str,
+        stored: Option<&Access>,
+    ) -> Result<(Arc<Published>, Result<Claims, Rejection>), Rejection> {
+        read_header(token)?;
+        let verify = |published: Arc<Published>| {
+            let claims = published.keys.verify_signature(token);
+            (published, claims)
+        };
+        match self.cached_or_stored(stored).map(verify) {
+            Some(verified @ (_, Ok(_))) => Ok(verified),
+            _ => self.fetch().await.map(verify),
         }
     }
 
@@ -195,7 +214,7 @@ impl Issuer {
 
 impl Published {
     pub(crate) fn verify(&self, token: &str, audiences: &[&str]) -> Result<Claims, Rejection> {
-        self.keys.verify(token, &self.name, audiences)
+        accept(self.keys.verify_signature(token)?, &self.name, audiences)
     }
 }
 

@@ -38,18 +38,6 @@ impl KeySet {
         Ok(Self { keys, json: json!({ "keys": members }).to_string() })
     }
 
-    /// Whether a token names no key, or one of these.
-    pub(crate) fn knows_key_of(&self, header: &Header) -> bool {
-        header.kid.is_none() || self.keys.iter().any(|(id, _)| *id == header.kid)
-    }
-
-    /// The claims of a token that this issuer has signed for one of these audiences, and that is valid now.
-    pub(crate) fn verify(&self, token: &str, issuer: &str, audiences: &[&str]) -> Result<Claims, Rejection> {
-        let claims = self.verify_signature(token)?;
-        validate(&claims, issuer, audiences, get_current_timestamp() as f64).map_err(Rejection::Invalid)?;
-        Ok(claims)
-    }
-
     /// The claims of a token that has one of these keys, whatever they say.
     pub(crate) fn verify_signature(&self, token: &str) -> Result<Claims, Rejection> {
         let header = read_header(token)?;
@@ -70,6 +58,12 @@ impl KeySet {
 
 pub(crate) fn read_header(token: &str) -> Result<Header, Rejection> {
     jsonwebtoken::decode_header(token).map_err(|_| Rejection::invalid(NOT_SIGNED))
+}
+
+/// The claims of a signed token, if it is of this issuer, for one of these audiences, and valid now.
+pub(crate) fn accept(claims: Claims, issuer: &str, audiences: &[&str]) -> Result<Claims, Rejection> {
+    validate(&claims, issuer, audiences, get_current_timestamp() as f64).map_err(Rejection::Invalid)?;
+    Ok(claims)
 }
 
 fn validate(claims: &Claims, issuer: &str, audiences: &[&str], now_unix_s: f64) -> Result<(), String> {

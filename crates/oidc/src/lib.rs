@@ -44,6 +44,8 @@ pub struct Principal {
 pub struct SignedIn {
     /// With the prefix of its kind.
     pub name: String,
+    /// Their account at the provider, which outlasts a name, after that of the provider.
+    pub subject: String,
     /// Or why they have none.
     pub role: Result<GrantedRole, String>,
 }

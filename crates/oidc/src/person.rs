@@ -3,6 +3,7 @@
 use akrida_config::oidc::ProviderConfig;
 use akrida_state::access::SSO_PREFIX;
 use akrida_state::people::GrantedRole;
+use akrida_text::excerpt::cut_text;
 
 use crate::claims::Claims;
 use crate::limits::NAME_CHARS_MAX;
@@ -21,20 +22,25 @@ pub(crate) fn identify(config: &ProviderConfig, claims: &Claims) -> Result<Signe
         return Err(Rejection::invalid("the provider has not verified this email address"));
     }
     let name = format!("{SSO_PREFIX}{name}");
+    let subject = format!("{} {}", config.issuer.trim_end_matches('/'), claims.single("sub").unwrap_or_default());
     let mut sources =
         config.roles.iter().rev().flat_map(|(role, patterns)| patterns.iter().map(move |one| (role, one)));
     if let Some((role, source)) = sources.find(|(_, source)| claims.matches(roles_claim, std::slice::from_ref(source)))
     {
-        return Ok(SignedIn { name, role: Ok(GrantedRole { role: *role, source: source.as_str().into() }) });
+        return Ok(SignedIn { name, subject, role: Ok(GrantedRole { role: *role, source: source.as_str().into() }) });
     }
     let reason = if claims.has(roles_claim) {
-        format!("no value of the claim `{roles_claim}` is listed in `roles`")
+        let sent = format!("{:?}", claims.values(roles_claim));
+        format!(
+            "no value of the claim `{roles_claim}` is listed in `roles`; it has {}",
+            cut_text(&sent, NAME_CHARS_MAX)
+        )
     } else if claims.has(&format!("_claim_names.{roles_claim}")) {
         format!("the provider left out `{roles_claim}`, which has too many values; use app roles")
     } else {
         format!("the provider sent no claim `{roles_claim}`")
     };
-    Ok(SignedIn { name, role: Err(reason) })
+    Ok(SignedIn { name, subject, role: Err(reason) })
 }
 
 #[cfg(test)]
@@ -61,7 +67,8 @@ mod tests {
             ca: None,
             proxy: None,
         };
-        let SignedIn { name, role } = identify(&config, &Claims(claims)).map_err(|rejection| rejection.to_string())?;
+        let SignedIn { name, role, .. } =
+            identify(&config, &Claims(claims)).map_err(|rejection| rejection.to_string())?;
         Ok((name, role?))
     }
 
@@ -74,7 +81,7 @@ mod tests {
     #[test]
     fn a_rejection_names_its_cause() {
         for (claims, cause) in [
-            (json!({ "email": "a@b", "groups": ["SRE"] }), "no value of the claim"),
+            (json!({ "email": "a@b", "groups": ["SRE"] }), "is listed in `roles`; it has [\"SRE\"]"),
             (json!({ "email": "a@b" }), "sent no claim `groups`"),
             (json!({ "email": "a@b", "_claim_names": { "groups": "src1" } }), "too many values"),
             (json!({ "email": "a@b", "email_verified": false, "groups": "sre" }), "not verified"),

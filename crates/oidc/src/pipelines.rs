@@ -129,7 +129,7 @@ impl TrustedIssuer {
     }
 
     async fn verify(&self, token: &str, access: &Access) -> Result<Claims, Rejection> {
-        self.issuer.find_keys(token, Some(access)).await?.verify(token, &self.list_audiences())
+        self.issuer.verify(token, Some(access), &self.list_audiences()).await
     }
 }
 

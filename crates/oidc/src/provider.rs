@@ -2,14 +2,18 @@
 
 use akrida_api::AccessFinding;
 use akrida_config::oidc::{IssuerConfig, ProviderConfig};
+use akrida_config::secret::Secret;
 use oauth2::basic::BasicClient;
 use oauth2::{AuthUrl, ClientId, CsrfToken, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, Scope};
+use serde_json::Value;
 use url::Url;
 
 use crate::claims::Claims;
 use crate::issuer::{Issuer, find_endpoint, within_wait};
 use crate::redemption::{Refused, redeem};
 use crate::{Attempt, Rejection, SignedIn, person};
+
+const UNKNOWN_CODE: &str = "akrida-checks-its-configuration-with-this-code";
 
 /// The identity provider of people.
 #[derive(Debug)]
@@ -92,7 +96,7 @@ impl Provider {
     }
 
     async fn verify(&self, id_token: &str) -> Result<Claims, Rejection> {
-        self.issuer.find_keys(id_token, None).await?.verify(id_token, &[&self.config.client_id])
+        self.issuer.verify(id_token, None, &[&self.config.client_id]).await
     }
 
     /// It is JSON, or a signed token.
@@ -105,8 +109,7 @@ impl Provider {
         if token.split('.').count() != 3 {
             return Err(Rejection::Unavailable(format!("{endpoint}: the response is neither JSON nor a signed token")));
         }
-        let published = self.issuer.find_keys(token, None).await?;
-        let claims = published.keys.verify_signature(token);
+        let (published, claims) = self.issuer.verify_signature(token, None).await?;
         let claims =
             claims.map_err(|_| Rejection::invalid("the user info is not signed with a key of the provider"))?;
         let expected = [("iss", &published.name), ("aud", &self.config.client_id)];
@@ -121,18 +124,32 @@ impl Provider {
         let checking = async {
             let metadata = &self.issuer.fetch().await?.metadata;
             find_endpoint(metadata, "authorization_endpoint").map_err(Rejection::Unavailable)?;
-            let unknown = "akrida-checks-its-configuration-with-this-code";
-            match redeem(&self.issuer, &self.config, metadata, [unknown; 2]).await? {
-                Err(refused @ Refused::Client(_)) => Err(refused.into()),
+            match redeem(&self.issuer, &self.config, metadata, [UNKNOWN_CODE; 2]).await? {
+                Err(refused @ Refused::Client(_)) if !self.knows_secret(metadata, &refused).await? => {
+                    Err(refused.into())
+                }
                 _ => Ok("it publishes its endpoints and keys, and does not refuse the client".to_owned()),
             }
         };
         crate::to_finding(format!("provider {}", self.config.issuer), within_wait(checking).await)
     }
 
+    /// Gitea refuses an unknown code as it does a wrong secret, but in other words. Words that always differ show nothing.
+    async fn knows_secret(&self, metadata: &Value, refused: &Refused) -> Result<bool, Rejection> {
+        let wrong = ProviderConfig { client_secret: Some(Secret::new(UNKNOWN_CODE)), ..self.config.clone() };
+        let ask = async || redeem(&self.issuer, &wrong, metadata, [UNKNOWN_CODE; 2]).await.map(Result::err);
+        let is_ambiguous = matches!(refused, Refused::Client(errors) if errors.iter().any(|(error, _)| error == "unauthorized_client"));
+        if !is_ambiguous || self.config.client_secret.is_none() {
+            return Ok(false);
+        }
+        let (Some(Refused::Client(first)), Refused::Client(own)) = (ask().await?, refused) else { return Ok(false) };
+        let is_other = own.iter().any(|error| !first.contains(error));
+        Ok(is_other && matches!(ask().await?, Some(Refused::Client(second)) if second == first))
+    }
+
     /// Who an ID token would sign in.
     pub(crate) async fn explain(&self, id_token: &str, unverified: &Claims) -> Vec<AccessFinding> {
-        let person = person::identify(&self.config, unverified).and_then(|SignedIn { name, role }| match role {
+        let person = person::identify(&self.config, unverified).and_then(|SignedIn { name, role, .. }| match role {
             Ok(granted) => Ok(format!("{name} is {}, because of {:?}", granted.role, granted.source)),
             Err(reason) => Err(Rejection::NoRole { name, reason }),
         });

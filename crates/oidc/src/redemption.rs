@@ -19,7 +19,8 @@ pub(crate) struct Tokens {
 
 /// Why the provider gives no tokens, with its word for it.
 pub(crate) enum Refused {
-    Client(String),
+    /// One for each way to authenticate, with its description.
+    Client(Vec<(String, Option<String>)>),
     Code(String),
 }
 
@@ -39,7 +40,7 @@ pub(crate) async fn redeem(
     [code, verifier]: [&str; 2],
 ) -> Result<Result<Tokens, Refused>, Rejection> {
     let endpoint = find_endpoint(metadata, "token_endpoint").map_err(Rejection::Unavailable)?;
-    let mut first_error = None;
+    let mut errors = Vec::new();
     for way in list_ways(config, metadata) {
         let mut form = vec![("grant_type", "authorization_code"), ("code", code), ("code_verifier", verifier)];
         form.push(("redirect_uri", config.redirect_url.as_str()));
@@ -58,14 +59,14 @@ pub(crate) async fn redeem(
         match (status, text("id_token"), error.as_deref()) {
             (200, Some(id_token), _) => return Ok(Ok(Tokens { id_token, access_token: text("access_token") })),
             (401, ..) | (..500, _, Some("invalid_client" | "unauthorized_client")) => {
-                first_error.get_or_insert(error.unwrap_or_else(|| "status 401".to_owned()));
+                errors.push((error.unwrap_or_else(|| "status 401".to_owned()), text("error_description")));
             }
             (..500, _, Some(error)) => return Ok(Err(Refused::Code(error.to_owned()))),
             (200, ..) => return Err(Rejection::Unavailable(format!("{endpoint}: the response has no ID token"))),
             _ => return Err(Rejection::Unavailable(format!("{endpoint}: status {status}"))),
         }
     }
-    Ok(Err(Refused::Client(first_error.unwrap_or_default())))
+    Ok(Err(Refused::Client(errors)))
 }
 
 /// RFC 6749 encodes the id and the secret for Basic, but not every provider decodes them.
@@ -86,7 +87,8 @@ fn list_ways(config: &ProviderConfig, metadata: &Value) -> Vec<Authentication> {
 impl From<Refused> for Rejection {
     fn from(refused: Refused) -> Self {
         Self::Invalid(match refused {
-            Refused::Client(error) => {
+            Refused::Client(errors) => {
+                let error = errors.first().map_or("", |(error, _)| error);
                 format!("the provider refused Akrida as its client ({error}); check `client_id` and `client_secret`")
             }
             Refused::Code(error) => format!("the provider refused the code: {error}"),

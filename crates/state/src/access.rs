@@ -165,7 +165,7 @@ pub enum AccessChange {
     /// A person has signed in at the identity provider. Each attempt opens one session. From cluster version 7 on.
     OpenSsoSession { hash: SecretHash, grant: SsoGrant, attempt: SecretHash },
     /// The identity provider has vouched for the author. This and the following are from cluster version 8 on.
-    SetRole(Option<GrantedRole>),
+    SetRole { subject: SecretHash, role: Option<GrantedRole> },
     /// Suspending a person also ends their sessions, and pauses their schedules.
     SetSuspended { user: Arc<str>, is_suspended: bool },
     /// The author has confirmed a command line. Each attempt opens one session.
@@ -254,6 +254,16 @@ impl Access {
         &self.people
     }
 
+    /// This name, and the others under which the same person has signed in.
+    #[must_use]
+    pub fn list_names_of(&self, user: &str) -> BTreeSet<Arc<str>> {
+        let Some(subject) = self.people.get(user).and_then(|person| person.subject) else {
+            return [user.into()].into();
+        };
+        let same = self.people.iter().filter(|(_, person)| person.subject == Some(subject));
+        same.map(|(name, _)| Arc::clone(name)).collect()
+    }
+
     /// The users with a session or a token, some of them several times.
     pub fn list_holders(&self) -> impl Iterator<Item = &Arc<str>> {
         let of_tokens = self.tokens.values().filter_map(|token| self.account_of(token));
@@ -295,13 +305,12 @@ impl Access {
                 let (from, command_line) = (Arc::clone(&command_line.from), Some(command_line.clone()));
                 self.open(*hash, Session { from, sso: *grant, command_line, ..session }, version);
             }
-            AccessChange::SetRole(role) => {
-                let person = self.find_or_add_person(&author.who);
-                (person.role, person.signed_in_ms) = (role.clone(), Some(time_ms));
-            }
+            AccessChange::SetRole { subject, role } => self.set_role(&author.who, *subject, role.as_ref(), time_ms),
             AccessChange::SetSuspended { user, is_suspended } => {
-                self.find_or_add_person(user).is_suspended = *is_suspended;
-                self.sessions.retain(|_, session| !is_suspended || session.user != *user);
+                for name in self.list_names_of(user) {
+                    self.find_or_add_person(&name).is_suspended = *is_suspended;
+                    self.sessions.retain(|_, session| !is_suspended || session.user != name);
+                }
             }
             AccessChange::SetIssuerKeys { url, keys } => {
                 self.issuer_keys.retain(|_, keys| !keys.is_over(time_ms));
@@ -349,6 +358,26 @@ impl Access {
                 users().flatten().count() < limits::PERSONAL_TOKENS_MAX
                     && users().flatten().filter(|other| *other == user).count() < limits::PERSONAL_TOKENS_OF_ONE_MAX
             }
+        }
+    }
+
+    fn set_role(&mut self, name: &Arc<str>, subject: SecretHash, role: Option<&GrantedRole>, time_ms: u64) {
+        let is_of_another = self.people.get(name).and_then(|person| person.subject).is_some_and(|own| own != subject);
+        if is_of_another && role.is_some() {
+            // The name has a new holder, whose role the credentials of the former one must not get.
+            let former = self.tokens.iter().filter(|(_, token)| self.account_of(token) == Some(name));
+            let former = BTreeSet::from_iter(former.map(|(name, _)| Arc::clone(name)));
+            self.tokens.retain(|name, _| !former.contains(name));
+            self.sessions.retain(|_, session| session.user != *name);
+        }
+        if !is_of_another || role.is_some() {
+            let person = self.find_or_add_person(name);
+            (person.subject, person.signed_in_ms) = (Some(subject), Some(time_ms));
+        }
+        let is_same = |person: &Person| person.subject == Some(subject);
+        let is_suspended = self.people.values().any(|person| is_same(person) && person.is_suspended);
+        for person in self.people.values_mut().filter(|person| is_same(person)) {
+            (person.role, person.is_suspended) = (role.cloned(), is_suspended);
         }
     }
 
@@ -432,9 +461,9 @@ impl ClusterState {
     pub(super) fn change_access(&mut self, change: &AccessChange, author: &Author) -> Result<(), Refusal> {
         Arc::make_mut(&mut self.access).change(change, author, self.clock_ms, self.cluster_version)?;
         if let AccessChange::SetSuspended { user, is_suspended: true } = change {
-            let access = &self.access;
+            let (access, names) = (&self.access, self.access.list_names_of(user));
             let is_theirs = |owner: &Arc<str>| {
-                owner == user || access.find_by_author(owner).and_then(|token| access.account_of(token)) == Some(user)
+                names.contains(access.find_by_author(owner).and_then(|token| access.account_of(token)).unwrap_or(owner))
             };
             let theirs = self.schedules.values_mut().filter(|schedule| is_theirs(&schedule.spec.owner.name));
             theirs.for_each(|schedule| schedule.is_paused = true);

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::secret_hash::SecretHash;
+
 /// What a user may do. The greater may do all that the lesser may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -34,6 +36,8 @@ pub struct Person {
     /// In milliseconds since the Unix epoch. `None` if an operator has named them before any sign-in was recorded.
     pub signed_in_ms: Option<u64>,
     pub is_suspended: bool,
+    /// Stands for their account at the provider, which outlasts a name. Names that share it share a role and a suspension.
+    pub subject: Option<SecretHash>,
 }
 
 /// A role, and why a person has it.

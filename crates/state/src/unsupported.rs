@@ -98,7 +98,7 @@ impl AccessChange {
     fn find_first_version(&self) -> Option<(u32, &'static str)> {
         match self {
             Self::OpenSsoSession { .. } => Some((RELEASE_0_4, "single sign-on")),
-            Self::SetRole(_) | Self::SetSuspended { .. } => Some((RELEASE_0_5, "the roles of people")),
+            Self::SetRole { .. } | Self::SetSuspended { .. } => Some((RELEASE_0_5, "the roles of people")),
             Self::OpenCommandLineSession { .. } => Some((RELEASE_0_5, "akrida login")),
             Self::SetIssuerKeys { .. } => Some((RELEASE_0_5, "the keys of issuers")),
             Self::MakeToken { name, .. } => find_token_user(name).map(|_| (RELEASE_0_5, "personal tokens")),

@@ -77,6 +77,9 @@ async fn show_settings(request: HttpRequest, app: Data<AppState>) -> Answer {
 async fn create_token(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let relayed = Relayed::changing(&request, payload, limits::WEB_BODY_BYTES_MAX).await?;
     let wanted: CreateJoinToken = relayed.parsed()?;
+    if !app.may_grant_access(&relayed.caller) {
+        return Err(refuse_grant("create join tokens"));
+    }
     let local = async || {
         app.cluster().read_barrier().await?;
         let created = app.cluster().setup()?.create_join_token(wanted.clone(), draw_key(&relayed)).await?;
@@ -102,9 +105,24 @@ async fn apply_settings(request: HttpRequest, payload: Payload, app: Data<AppSta
     let key = Relayed { body: bytes::Bytes::new(), ..relayed.clone() }.request_key();
     let local = async || {
         app.cluster().read_barrier().await?;
-        Ok(HttpResponse::Ok().json(app.cluster().setup()?.apply_settings(wanted.clone(), key.clone()).await?))
+        let setup = app.cluster().setup()?;
+        if !wanted.is_dry_run && !app.may_grant_access(&relayed.caller) {
+            let planned =
+                setup.apply_settings(ApplySettings { is_dry_run: true, ..wanted.clone() }, key.clone()).await?;
+            if let Some(change) = planned.changes.iter().find(|change| change.key.starts_with("master.web.")) {
+                return Err(refuse_grant(&format!("change {}", change.key)).into());
+            }
+        }
+        Ok(HttpResponse::Ok().json(setup.apply_settings(wanted.clone(), key.clone()).await?))
     };
     app.at_leader(&relayed, WEB_START_WAIT, local).await
+}
+
+fn refuse_grant(action: &str) -> Failure {
+    Failure::forbidden(format!(
+        "neither a pipeline, nor 'akrida login', nor a token of single sign-on can {action}; use a password, or run the \
+         command as root on a master"
+    ))
 }
 
 async fn read<T: Serialize>(

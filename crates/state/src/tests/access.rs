@@ -264,12 +264,17 @@ fn no_crowd_makes_the_state_forget_a_suspension_or_the_role_behind_a_session() {
     let mut log = Log::new();
     log.access("ann", AccessChange::SetSuspended { user: "sso:0".into(), is_suspended: true }).expect("suspends");
     log.open("sso:1", 1);
+    log.access("sso:10", AccessChange::SetRole { subject: SecretHash([1; 32]), role: None }).expect("records");
     for at in 1..=PEOPLE_MAX {
-        log.time_ms += 1;
-        log.access(&format!("sso:{at}"), AccessChange::SetRole(None)).expect("records");
+        let user = format!("sso:{at}").into();
+        log.access("ann", AccessChange::SetSuspended { user, is_suspended: false }).expect("records");
     }
     let people = log.state.access().people();
-    assert_eq!(["sso:0", "sso:1", "sso:2", "sso:3"].map(|name| people.contains_key(name)), [true, true, false, true]);
+    // The last is the first of those who have never signed in.
+    assert_eq!(
+        ["sso:0", "sso:1", "sso:10", "sso:100"].map(|name| people.contains_key(name)),
+        [true, true, true, false]
+    );
     assert_eq!(people.len(), PEOPLE_MAX);
 }
 

@@ -47,7 +47,7 @@ pub(crate) async fn check(request: HttpRequest, payload: Payload, app: Data<AppS
 async fn set_suspended(request: &HttpRequest, payload: Payload, app: &AppState, is_suspended: bool) -> Answer {
     let relayed = Relayed::changing(request, payload, WEB_BODY_BYTES_MAX).await?;
     let NamedUser { user } = relayed.parsed()?;
-    if is_suspended && *user == *relayed.caller.who {
+    if is_suspended && app.cluster().access().list_names_of(&user).contains(&relayed.caller.who) {
         return Err(Failure::bad_request("operators cannot suspend themselves"));
     }
     let local = async || {

@@ -96,10 +96,12 @@ impl AppState {
     async fn record_sign_in(
         &self,
         caller: &Caller,
-        SignedIn { name, role }: SignedIn,
+        SignedIn { name, subject, role }: SignedIn,
     ) -> Result<Result<Principal, Rejection>, ControlError> {
-        let access = self.cluster().access();
-        let (known, now) = (access.people().get(&*name), role.as_ref().ok());
+        let (access, subject) = (self.cluster().access(), hash_of(&subject));
+        let (named, now) = (access.people().get(&*name), role.as_ref().ok());
+        let same = access.people().values().find(|person| person.subject == Some(subject));
+        let known = same.or(named.filter(|person| person.subject.is_none()));
         if now.is_some() || known.is_some() || access.list_holders().any(|holder| **holder == *name) {
             let [before, after] =
                 [known.and_then(|person| person.role.as_ref()), now].map(|one| one.map(|one| one.role));
@@ -109,13 +111,17 @@ impl AppState {
                 None => "lose their role, by the provider".to_owned(),
             };
             let author = Caller { who: name.as_str().into(), ..caller.clone() }.author(&what);
-            match self.cluster().change_access(AccessChange::SetRole(now.cloned()), author, None).await {
+            match self
+                .cluster()
+                .change_access(AccessChange::SetRole { subject, role: now.cloned() }, author, None)
+                .await
+            {
                 // Until all masters are upgraded, each session keeps its own role.
                 Ok(()) | Err(ControlError::Refused(Refusal::Unsupported { .. })) => {}
                 Err(error) => return Err(error),
             }
         }
-        let is_suspended = known.is_some_and(|person| person.is_suspended);
+        let is_suspended = [same, named].into_iter().flatten().any(|person| person.is_suspended);
         Ok(match if is_suspended { Err("an operator has suspended them".to_owned()) } else { role } {
             Ok(granted) => Ok(Principal { name, role: granted.role }),
             Err(reason) => Err(Rejection::NoRole { name, reason }),

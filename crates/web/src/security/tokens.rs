@@ -7,7 +7,7 @@ use akrida_config::credentials::user_name;
 use akrida_config::limits;
 use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::access::{
-    AccessChange, LOCAL_OPERATOR, PIPELINE_PREFIX, Role, SSO_PREFIX, find_token_user, name_personal_token,
+    Access, AccessChange, LOCAL_OPERATOR, PIPELINE_PREFIX, Role, SSO_PREFIX, find_token_user, name_personal_token,
 };
 use akrida_state::request::RequestKey;
 use serde::Serialize;
@@ -31,7 +31,7 @@ pub(crate) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
     require_own_credential(&caller)?;
     app.listed(&request, |app| {
         let access = app.cluster().access();
-        let is_shown = |name: &str| caller.role == Role::Operator || find_token_user(name) == Some(&caller.who);
+        let is_shown = |name: &str| caller.role == Role::Operator || is_own(name, &caller.who, &access);
         let shown = access.tokens().iter().filter(|(name, _)| is_shown(name));
         Vec::from_iter(shown.map(|(name, token)| TokenListed::new(name, token)))
     })
@@ -81,15 +81,14 @@ pub(crate) async fn revoke(request: HttpRequest, payload: Payload, app: Data<App
     let relayed = Relayed::changing(&request, payload, WEB_BODY_BYTES_MAX).await?;
     let caller = &relayed.caller;
     require_own_credential(caller)?;
-    let NamedToken { mut name } = relayed.parsed()?;
-    if caller.role < Role::Operator {
-        match find_token_user(&name) {
-            None => name = name_personal_token(&caller.who, &name),
-            Some(user) if *user == *caller.who => {}
-            Some(_) => return Err(Failure::forbidden("only operators revoke the tokens of others")),
-        }
-    }
+    let NamedToken { name } = relayed.parsed()?;
     let local = async || {
+        app.cluster().read_barrier().await?;
+        let name = match find_token_user(&name) {
+            _ if caller.role == Role::Operator || is_own(&name, &caller.who, &app.cluster().access()) => name.clone(),
+            None => name_personal_token(&caller.who, &name),
+            Some(_) => return Err(Failure::forbidden("only operators revoke the tokens of others").into()),
+        };
         app.change_access(&relayed, "revoke token", AccessChange::RevokeToken { name: name.as_str().into() }).await?;
         Ok(HttpResponse::Ok().json(Done { done: true }))
     };
@@ -113,12 +112,20 @@ pub(crate) async fn end_sessions(request: HttpRequest, payload: Payload, app: Da
     app.at_leader(&relayed, limits::WEB_HOLD, local).await
 }
 
+/// Whether a token is a user's: a personal one, or one that they made as an operator or under another name.
+fn is_own(name: &str, user: &str, access: &Access) -> bool {
+    let account = access.tokens().get(name).and_then(|token| access.account_of(token));
+    find_token_user(name)
+        .or(account.map(|account| &**account))
+        .is_some_and(|of| access.list_names_of(of).contains(user))
+}
+
 /// Below the operator role, tokens are managed by their user, and not by a program with one of them.
 fn require_own_credential(caller: &Caller) -> Result<(), Failure> {
     if caller.role == Role::Operator || caller.is_in_person() {
         return Ok(());
     }
-    Err(Failure::forbidden("a tester or viewer manages their tokens in the web UI, or with their password"))
+    Err(Failure::forbidden("a tester or viewer manages their tokens in the web UI, on the page Access"))
 }
 
 impl AppState {
@@ -151,18 +158,24 @@ impl AppState {
         Ok(HttpResponse::Created().json(MadeToken { name: wanted.name.clone(), token, days }))
     }
 
-    /// An issuer does not say when a caller has left, so nothing that they make may last without end.
-    fn limit_days(&self, caller: &Caller, wanted: Option<u32>) -> Result<Option<u32>, Failure> {
+    /// Whether a caller may make credentials. An issuer does not say when somebody has left, so what a program has from one
+    /// must not renew itself.
+    pub(crate) fn may_grant_access(&self, caller: &Caller) -> bool {
         let (access, who) = (self.cluster().access(), &*caller.who);
         let is_of_account = |token| access.account_of(token).is_none_or(|account| !account.starts_with(SSO_PREFIX));
         let is_lasting = caller.credential.is_none() || who == LOCAL_OPERATOR;
-        if !(caller.is_in_person() || is_lasting || access.find_by_author(who).is_some_and(is_of_account)) {
+        caller.is_in_person() || is_lasting || access.find_by_author(who).is_some_and(is_of_account)
+    }
+
+    /// No token of a person of the identity provider lasts without end.
+    fn limit_days(&self, caller: &Caller, wanted: Option<u32>) -> Result<Option<u32>, Failure> {
+        if !self.may_grant_access(caller) {
             return Err(Failure::forbidden(
                 "neither a pipeline, nor 'akrida login', nor a token of single sign-on can create tokens; sign in to create one",
             ));
         }
         let policy = self.security.policy();
-        let provider = policy.oidc.provider.as_ref().filter(|_| who.starts_with(SSO_PREFIX));
+        let provider = policy.oidc.provider.as_ref().filter(|_| caller.who.starts_with(SSO_PREFIX));
         match (provider.map(|provider| provider.config.token_lifetime_days), wanted) {
             (Some(most), Some(days)) if days > most => {
                 Err(Failure::bad_request(format!("with single sign-on, a token is valid for at most {most} days")))
