@@ -17,7 +17,7 @@ use akrida_results::validity;
 use akrida_results::view::Status;
 use akrida_scenario::model::{TaskOrder, WaitTime};
 use akrida_scenario::native::{NativeClass, NativeTask};
-use akrida_state::access::{AccessChange, RelayKey, Role, SecretHash, SsoGrant};
+use akrida_state::access::{AccessChange, CommandLine, IssuerKeys, RelayKey, Role, SecretHash, SsoGrant};
 use akrida_state::command::{LossPolicy, Refusal, Strategy};
 use akrida_state::enrollment::EnrollmentRefusal;
 use akrida_state::intended::IntentStatus;
@@ -162,6 +162,17 @@ fn of_access() -> Vec<Sample> {
         AccessChange::Expire,
         AccessChange::Refuse,
         AccessChange::OpenSsoSession { hash, grant: SsoGrant { role: Role::Tester, lives_ms: 1 }, attempt: hash },
+        AccessChange::SetRole { subject: hash, role: None },
+        AccessChange::SetSuspended { user: "sso:ann".into(), is_suspended: false },
+        AccessChange::OpenCommandLineSession {
+            hash,
+            grant: None,
+            command_line: CommandLine { machine: "laptop".into(), from: "10.0.0.1".into(), attempt: hash },
+        },
+        AccessChange::SetIssuerKeys {
+            url: "https://ci.test".into(),
+            keys: IssuerKeys { issuer: "https://ci.test".into(), json: "{}".into(), fetched_ms: 1 },
+        },
     ];
     [samples_of("role", &[Role::Viewer, Role::Tester, Role::Operator]), samples_of("access-change", &changes)].concat()
 }

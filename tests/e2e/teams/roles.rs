@@ -31,7 +31,7 @@ const FOR_OWNERS: &str = "/runs/{id}/delete \
 
 /// Reads that are for operators.
 const SECRET_READS: &str =
-    "/cluster/snapshot /cluster/digest /cluster/config /cluster/tokens /tokens /sessions /audit /chunks/{hash}";
+    "/cluster/snapshot /cluster/digest /cluster/config /cluster/tokens /people /sessions /audit /chunks/{hash}";
 
 fn lists(routes: &str, path: &str) -> bool {
     routes.split_whitespace().any(|route| route == path.trim_start_matches("/api/v1"))
@@ -80,7 +80,14 @@ fn a_tester_starts_runs_and_changes_only_their_own() {
     for (method, path) in described.chain(of_locust.map(|(method, path)| (method.to_owned(), path))) {
         let is_read = method == "GET" && !["/stop", "/stats/reset"].contains(&path) && !path.ends_with("/host");
         let expected = match is_read {
-            _ if lists("/login /login/sso /login/sso/finish /logout /cluster/join /cluster/renew", path) => continue,
+            _ if lists(
+                "/login /login/sso /login/sso/finish /login/device /logout /cluster/join /cluster/renew",
+                path,
+            ) =>
+            {
+                continue;
+            }
+            _ if lists("/tokens /tokens/revoke /login/device/show /login/device/confirm", path) => continue,
             true if lists(SECRET_READS, path) => ["role", "role"],
             true => ["", ""],
             false if lists(OPEN_TO_TESTERS, path) => ["", "role"],
@@ -92,6 +99,7 @@ fn a_tester_starts_runs_and_changes_only_their_own() {
         let refusals = ["bob", "eve"].map(|who| refusal(&request(&url, who, (&method, &real), &body)));
         assert_eq!(refusals, expected, "{method} {path}");
     }
+    assert_eq!(get("bob", "/api/v1/tokens"), json!([]), "only their own");
     let form = [("authorization", &*basic("bob")), ("content-type", "application/x-www-form-urlencoded")];
     let swarmed = send(&url, "POST", "/swarm", &form, b"user_count=9&spawn_rate=9").unwrap().json();
     assert!(swarmed["success"] == false && swarmed["message"].to_string().contains("belongs to ann"), "{swarmed}");

@@ -73,9 +73,24 @@ const OPEN: [&str; 10] = [
     "/assets/x.js",
 ];
 
-/// What brings its own proof: a password, an issuer's answer, a join token or a node's signature.
-const LOGINS: [&str; 5] =
-    ["/api/v1/login", "/api/v1/login/sso", "/api/v1/login/sso/finish", "/api/v1/cluster/join", "/api/v1/cluster/renew"];
+/// What brings its own proof: a password, an issuer's answer, a confirmed code, a join token or a node's signature.
+const LOGINS: [&str; 6] = [
+    "/api/v1/login",
+    "/api/v1/login/device",
+    "/api/v1/login/sso",
+    "/api/v1/login/sso/finish",
+    "/api/v1/cluster/join",
+    "/api/v1/cluster/renew",
+];
+
+/// With these, any user manages their own credentials.
+const OWN: [&str; 5] = [
+    "/api/v1/logout",
+    "/api/v1/tokens",
+    "/api/v1/tokens/revoke",
+    "/api/v1/login/device/show",
+    "/api/v1/login/device/confirm",
+];
 
 #[test]
 fn without_a_login_every_path_is_closed() {
@@ -141,7 +156,7 @@ fn a_viewer_changes_nothing() {
     let viewer = cookie(&leader, "bob");
     let viewer = [("cookie", viewer.as_str())];
     for path in &paths() {
-        let own = LOGINS.contains(&path.as_str()) || path == "/api/v1/logout";
+        let own = LOGINS.contains(&path.as_str()) || OWN.contains(&path.as_str());
         for method in ["POST", "PUT", "PATCH", "DELETE"].into_iter().filter(|method| !(own && *method == "POST")) {
             let reply = send(&leader.url, method, path, &viewer, b"").unwrap();
             assert_eq!((reply.status, &reply.json()["error"]), (403, &"role".into()), "{method} {path}");
@@ -156,7 +171,7 @@ fn a_viewer_changes_nothing() {
         "/api/v1/cluster/config",
         "/api/v1/cluster/tokens",
         "/api/v1/audit",
-        "/api/v1/tokens",
+        "/api/v1/people",
     ] {
         assert_eq!(send(&leader.url, "GET", path, &viewer, b"").unwrap().status, 403, "{path}");
     }

@@ -119,7 +119,7 @@ fn a_browser_drives_the_queue_and_two_runs_through_nginx() {
         open_page(&browser, page);
         browser.await_that(SHOWN);
         let offered = "[...document.querySelectorAll('button:enabled')].map(button => button.innerText)\
-             .filter(text => /^(edit|stop|reset|new run|transfer|create token|save$)/i.test(text))";
+             .filter(text => /^(edit|stop|reset|new run|transfer|suspend|save$)/i.test(text))";
         browser.await_that(&format!("{offered}.join() === 'New run'"));
     }
 }
