@@ -105,7 +105,9 @@ def test_a_person_is_their_account_at_the_provider_under_any_name(cluster, issue
     assert find_roles(cluster, renamed, *held) == [None] * 3
 
     cluster.command("cluster", "access", "suspend", ANN)
+    assert "suspended" in sign_in(cluster, issuer, "operator", sub="2")
     assert "suspended" in sign_in(cluster, issuer, "tester", sub="1", email="fourth@shop.test")
+    assert {one["role"] for one in cluster.api("people")} == {"tester"}, "a refused namesake takes no name"
     cluster.command("cluster", "access", "resume", "sso:fourth@shop.test")
     assert find_roles(cluster, renamed, *held) == [None, None, "tester"]
     successor = sign_in(cluster, issuer, "operator", sub="2")

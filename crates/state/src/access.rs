@@ -254,6 +254,12 @@ impl Access {
         &self.people
     }
 
+    /// Whether this is a person whose sign-ins were all before cluster version 8. Their role may have changed since.
+    #[must_use]
+    pub fn is_unrecorded(&self, user: &str) -> bool {
+        user.starts_with(SSO_PREFIX) && self.people.get(user).is_none_or(|person| person.subject.is_none())
+    }
+
     /// This name, and the others under which the same person has signed in.
     #[must_use]
     pub fn list_names_of(&self, user: &str) -> BTreeSet<Arc<str>> {
@@ -292,6 +298,11 @@ impl Access {
         let (user, from) = (Arc::clone(&author.who), Arc::clone(&author.from));
         let session = Session { user, from, since_ms: time_ms, used_ms: time_ms, sso: None, command_line: None };
         match change {
+            AccessChange::MakeToken { .. } | AccessChange::OpenCommandLineSession { .. }
+                if version >= RELEASE_0_5 && self.is_unrecorded(&author.who) =>
+            {
+                return Err(Refusal::NotLetIn);
+            }
             AccessChange::SetRelayKey(key) => {
                 self.relay_key.get_or_insert_with(|| key.clone());
             }
@@ -362,15 +373,17 @@ impl Access {
     }
 
     fn set_role(&mut self, name: &Arc<str>, subject: SecretHash, role: Option<&GrantedRole>, time_ms: u64) {
-        let is_of_another = self.people.get(name).and_then(|person| person.subject).is_some_and(|own| own != subject);
-        if is_of_another && role.is_some() {
-            // The name has a new holder, whose role the credentials of the former one must not get.
-            let former = self.tokens.iter().filter(|(_, token)| self.account_of(token) == Some(name));
-            let former = BTreeSet::from_iter(former.map(|(name, _)| Arc::clone(name)));
-            self.tokens.retain(|name, _| !former.contains(name));
-            self.sessions.retain(|_, session| session.user != *name);
-        }
-        if !is_of_another || role.is_some() {
+        let named = self.people.get(name).cloned().unwrap_or_default();
+        let is_of_another = named.subject.is_some_and(|own| own != subject);
+        // Only a sign-in that is admitted takes a name from its holder.
+        if !is_of_another || (role.is_some() && !named.is_suspended) {
+            if is_of_another {
+                let former = self.tokens.iter().filter(|(_, token)| self.account_of(token) == Some(name));
+                let former = BTreeSet::from_iter(former.map(|(name, _)| Arc::clone(name)));
+                self.tokens.retain(|name, _| !former.contains(name));
+            }
+            // A session would get a higher role too, so it must be known to be this person's.
+            self.sessions.retain(|_, session| session.user != *name || named.subject == Some(subject));
             let person = self.find_or_add_person(name);
             (person.subject, person.signed_in_ms) = (Some(subject), Some(time_ms));
         }

@@ -285,3 +285,18 @@ fn stored_keys_last_for_a_day() {
     log.access("", AccessChange::SetIssuerKeys { url: "u".into(), keys }).expect("stores");
     assert_eq!([5, 6].map(|ms| log.state.access().issuer_keys("u", day_ms + ms).is_some()), [true, false]);
 }
+
+#[test]
+fn a_session_from_before_version_8_makes_no_token_and_ends_with_the_next_sign_in() {
+    let mut log = Log::new();
+    log.apply(Command::RaiseVersion(8)).expect("raises");
+    log.open("sso:ann", 1);
+    let make = || AccessChange::MakeToken { name: "ci".into(), role: Role::Operator, hash: hash(9), lives_ms: None };
+    assert_eq!(log.access("sso:ann", make()), Err(Refusal::NotLetIn));
+    let sign_in = || AccessChange::SetRole { subject: hash(7), role: None };
+    log.access("sso:ann", sign_in()).expect("records");
+    log.open("sso:ann", 2);
+    log.access("sso:ann", sign_in()).expect("records");
+    assert_eq!([log.is_open(1), log.is_open(2)], [false, true]);
+    assert_eq!(log.access("sso:ann", make()), Ok(()));
+}

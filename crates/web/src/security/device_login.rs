@@ -57,7 +57,7 @@ pub(crate) async fn confirm(request: HttpRequest, payload: Payload, app: Data<Ap
         let (machine, from) = (device.machine.as_str().into(), device.from.as_str().into());
         let command_line = CommandLine { machine, from, attempt: hash_of(&attempt) };
         let change = AccessChange::OpenCommandLineSession { hash: hash_of(&token), grant, command_line };
-        app.cluster().change_access(change, caller.author("sign in a command line"), None).await?;
+        app.make_credential(change, caller, "sign in a command line").await?;
         Ok(HttpResponse::Ok().json(device))
     };
     app.at_leader(&relayed, WEB_HOLD, local).await

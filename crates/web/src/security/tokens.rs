@@ -9,6 +9,7 @@ use akrida_os::wall_clock::now_unix_ms;
 use akrida_state::access::{
     Access, AccessChange, LOCAL_OPERATOR, PIPELINE_PREFIX, Role, SSO_PREFIX, find_token_user, name_personal_token,
 };
+use akrida_state::command::Refusal;
 use akrida_state::request::RequestKey;
 use serde::Serialize;
 
@@ -19,7 +20,7 @@ use crate::cluster_handle::ControlError;
 use crate::failure::Failure;
 use crate::limits::WEB_BODY_BYTES_MAX;
 use crate::relayed::Relayed;
-use crate::to_leader::Local;
+use crate::to_leader::{LeaderFailure, Local};
 
 type Answer = Result<HttpResponse, Failure>;
 
@@ -154,8 +155,22 @@ impl AppState {
             hash: hash_of(&token),
             lives_ms: days.map(|days| u64::from(days) * DAY_MS),
         };
-        self.cluster().change_access(change, relayed.caller.author("make token"), None).await?;
+        self.make_credential(change, &relayed.caller, "make token").await?;
         Ok(HttpResponse::Created().json(MadeToken { name: wanted.name.clone(), token, days }))
+    }
+
+    pub(super) async fn make_credential(
+        &self,
+        change: AccessChange,
+        caller: &Caller,
+        what: &str,
+    ) -> Result<(), LeaderFailure> {
+        match self.cluster().change_access(change, caller.author(what), None).await {
+            Err(ControlError::Refused(Refusal::NotLetIn)) if self.cluster().access().is_unrecorded(&caller.who) => {
+                Err(Failure::forbidden("this session is from before the upgrade; sign out and in again").into())
+            }
+            outcome => Ok(outcome.map(drop)?),
+        }
     }
 
     /// Whether a caller may make credentials. An issuer does not say when somebody has left, so what a program has from one
