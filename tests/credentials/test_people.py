@@ -105,13 +105,24 @@ def test_a_person_is_their_account_at_the_provider_under_any_name(cluster, issue
     assert find_roles(cluster, renamed, *held) == [None] * 3
 
     cluster.command("cluster", "access", "suspend", ANN)
-    assert "suspended" in sign_in(cluster, issuer, "operator", sub="2")
     assert "suspended" in sign_in(cluster, issuer, "tester", sub="1", email="fourth@shop.test")
-    assert {one["role"] for one in cluster.api("people")} == {"tester"}, "a refused namesake takes no name"
     cluster.command("cluster", "access", "resume", "sso:fourth@shop.test")
     assert find_roles(cluster, renamed, *held) == [None, None, "tester"]
     successor = sign_in(cluster, issuer, "operator", sub="2")
     assert find_roles(cluster, successor, *held) == ["operator", None, None]
+
+
+def test_the_new_holder_of_a_suspended_name_is_resumed_alone(cluster, issuer):
+    start(cluster, issuer)
+    token = make_token(cluster, sign_in(cluster, issuer, "operator", sub="1"), "ci", "operator")
+    cluster.command("cluster", "access", "suspend", ANN)
+    assert "suspended" in sign_in(cluster, issuer, "viewer", sub="2")
+    cluster.command("cluster", "access", "resume", ANN)
+    assert find_roles(cluster, token, sign_in(cluster, issuer, "viewer", sub="2")) == [None, "viewer"]
+    assert "suspended" in sign_in(cluster, issuer, "operator", sub="1", email="other@shop.test")
+    [former] = [one["user"] for one in cluster.api("people") if "~former" in one["user"]]
+    cluster.command("cluster", "access", "resume", former)
+    assert find_roles(cluster, sign_in(cluster, issuer, "operator", sub="1", email="other@shop.test")) == ["operator"]
 
 
 def test_a_demoted_operator_still_revokes_their_tokens(cluster, issuer):

@@ -3,7 +3,9 @@
 //! Of a secret that a client else keeps, only a hash is here. People and their passwords are in the configuration of
 //! the masters.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+mod sign_ins;
+
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use akrida_model::layout;
@@ -254,22 +256,6 @@ impl Access {
         &self.people
     }
 
-    /// Whether this is a person whose sign-ins were all before cluster version 8. Their role may have changed since.
-    #[must_use]
-    pub fn is_unrecorded(&self, user: &str) -> bool {
-        user.starts_with(SSO_PREFIX) && self.people.get(user).is_none_or(|person| person.subject.is_none())
-    }
-
-    /// This name, and the others under which the same person has signed in.
-    #[must_use]
-    pub fn list_names_of(&self, user: &str) -> BTreeSet<Arc<str>> {
-        let Some(subject) = self.people.get(user).and_then(|person| person.subject) else {
-            return [user.into()].into();
-        };
-        let same = self.people.iter().filter(|(_, person)| person.subject == Some(subject));
-        same.map(|(name, _)| Arc::clone(name)).collect()
-    }
-
     /// The users with a session or a token, some of them several times.
     pub fn list_holders(&self) -> impl Iterator<Item = &Arc<str>> {
         let of_tokens = self.tokens.values().filter_map(|token| self.account_of(token));
@@ -317,12 +303,7 @@ impl Access {
                 self.open(*hash, Session { from, sso: *grant, command_line, ..session }, version);
             }
             AccessChange::SetRole { subject, role } => self.set_role(&author.who, *subject, role.as_ref(), time_ms),
-            AccessChange::SetSuspended { user, is_suspended } => {
-                for name in self.list_names_of(user) {
-                    self.find_or_add_person(&name).is_suspended = *is_suspended;
-                    self.sessions.retain(|_, session| !is_suspended || session.user != name);
-                }
-            }
+            AccessChange::SetSuspended { user, is_suspended } => self.set_suspended(user, *is_suspended),
             AccessChange::SetIssuerKeys { url, keys } => {
                 self.issuer_keys.retain(|_, keys| !keys.is_over(time_ms));
                 self.issuer_keys.insert(Arc::clone(url), keys.clone());
@@ -370,39 +351,6 @@ impl Access {
                     && users().flatten().filter(|other| *other == user).count() < limits::PERSONAL_TOKENS_OF_ONE_MAX
             }
         }
-    }
-
-    fn set_role(&mut self, name: &Arc<str>, subject: SecretHash, role: Option<&GrantedRole>, time_ms: u64) {
-        let named = self.people.get(name).cloned().unwrap_or_default();
-        let is_of_another = named.subject.is_some_and(|own| own != subject);
-        // Only a sign-in that is admitted takes a name from its holder.
-        if !is_of_another || (role.is_some() && !named.is_suspended) {
-            if is_of_another {
-                let former = self.tokens.iter().filter(|(_, token)| self.account_of(token) == Some(name));
-                let former = BTreeSet::from_iter(former.map(|(name, _)| Arc::clone(name)));
-                self.tokens.retain(|name, _| !former.contains(name));
-            }
-            // A session would get a higher role too, so it must be known to be this person's.
-            self.sessions.retain(|_, session| session.user != *name || named.subject == Some(subject));
-            let person = self.find_or_add_person(name);
-            (person.subject, person.signed_in_ms) = (Some(subject), Some(time_ms));
-        }
-        let is_same = |person: &Person| person.subject == Some(subject);
-        let is_suspended = self.people.values().any(|person| is_same(person) && person.is_suspended);
-        for person in self.people.values_mut().filter(|person| is_same(person)) {
-            (person.role, person.is_suspended) = (role.cloned(), is_suspended);
-        }
-    }
-
-    /// To make room, it forgets who has not signed in for longest, of those whose access does not depend on it.
-    fn find_or_add_person(&mut self, name: &Arc<str>) -> &mut Person {
-        if self.people.len() >= limits::PEOPLE_MAX && !self.people.contains_key(name) {
-            let holders = BTreeSet::from_iter(self.list_holders());
-            let idle = self.people.iter().filter(|(name, person)| !person.is_suspended && !holders.contains(name));
-            let oldest = idle.min_by_key(|(_, person)| person.signed_in_ms).map(|(name, _)| Arc::clone(name));
-            oldest.and_then(|oldest| self.people.remove(&oldest));
-        }
-        self.people.entry(Arc::clone(name)).or_default()
     }
 
     fn finish(&mut self, attempt: SecretHash, time_ms: u64) -> Result<(), Refusal> {

@@ -3,8 +3,8 @@ use crate::access::{AccessChange, IssuerKeys, RelayKey, Role, SSO_PREFIX, Secret
 use crate::audit::{Audited, Author};
 use crate::cluster_version::{RELEASE_0_4, RELEASE_0_5};
 use crate::limits::{
-    API_TOKENS_MAX, AUDIT_KEPT_MAX, AUDIT_NOT_LET_IN_MAX, PEOPLE_MAX, PERSONAL_TOKENS_OF_ONE_MAX, SESSION_IDLE_MAX,
-    SESSIONS_MAX, SESSIONS_OF_ONE_MAX,
+    API_TOKENS_MAX, AUDIT_KEPT_MAX, AUDIT_NOT_LET_IN_MAX, PERSONAL_TOKENS_OF_ONE_MAX, SESSION_IDLE_MAX, SESSIONS_MAX,
+    SESSIONS_OF_ONE_MAX,
 };
 
 fn author(who: &str, what: &str) -> Author {
@@ -257,25 +257,6 @@ fn personal_tokens_take_no_room_from_others() {
     };
     let made = ["sso:ann:", "", "bo:"].map(&mut count_made);
     assert_eq!(made, [PERSONAL_TOKENS_OF_ONE_MAX, API_TOKENS_MAX, PERSONAL_TOKENS_OF_ONE_MAX]);
-}
-
-#[test]
-fn no_crowd_makes_the_state_forget_a_suspension_or_the_role_behind_a_session() {
-    let mut log = Log::new();
-    log.access("ann", AccessChange::SetSuspended { user: "sso:0".into(), is_suspended: true }).expect("suspends");
-    log.open("sso:1", 1);
-    log.access("sso:10", AccessChange::SetRole { subject: SecretHash([1; 32]), role: None }).expect("records");
-    for at in 1..=PEOPLE_MAX {
-        let user = format!("sso:{at}").into();
-        log.access("ann", AccessChange::SetSuspended { user, is_suspended: false }).expect("records");
-    }
-    let people = log.state.access().people();
-    // The last is the first of those who have never signed in.
-    assert_eq!(
-        ["sso:0", "sso:1", "sso:10", "sso:100"].map(|name| people.contains_key(name)),
-        [true, true, true, false]
-    );
-    assert_eq!(people.len(), PEOPLE_MAX);
 }
 
 #[test]
