@@ -4,7 +4,7 @@
 //!
 //! - [`numbers`], [`decimal`], [`duration`]: quantities as text
 //! - [`text_file`], [`file_format`], [`line_break`], [`environment`]: files as people save them, and variables in them
-//! - [`one_line`], [`excerpt`], [`likeness`]: texts from outside in messages
+//! - [`one_line`], [`excerpt`], [`likeness`], [`failure_pattern`]: texts from outside in messages
 //! - [`secrets`], [`secret_names`], [`url_credentials`]: what must not be shown
 //! - [`http_token`], [`path_ids`]: names of methods, headers and endpoints
 
@@ -12,6 +12,7 @@ pub mod decimal;
 pub mod duration;
 pub mod environment;
 pub mod excerpt;
+pub mod failure_pattern;
 pub mod file_format;
 pub mod http_token;
 pub mod likeness;
