@@ -6,11 +6,12 @@ use ego_tree::NodeId;
 use ego_tree::iter::Edge;
 use html5ever::tendril::TendrilSink as _;
 use html5ever::tree_builder::Tracer;
-use scraper::{Html, HtmlTreeSink, Node};
+use scraper::{Html, Node};
 use xmloxide::tree::NodeKind;
 use xmloxide::{Attribute, Document};
 
 use crate::limits::HTML_DEPTH_MAX;
+use crate::sink::{FormOwners, Sink};
 
 /// How much is parsed before the limits are checked again.
 const CHUNK_BYTES: usize = 1_024;
@@ -33,7 +34,12 @@ impl Tracer for OpenElements {
 /// When too many elements are open. The parser searches them for most tags, and reopens formatting elements in every
 /// paragraph, so its time and memory would grow with the square of the page's length.
 pub(super) fn parse(text: &str) -> Result<Html, String> {
-    let mut parser = html5ever::parse_document(HtmlTreeSink::new(Html::new_document()), Default::default());
+    parse_with_owners(text).map(|(tree, _)| tree)
+}
+
+/// [`parse`], with the forms that the parser gave the controls.
+pub(super) fn parse_with_owners(text: &str) -> Result<(Html, FormOwners), String> {
+    let mut parser = html5ever::parse_document(Sink::new(), Default::default());
     let mut rest = text;
     while !rest.is_empty() {
         let (chunk, after) = rest.split_at(rest.ceil_char_boundary(CHUNK_BYTES));
@@ -48,7 +54,7 @@ pub(super) fn parse(text: &str) -> Result<Html, String> {
         if open.len() > HTML_DEPTH_MAX + 2 {
             return Err(format!("HTML is nested more than {HTML_DEPTH_MAX} levels deep; use `regex` for this page"));
         }
-        if builder.sink.0.borrow().tree.values().len() > text.len() + HTML_DEPTH_MAX {
+        if builder.sink.tree.0.borrow().tree.values().len() > text.len() + HTML_DEPTH_MAX {
             return Err("HTML reopens too many unclosed elements; use `regex` for this page".to_owned());
         }
     }

@@ -5,10 +5,12 @@
 //! Each query language has a library with a tree of its own, so a body is parsed in its format and copied into the
 //! other tree when a query needs that.
 
+pub mod form;
 mod html;
 pub mod limits;
 mod matches;
 mod related;
+mod sink;
 mod xml;
 mod xpath;
 

@@ -23,3 +23,12 @@ pub const MATCHES_MAX: usize = 100_000;
 
 /// Text of all those matches. It can exceed the body, since an element has the text of all elements in it.
 pub const MATCHES_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// Forms that an error lists.
+pub const LISTED_FORMS_MAX: usize = 5;
+
+/// Fields, and buttons, that it lists of each.
+pub const LISTED_FIELDS_MAX: usize = 40;
+
+/// Length of a name in that list.
+pub const LISTED_NAME_CHARS_MAX: usize = 60;
