@@ -8,7 +8,6 @@ use akrida_model::http::headers::Headers;
 use akrida_samples::exchange::parse_head;
 use akrida_samples::mask::find_in_message;
 use akrida_scenario::response::ResponseView;
-use bytes::Bytes;
 
 use super::brief::Part;
 use super::text::{self, DisplayOptions};
@@ -49,8 +48,8 @@ pub(super) fn list_parts(event: &DebugEvent) -> Vec<Part> {
 }
 
 fn lines_of(Exchange { request, outcome, times }: Exchange, shown: DisplayOptions) -> String {
-    let body = request.body.map(|body| Bytes::from(body.start));
-    let sent = Sent { url: request.url.into(), head: request.head, body: body.as_ref() };
+    let body = request.body.map(|body| body.start);
+    let sent = Sent { url: request.url.into(), head: request.head, body: body.as_deref() };
     let received = match outcome {
         RequestOutcome::Error(error) => format!("< no response: {error}\n"),
         RequestOutcome::Response { status, headers, body } => {

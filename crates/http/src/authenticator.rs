@@ -3,6 +3,7 @@
 use std::fmt::Debug;
 use std::rc::Rc;
 
+use crate::request_body::RequestBody;
 use crate::response::Response;
 use crate::target::Target;
 use crate::{HeaderName, HeaderValue, Method};
@@ -17,7 +18,7 @@ pub struct HopRequest<'a> {
     pub target: &'a Target,
     /// Its headers, without credentials.
     pub headers: &'a [(HeaderName, HeaderValue)],
-    pub body: &'a [u8],
+    pub body: Option<&'a RequestBody>,
 }
 
 /// Authenticates the hops that follow a request's first one.

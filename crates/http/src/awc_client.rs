@@ -9,6 +9,7 @@ use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
 use actix_http::Version;
+use actix_http::body::{MessageBody, SizedStream};
 use actix_http::error::{ParseError, PayloadError};
 use actix_http::header::{CONTENT_LENGTH, COOKIE, HOST, HeaderMap, HeaderName, TRANSFER_ENCODING};
 use actix_http::uri::Authority;
@@ -23,6 +24,7 @@ use crate::header_name::CONNECTION;
 use crate::lean::content::Content;
 use crate::meter::Meter;
 use crate::request::expects_body;
+use crate::request_body::RequestBody;
 use crate::response::{Response, ResponseHeaders};
 use crate::transport::{Exchange, Transport};
 
@@ -42,6 +44,19 @@ pub(super) struct AwcTransport {
 
 /// Longer than any run: awc's own limits on waiting and on the age of connections are not ours.
 const NEVER: Duration = Duration::from_secs(10 * 365 * 86_400);
+
+/// awc copies each chunk of a body that it is given.
+const CHUNK_BYTES_MAX: usize = 64 * 1024;
+
+fn stream_body(body: &RequestBody) -> impl MessageBody + use<> {
+    let split = |piece: &Bytes| {
+        let mut rest = piece.clone();
+        std::iter::from_fn(move || (!rest.is_empty()).then(|| rest.split_to(rest.len().min(CHUNK_BYTES_MAX))))
+    };
+    let pieces: Vec<_> = body.pieces().iter().map(split).collect();
+    let chunks = pieces.into_iter().flatten().map(Ok::<_, std::convert::Infallible>);
+    SizedStream::new(body.len() as u64, futures_util::stream::iter(chunks))
+}
 
 impl AwcTransport {
     pub(super) fn new(connector: UserConnector) -> Self {
@@ -90,7 +105,8 @@ impl AwcTransport {
         let request = self.prepare(exchange);
         let body = exchange.request.body.as_ref().filter(|_| exchange.with_body);
         let sent = match body {
-            Some(body) => request.send_body(body.clone()),
+            Some(RequestBody::Whole(body)) if body.len() <= CHUNK_BYTES_MAX => request.send_body(body.clone()),
+            Some(body) => request.send_body(stream_body(body)),
             None if expects_body(exchange.method) => request.send_body(Bytes::new()),
             None => request.send_body(actix_http::body::None::new()),
         };

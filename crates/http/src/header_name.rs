@@ -45,6 +45,8 @@ known_names! {
     9 HOST "Host",
     10 TRANSFER_ENCODING "Transfer-Encoding",
     11 USER_AGENT "User-Agent",
+    12 ORIGIN "Origin",
+    13 REFERER "Referer",
 }
 
 impl HeaderName {

@@ -28,6 +28,7 @@ use crate::lean::{self, LeanTransport};
 use crate::limits;
 use crate::meter::Meter;
 use crate::request::expects_body;
+use crate::request_body::RequestBody;
 use crate::response::{Response, ResponseHeaders};
 use crate::target::Target;
 use crate::transport::{Exchange, Transport};
@@ -137,7 +138,7 @@ async fn send<'a>(
     meter.on_write(1);
     let upload = async move {
         let is_sent = match body {
-            Some(body) => send_body(stream, body.clone()).await,
+            Some(body) => send_body(stream, body).await,
             None => true,
         };
         if is_sent {
@@ -209,7 +210,7 @@ fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
     if !cookies.is_empty() {
         request = request.header("cookie", cookies.trim_ascii());
     }
-    let length = exchange.request.body.as_ref().filter(|_| exchange.with_body).map(Bytes::len);
+    let length = exchange.request.body.as_ref().filter(|_| exchange.with_body).map(RequestBody::len);
     if let Some(length) = length.or(expects_body(exchange.method).then_some(0)) {
         request = request.header("content-length", length);
     }
@@ -217,13 +218,24 @@ fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
 }
 
 /// Sends a body as the server takes it. Whether it took all: one that answers before may leave the rest.
-async fn send_body(mut stream: SendStream<Bytes>, mut body: Bytes) -> bool {
-    while !body.is_empty() {
-        stream.reserve_capacity(body.len());
-        let Some(Ok(room)) = poll_fn(|cx| stream.poll_capacity(cx)).await else { return false };
-        let piece = body.split_to(room.min(body.len()));
-        if stream.send_data(piece, body.is_empty()).is_err() {
-            return false;
+async fn send_body(mut stream: SendStream<Bytes>, body: &RequestBody) -> bool {
+    let mut left = body.len();
+    for mut piece in body.pieces().iter().cloned() {
+        while !piece.is_empty() {
+            stream.reserve_capacity(left);
+            // Only new capacity is announced, and the piece before may have left some.
+            let room = match stream.capacity() {
+                0 => match poll_fn(|cx| stream.poll_capacity(cx)).await {
+                    Some(Ok(room)) => room,
+                    _ => return false,
+                },
+                room => room,
+            };
+            let data = piece.split_to(room.min(piece.len()));
+            left -= data.len();
+            if stream.send_data(data, left == 0).is_err() {
+                return false;
+            }
         }
     }
     true

@@ -2,13 +2,12 @@
 
 use std::rc::Rc;
 
-use bytes::Bytes;
-
 use crate::lean::request_bytes;
 use crate::redirect::Hop;
 use crate::request::Outgoing;
+use crate::request_body::RequestBody;
 use crate::transport::Exchange;
-use crate::{HeaderValue, Method};
+use crate::{HeaderName, HeaderValue, Method};
 
 /// What the client added to a request. It owns what the client had made anyway, so a request copies nothing for it.
 #[derive(Clone, Debug, Default)]
@@ -47,9 +46,15 @@ impl LastHop {
         head
     }
 
+    /// The first value of one of the request's own headers, unless a redirect has dropped it.
+    #[must_use]
+    pub fn header(&self, request: &Outgoing, name: &HeaderName) -> Option<HeaderValue> {
+        self.exchange(request).headers().find(|(own, _)| own == name).map(|(_, value)| value.clone())
+    }
+
     /// Its body, unless a redirect has dropped it.
     #[must_use]
-    pub fn body<'a>(&self, request: &'a Outgoing) -> Option<&'a Bytes> {
+    pub fn body<'a>(&self, request: &'a Outgoing) -> Option<&'a RequestBody> {
         request.body.as_ref().filter(|_| self.exchange(request).with_body)
     }
 

@@ -69,6 +69,7 @@ pub mod proxy;
 pub mod raw;
 pub mod redirect;
 pub mod request;
+pub mod request_body;
 pub mod response;
 mod retry;
 mod route_table;

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use akrida_model::stats::metrics::Fixed;
-use bytes::Bytes;
 use minijinja::Value;
 
 use crate::error::HttpError;
@@ -92,7 +91,7 @@ pub struct Sent<'a> {
     /// Request line and headers, byte for byte but for what is no UTF-8.
     pub head: String,
     /// The body, if there is one.
-    pub body: Option<&'a Bytes>,
+    pub body: Option<&'a [u8]>,
 }
 
 /// How long the parts of an exchange took.
@@ -124,10 +123,11 @@ impl<'a> Watch<'a> {
         let mut head = Vec::new();
         request_bytes::write_head(&mut head, exchange);
         let url = exchange.target.url().map_or_else(|| exchange.target.uri().to_string(), ToString::to_string);
+        let body = exchange.request.body.as_ref().filter(|_| exchange.with_body).map(|body| body.join());
         observer.see(&Event::Sends(&Sent {
             url: url.into(),
             head: String::from_utf8_lossy(&head).into_owned(),
-            body: exchange.request.body.as_ref().filter(|_| exchange.with_body),
+            body: body.as_deref(),
         }));
         let (connect, tls) = (meter.connect().unwrap_or_default(), meter.tls().unwrap_or_default());
         Self { observer, meter, began: Instant::now(), connect, tls }

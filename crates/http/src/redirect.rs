@@ -7,12 +7,12 @@ use cookie_store::Cookie;
 use crate::authenticator::{Headers, HopRequest};
 use crate::error::HttpError;
 use crate::header_name::{
-    AUTHORIZATION, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, HOST, TRANSFER_ENCODING,
+    AUTHORIZATION, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, HOST, ORIGIN, REFERER, TRANSFER_ENCODING,
 };
 use crate::request::Outgoing;
 use crate::response::Response;
 use crate::target::Target;
-use crate::{HeaderName, Method};
+use crate::{HeaderName, HeaderValue, Method};
 
 /// The next hop of a request.
 #[derive(Clone, Debug)]
@@ -33,13 +33,12 @@ impl Hop {
     pub(super) fn authenticate(&mut self, request: &Outgoing) -> Result<(), HttpError> {
         let Some(authenticator) = &request.authenticator else { return Ok(()) };
         let with_secrets = request.target.may_share_secrets(&self.target);
-        let is_sent = |name: &HeaderName| {
-            is_sent_on(name, self.with_body, with_secrets) && (with_secrets || !authenticator.is_private(name))
+        let is_sent = |(name, value): &&(HeaderName, HeaderValue)| {
+            is_sent_on(name, value, self.with_body, with_secrets) && (with_secrets || !authenticator.is_private(name))
         };
-        let mut headers: Headers =
-            authenticator.plain_headers().iter().filter(|(name, _)| is_sent(name)).cloned().collect();
+        let mut headers: Headers = authenticator.plain_headers().iter().filter(is_sent).cloned().collect();
         if with_secrets {
-            let body = request.body.as_deref().filter(|_| self.with_body).unwrap_or_default();
+            let body = request.body.as_ref().filter(|_| self.with_body);
             let hop = HopRequest { method: &self.method, target: &self.target, headers: &headers, body };
             headers = authenticator.authenticate(hop).map_err(|reason| HttpError::InvalidRequest(reason.into()))?;
         }
@@ -55,7 +54,11 @@ impl Hop {
 }
 
 /// Whether a header goes to where the request was redirected to.
-pub(super) fn is_sent_on(name: &HeaderName, with_body: bool, with_secrets: bool) -> bool {
+pub(super) fn is_sent_on(name: &HeaderName, value: &HeaderValue, with_body: bool, with_secrets: bool) -> bool {
+    // See `mark_as_derived`.
+    if value.is_sensitive() && [ORIGIN, REFERER].contains(name) {
+        return with_secrets && (with_body || *name == REFERER);
+    }
     let describes_body = [CONTENT_TYPE, CONTENT_ENCODING, CONTENT_LENGTH, TRANSFER_ENCODING].contains(name);
     (with_body || !describes_body) && (with_secrets || ![AUTHORIZATION, COOKIE, HOST].contains(name))
 }
@@ -95,7 +98,6 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::HeaderValue;
     use crate::response::ResponseHeaders;
 
     fn hop(status: u16, location: Option<&'static str>, method: &Method) -> Result<Option<Hop>, HttpError> {

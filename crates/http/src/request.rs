@@ -3,9 +3,8 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use bytes::Bytes;
-
 use crate::authenticator::Authenticator;
+use crate::request_body::RequestBody;
 use crate::target::Target;
 use crate::{HeaderName, HeaderValue, Method};
 
@@ -18,7 +17,7 @@ pub struct Outgoing {
     /// All headers but `Host`, `Content-Length` and the cookies of the user.
     pub headers: Rc<[(HeaderName, HeaderValue)]>,
     /// The body, if there is one.
-    pub body: Option<Bytes>,
+    pub body: Option<RequestBody>,
     /// Time allowed from the start to the last byte of the last response.
     pub timeout: Duration,
     /// Redirects to follow; with 0 a redirect is an ordinary response.
@@ -27,6 +26,14 @@ pub struct Outgoing {
     pub keep_body: bool,
     /// Without one, the hops of a redirect repeat `Authorization` within the origin.
     pub authenticator: Option<Rc<dyn Authenticator>>,
+}
+
+/// Marks an `Origin` or a `Referer` that comes from a page, not from the scenario. A redirect takes it to no other origin,
+/// and takes `Origin` along only with the body.
+#[must_use]
+pub fn mark_as_derived(mut value: HeaderValue) -> HeaderValue {
+    value.set_sensitive(true);
+    value
 }
 
 /// Whether a method may be sent again without asking (RFC 9110, section 9.2.2).

@@ -143,6 +143,11 @@ impl Target {
         self.credentials.as_ref()
     }
 
+    /// Takes the credentials in another URL, unless it has its own.
+    pub fn inherit_credentials(&mut self, other: &Self) {
+        self.credentials = self.credentials.take().or_else(|| other.credentials.clone());
+    }
+
     /// The URL, for cookies and redirects; parsed when first asked for.
     #[must_use]
     pub fn url(&self) -> Option<&Url> {

@@ -83,6 +83,6 @@ impl Exchange<'_> {
         self.request
             .headers
             .iter()
-            .filter(move |(name, _)| sends_all || is_sent_on(name, self.with_body, self.with_secrets))
+            .filter(move |(name, value)| sends_all || is_sent_on(name, value, self.with_body, self.with_secrets))
     }
 }

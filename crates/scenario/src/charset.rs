@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::LazyLock;
 
 use akrida_model::http::coding::encoding_for;
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use regex::bytes::Regex;
 
 /// Bytes of a document that are searched for its charset. HTML asks for 1 024, but pages put it later and browsers follow.
@@ -66,6 +66,20 @@ pub(super) fn decode<'a>(bytes: &'a [u8], content_type: Option<&str>) -> Text<'a
     }
 }
 
+/// The charset in which a browser reads a page and sends its forms. Unlike [`decode`], it believes what is declared.
+pub(super) fn find_page_charset(bytes: &[u8], content_type: Option<&str>) -> &'static Encoding {
+    let of_header = || encoding_for(content_type.and_then(charset_parameter)?.as_bytes());
+    let of_document = || encoding_for(document_label(&bytes[..bytes.len().min(PRESCAN_BYTES_MAX)])?);
+    let is_utf8 = || {
+        content_type.is_some_and(|name| essence(name).ends_with("xml"))
+            || (!bytes.is_ascii() && std::str::from_utf8(bytes).is_ok())
+    };
+    (Encoding::for_bom(bytes).map(|(encoding, _)| encoding))
+        .or_else(of_header)
+        .or_else(|| of_document().map(Encoding::output_encoding))
+        .unwrap_or_else(|| if is_utf8() { UTF_8 } else { WINDOWS_1252 })
+}
+
 /// Whether a body is meant as text: by its type, or by its first character if it has none.
 pub(super) fn is_text(bytes: &[u8], content_type: Option<&str>) -> bool {
     let Some(content_type) = content_type else { return matches!(first_character(bytes), Some(b'<' | b'{' | b'[')) };
@@ -79,12 +93,12 @@ fn is_markup(bytes: &[u8], content_type: Option<&str>) -> bool {
     first_character(bytes) == Some(b'<') || content_type.is_some_and(|name| essence(name).ends_with("html"))
 }
 
-fn first_character(bytes: &[u8]) -> Option<u8> {
+pub(super) fn first_character(bytes: &[u8]) -> Option<u8> {
     let mark_bytes = Encoding::for_bom(bytes).map_or(0, |(_, length)| length);
     bytes[mark_bytes..].iter().copied().find(|byte| *byte != 0 && !byte.is_ascii_whitespace())
 }
 
-fn essence(content_type: &str) -> String {
+pub(super) fn essence(content_type: &str) -> String {
     content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }
 

@@ -35,6 +35,7 @@ pub mod secrets;
 pub mod select;
 pub mod step_kind;
 pub mod stream;
+pub mod submit;
 pub mod threshold_names;
 pub mod websocket;
 

@@ -30,6 +30,7 @@ use crate::loads::StartAfter;
 use crate::metrics::Recording;
 use crate::secrets::SecretRules;
 use crate::stream::StreamedRequest;
+use crate::submit::Submit;
 use crate::websocket::WebSocket;
 
 /// A complete, validated scenario.
@@ -295,6 +296,8 @@ pub enum WaitTime {
 pub enum Step {
     /// Sends an HTTP request and follows its redirects.
     Request(Box<Request>),
+    /// Sends a form of the last page.
+    Submit(Box<Submit>),
     /// Sends this request with the method, path and name of the log's line that is due.
     Replay(Box<Request>, Arc<PreparedLog>),
     /// Sends an HTTP request and reads its response as events.

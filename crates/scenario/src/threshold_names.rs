@@ -11,6 +11,8 @@ use akrida_text::likeness::closest;
 use crate::model::{Scenario, Step, TaskBody, TaskSet, UserClass};
 use crate::websocket::{METHOD, WebSocketStep};
 
+const FORM_METHODS: [&str; 2] = ["GET", "POST"];
+
 /// A threshold whose name the scenario does not know. It is no error: a Rust client or a redirect may record the name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("threshold `{threshold}`: no request or group of the scenario is named `{target}`{}", .meant.as_deref().map(|meant| format!(", did you mean `{meant}`?")).unwrap_or_default())]
@@ -56,6 +58,8 @@ pub fn unknown_names(thresholds: &[Threshold], scenario: &Scenario) -> Vec<Unkno
 #[derive(Default)]
 struct ScenarioNames {
     names: Vec<(Arc<str>, Template)>,
+    /// Whether a `submit` is named after its form's action, which may be any path or URL.
+    has_actions: bool,
 }
 
 impl ScenarioNames {
@@ -73,6 +77,10 @@ impl ScenarioNames {
         for step in steps {
             match step {
                 Step::Request(request) => self.names.push((request.method.0.clone(), request.name.clone())),
+                Step::Submit(submit) => {
+                    self.has_actions |= !submit.is_named;
+                    self.names.extend(FORM_METHODS.map(|method| (method.into(), submit.request.name.clone())));
+                }
                 Step::Replay(_, prepared) => {
                     let names = prepared.index.names.iter().map(|name| &name.recorded);
                     self.names.extend(names.map(|one| (one.method.clone(), Template::Literal(one.name.clone()))));
@@ -133,6 +141,12 @@ impl ScenarioNames {
     }
 
     fn has(&self, target: &str) -> bool {
+        let bare = FORM_METHODS.iter().find_map(|method| target.strip_prefix(method)?.strip_prefix(' '));
+        if self.has_actions
+            && ["/", "http://", "https://"].iter().any(|start| bare.unwrap_or(target).starts_with(start))
+        {
+            return true;
+        }
         self.names.iter().any(|(method, name)| {
             let bare = target.strip_prefix(&**method).and_then(|rest| rest.strip_prefix(' '));
             may_be(name, target) || bare.is_some_and(|bare| may_be(name, bare))
@@ -166,6 +180,23 @@ mod tests {
 
     use super::*;
     use crate::{Format, Source, load};
+
+    #[test]
+    fn a_form_without_a_name_may_have_any_path() {
+        for (step, target, is_known) in [
+            ("{ submit: form }", "POST /login", true),
+            ("{ submit: form }", "/find", true),
+            ("{ submit: form }", "PUT /login", false),
+            ("{ submit: form }", "login", false),
+            ("{ submit: form, name: login }", "POST login", true),
+            ("{ submit: form, name: login }", "/login", false),
+        ] {
+            let text = &format!("users: {{ A: {{ tasks: {{ t: [ /, {step} ] }} }} }}");
+            let scenario = load(&Source { name: "f", text, format: Format::Yaml }, |_| ()).expect("loads");
+            let threshold = parse(&format!("rps({target}) > 1"), Options::default()).expect("parses");
+            assert_eq!(unknown_names(&[threshold], &scenario).is_empty(), is_known, "{step} {target}");
+        }
+    }
 
     #[test]
     fn names_that_nothing_in_the_scenario_has_are_found() {

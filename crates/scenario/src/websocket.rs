@@ -96,6 +96,7 @@ impl WebSocketStep {
             Self::If { then, otherwise, .. } => then.iter().chain(otherwise).any(Self::sets_variables),
             Self::Repeat { steps, .. } | Self::Group { steps, .. } => steps.iter().any(Self::sets_variables),
             Self::Other(Step::Request(request)) => !request.extracts.is_empty(),
+            Self::Other(Step::Submit(submit)) => !submit.request.extracts.is_empty(),
             Self::Other(Step::Parallel(parallel)) => parallel.requests.iter().any(|one| !one.extracts.is_empty()),
             Self::Other(Step::Stream(stream)) => {
                 !stream.request.extracts.is_empty() || !stream.rules.extracts.is_empty()

@@ -18,6 +18,7 @@ use super::request_bytes::write_head;
 use crate::Method;
 use crate::error::HttpError;
 use crate::meter::Meter;
+use crate::request_body::RequestBody;
 use crate::response::Response;
 use crate::stream::Stream;
 use crate::transport::Exchange;
@@ -176,7 +177,8 @@ fn begin_request(
     let mut output = scratch.output.borrow_mut();
     output.clear();
     let close = write_head(&mut output, exchange);
-    let mut body = exchange.request.body.as_ref().filter(|_| exchange.with_body);
+    let pieces = exchange.request.body.as_ref().filter(|_| exchange.with_body).map_or(&[][..], RequestBody::pieces);
+    let (mut body, later) = (pieces.first(), pieces.get(1..).unwrap_or_default());
     if let Some(small) = body.take_if(|body| body.len() <= COPIED_BODY_BYTES_MAX) {
         output.extend_from_slice(small);
     }
@@ -185,8 +187,12 @@ fn begin_request(
         Poll::Pending => 0,
     };
     let all = output.len() + body.map_or(0, Bytes::len);
-    let rest = (written < all).then(|| {
-        let mut rest = Unsent { head: Bytes::copy_from_slice(&output), body: body.cloned().unwrap_or_default() };
+    let rest = (written < all || !later.is_empty()).then(|| {
+        let mut rest = Unsent {
+            head: Bytes::copy_from_slice(&output),
+            body: body.cloned().unwrap_or_default(),
+            later: later.iter().rev().cloned().collect(),
+        };
         rest.advance(written);
         rest
     });
@@ -198,6 +204,8 @@ fn begin_request(
 struct Unsent {
     head: Bytes,
     body: Bytes,
+    /// The pieces of the body after that one, the next one last.
+    later: Vec<Bytes>,
 }
 
 impl Unsent {
@@ -205,6 +213,11 @@ impl Unsent {
         let of_head = written.min(self.head.len());
         self.head.advance(of_head);
         self.body.advance(written - of_head);
+        while self.body.is_empty()
+            && let Some(next) = self.later.pop()
+        {
+            self.body = next;
+        }
     }
 
     fn poll_write(&mut self, stream: &mut Stream, cx: &mut Context<'_>, meter: &Meter) -> Poll<Result<(), HttpError>> {

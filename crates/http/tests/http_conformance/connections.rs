@@ -5,7 +5,6 @@ use std::time::Duration;
 use akrida_http::Method;
 use akrida_http::request::Outgoing;
 use akrida_model::http::connection::HttpClient;
-use bytes::Bytes;
 
 use super::play::{BOTH, OK, client, gets, line_of, play, request};
 use super::server::{Server, Step, answer, hold};
@@ -89,7 +88,7 @@ async fn a_response_may_come_before_the_request_is_written_in_full() {
         ("read later", vec![hold([read_later, answer(&[OK])].concat())], "200 ok 2B x1", vec![2]),
     ] {
         let requests = |address| {
-            let large = Outgoing { body: Some(Bytes::from(vec![b'x'; length])), ..request(address, Method::POST) };
+            let large = Outgoing { body: Some(vec![b'x'; length].into()), ..request(address, Method::POST) };
             vec![large, request(address, Method::GET)]
         };
         // awc reads nothing until all is written.

@@ -56,7 +56,7 @@ async fn https_is_spoken_on_a_connection_that_is_kept() {
         {
             let request = Outgoing {
                 target: Rc::new(Target::parse(&format!("https://{address}/x")).unwrap()),
-                body: body.map(|length| Bytes::from(vec![b'x'; length])),
+                body: body.map(|length| vec![b'x'; length].into()),
                 ..request(address, Method::POST)
             };
             let outcome = client.send(&request).await;

@@ -35,7 +35,7 @@ async fn both_write_the_same_request() {
             let mut client = client(transport);
             let request = Outgoing {
                 headers: Rc::from(own.clone()),
-                body: body.clone(),
+                body: body.clone().map(Into::into),
                 ..request(server.address, method.clone())
             };
             assert_eq!(line_of(&client.send(&request).await), "200 0B x1");

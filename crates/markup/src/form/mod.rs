@@ -110,6 +110,16 @@ impl Page {
         self.elements().filter(|element| is_html(*element, "base")).find_map(|base| base.attr("href"))
     }
 
+    /// The contents of its `<meta name="referrer">`, in order.
+    pub fn referrer_policies(&self) -> impl Iterator<Item = &str> {
+        let is_policy =
+            |meta: &ElementRef<'_>| meta.attr("name").is_some_and(|name| name.eq_ignore_ascii_case("referrer"));
+        self.elements()
+            .filter(|element| is_html(*element, "meta"))
+            .filter(is_policy)
+            .filter_map(|meta| meta.attr("content"))
+    }
+
     /// Its forms, in order.
     #[must_use]
     pub fn forms(&self) -> Vec<Form<'_>> {

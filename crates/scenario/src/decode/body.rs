@@ -141,7 +141,7 @@ impl<'n> Decoder<'n> {
         Some(parts.into_iter().flatten().collect())
     }
 
-    fn part(&mut self, cursor: &Cursor<'n>, name: &Arc<str>) -> Option<Part> {
+    pub(super) fn part(&mut self, cursor: &Cursor<'n>, name: &Arc<str>) -> Option<Part> {
         let name = name.clone();
         if !matches!(cursor.node.value, NodeValue::Map(_)) {
             let content = self.template(cursor, "a string or an object with `content` or `file`")?;

@@ -134,17 +134,18 @@ impl<'n> Decoder<'n> {
         group
     }
 
+    pub(super) fn selector(&mut self, cursor: &Cursor<'n>, text: &str) -> Option<Selector> {
+        let parsed = Selector::parse(text).map_err(|error| {
+            let full = error.to_string();
+            let reason = full.lines().last().unwrap_or(&full);
+            self.problem(cursor, format!("invalid CSS selector {:?}: {reason}", shown(text)));
+        });
+        parsed.ok()
+    }
+
     fn css_source(&mut self, cursor: &Cursor<'n>, object: &Object<'n>) -> Option<ExtractFrom> {
         let text = self.text(cursor, "a CSS selector")?;
-        let selector = match Selector::parse(text) {
-            Ok(selector) => Some(selector),
-            Err(error) => {
-                let full = error.to_string();
-                let reason = full.lines().last().unwrap_or(&full);
-                self.problem(cursor, format!("invalid CSS selector {:?}: {reason}", shown(text)));
-                None
-            }
-        };
+        let selector = self.selector(cursor, text);
         let attribute = self.optional(object, "attribute", |decoder, at| decoder.text(at, "the name of an attribute"));
         Some(ExtractFrom::Css { source: text.into(), selector: selector?, attribute: attribute?.map(Into::into) })
     }

@@ -48,6 +48,9 @@ tables! {
         "get" "post" "put" "patch" "delete" "head" "options" "request" "name" "headers" "query" "json" "form"
         "multipart" "body" "auth" "timeout" "redirects" "stream" "check" "extract"
     ];
+    /// A step that sends a form of the last page.
+    SUBMIT_STEP = "submit_step"
+        ["submit" "fields" "button" "name" "headers" "query" "auth" "timeout" "redirects" "check" "extract"];
     /// The value of `stream` when it gives more than the format.
     STREAM = "stream" ["format" "filter" "until" "count" "for" "idle_timeout" "fail_on"];
     /// A condition on an event of a stream.
@@ -191,6 +194,7 @@ pub(crate) const STEPS: &StepKeys = &[
     ("head", &REQUEST_STEP),
     ("options", &REQUEST_STEP),
     ("request", &REQUEST_STEP),
+    ("submit", &SUBMIT_STEP),
     ("websocket", &WEBSOCKET_STEP),
     ("wait", &WAIT_STEP),
     ("if", &IF_STEP),

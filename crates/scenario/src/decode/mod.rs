@@ -30,6 +30,7 @@ mod search;
 mod secrets;
 mod steps;
 mod stream;
+mod submit;
 mod tasks;
 mod thresholds;
 mod validity;

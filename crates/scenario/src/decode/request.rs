@@ -46,7 +46,7 @@ impl<'n> Decoder<'n> {
     }
 
     /// Everything but the method and the URL.
-    fn request_options(&mut self, object: &Object<'n>) -> Option<Request> {
+    pub(super) fn request_options(&mut self, object: &Object<'n>) -> Option<Request> {
         let name = self.optional(object, "name", Self::request_name);
         let headers = self.optional(object, "headers", Self::headers);
         let query = self.optional(object, "query", |decoder, at| decoder.fields(at, "an object of query parameters"));

@@ -90,13 +90,14 @@ impl<'n> Decoder<'n> {
         let (_, keys) = STEPS.iter().find(|(known, _)| *known == kind)?;
         match kind {
             "websocket" => return self.websocket_step(cursor).map(|socket| Step::WebSocket(Box::new(socket))),
-            "if" | "repeat" | "group" | "parallel" | "wait" | "log" | "set" | "record" | "fail" | "interrupt"
-            | "clear_cookies" | "stop_user" => {}
+            "submit" | "if" | "repeat" | "group" | "parallel" | "wait" | "log" | "set" | "record" | "fail"
+            | "interrupt" | "clear_cookies" | "stop_user" => {}
             _ => return self.request_or_stream(cursor, kind),
         }
         let object = self.object(cursor, keys)?;
         let at = object.get(kind)?;
         match kind {
+            "submit" => self.submit(&object, &at).map(|submit| Step::Submit(Box::new(submit))),
             "if" => {
                 let (condition, then, otherwise) = self.branches(&object, Self::steps)?;
                 Some(Step::If { condition, then, otherwise })

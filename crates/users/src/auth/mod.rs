@@ -66,8 +66,7 @@ impl Runner {
         };
         let signer = RequestSigner { scheme, plain_headers: Rc::clone(&request.headers) };
         let Outgoing { method, target, headers, body, .. } = &*request;
-        request.headers =
-            signer.sign(HopRequest { method, target, headers, body: body.as_deref().unwrap_or_default() })?;
+        request.headers = signer.sign(HopRequest { method, target, headers, body: body.as_ref() })?;
         request.authenticator = Some(Rc::new(signer));
         Ok(())
     }

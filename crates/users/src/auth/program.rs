@@ -22,7 +22,8 @@ use akrida_text::url_credentials::url_without_login;
 
 use super::grant_identity::VolatileField;
 use crate::steps::compiler::Compiler;
-use crate::steps::request_program::{completed, is_absolute, is_literal, text};
+use crate::steps::request_headers::completed;
+use crate::steps::request_program::{is_absolute, is_literal, text};
 
 pub(crate) enum AuthProgram {
     OAuth2(TokenProgram),

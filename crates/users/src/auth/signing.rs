@@ -8,6 +8,7 @@ use akrida_auth::aws::{self, Signer};
 use akrida_auth::digest::Challenge;
 use akrida_http::authenticator::{Authenticator, Headers, HopRequest};
 use akrida_http::header_name::{AUTHORIZATION, HOST};
+use akrida_http::request_body::RequestBody;
 use akrida_http::response::Response;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue};
@@ -15,7 +16,7 @@ use akrida_model::http::headers::Headers as _;
 use akrida_model::stats::metrics::builtin::AUTH_RETRIES;
 
 use crate::shared::context::SharedContext;
-use crate::steps::request_program::header_value;
+use crate::steps::request_headers::header_value;
 
 /// Servers whose challenges a user remembers.
 const CHALLENGES_MAX: usize = 16;
@@ -46,7 +47,7 @@ impl Challenges {
         let uri = hop.target.uri().path_and_query().map_or("/", |uri| uri.as_str());
         let mut challenges = self.0.borrow_mut();
         let (_, challenge) = challenges.iter_mut().find(|(host, _)| host == hop.target.host_header())?;
-        Some(challenge.answer([username, password], method, uri, hop.body))
+        Some(challenge.answer([username, password], method, uri, &hop.body.map(RequestBody::join).unwrap_or_default()))
     }
 }
 
@@ -77,7 +78,7 @@ impl RequestSigner {
                 Vec::from_iter(challenges.answer(login, method, hop).map(|answer| ("Authorization", answer)))
             }
             Scheme::Aws(signer) => {
-                let HopRequest { target, body, .. } = hop;
+                let (target, body) = (hop.target, &hop.body.map(RequestBody::join).unwrap_or_default());
                 let host = hop.headers.iter().all(|(name, _)| *name != HOST).then(|| ("host", target.host_header()));
                 let headers = hop.headers.iter().map(|(name, value)| (name.as_str(), value)).chain(host);
                 let headers =

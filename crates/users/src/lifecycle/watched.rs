@@ -81,7 +81,7 @@ pub fn find_secrets(event: &Event<'_>) -> Vec<String> {
         Event::Secrets(values) => values.to_vec(),
         Event::Sends(sent) => [
             find_in_message(&[], sent.url.as_bytes()),
-            find_in_message(&parse_head(sent.head.as_bytes()), sent.body.map_or(&[], |body| body)),
+            find_in_message(&parse_head(sent.head.as_bytes()), sent.body.unwrap_or_default()),
         ]
         .concat(),
         Event::Receives(response, _) => find_in_message(&response.headers.all(), &response.body),

@@ -28,7 +28,7 @@ use super::error::{TaskError, TaskResult, at_limit};
 use crate::protocols::completion::ExchangeResult;
 use crate::protocols::exchanges::{CallExchange, add_traceparent};
 use crate::protocols::in_flight::{InFlight, Start};
-use crate::steps::request_program::{completed, header_value};
+use crate::steps::request_headers::{completed, header_value};
 
 impl UserContext {
     /// A gRPC call of `package.Service/Method` on the host, or of a URL that ends so. It is recorded by itself.

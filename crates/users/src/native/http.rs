@@ -26,7 +26,8 @@ use super::response::Response;
 use crate::native::error::at_limit;
 use crate::protocols::completion::ExchangeResult;
 use crate::protocols::exchanges::{HttpExchange, add_traceparent};
-use crate::steps::request_program::{completed, header_value, with_query};
+use crate::steps::request_headers::{completed, header_value};
+use crate::steps::request_program::with_query;
 
 /// A user's HTTP client: its connections and cookies are its own.
 pub struct Http<'a> {
@@ -316,7 +317,7 @@ impl HttpRequest<'_, &mut UserContext> {
             method,
             headers: completed(std::mem::take(&mut self.headers), &target, self.content_type, &self.omitted_headers),
             target,
-            body: self.body.take(),
+            body: self.body.take().map(Into::into),
             timeout: self.timeout,
             redirects_max: self.redirects_max,
             keep_body: self.keep_body,

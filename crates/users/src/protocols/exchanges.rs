@@ -8,6 +8,7 @@ use akrida_grpc::{MessageDescriptor, MethodDescriptor, call, json};
 use akrida_http::client::Outcome;
 use akrida_http::last_hop::LastHop;
 use akrida_http::request::Outgoing;
+use akrida_http::request_body::RequestBody;
 use akrida_http::response::Response;
 use akrida_http::{HeaderName, HeaderValue};
 use akrida_model::samples::TraceContext;
@@ -15,6 +16,7 @@ use akrida_samples::capture::RunCapture;
 use akrida_samples::exchange::{
     BodyStart, Exchange, ExchangeOutline, HeldExchange, parse_head, received_response, sent_request,
 };
+use akrida_samples::limits::UNMASKED_BYTES_MAX;
 use bytes::Bytes;
 
 /// Larger messages of gRPC are not shown: all of one would have to be held and decoded.
@@ -71,7 +73,7 @@ impl Exchange for HttpExchange<'_> {
     fn hold(&self) -> HeldExchange {
         let OwnedHttpExchange { request, last_hop, response } = self.to_owned();
         Box::new(move || {
-            let body = last_hop.body(&request).map(|body| BodyStart::of_whole(body)).unwrap_or_default();
+            let body = last_hop.body(&request).map(copy_start).unwrap_or_default();
             let (url, headers) = (last_hop.url(&request), parse_head(&last_hop.head(&request)));
             let received = response.map(|response| {
                 let (known, is_truncated) = response.known_body();
@@ -89,6 +91,11 @@ impl Exchange for HttpExchange<'_> {
             trace: traceparent(self.request).and_then(|value| TraceContext::parse(value.to_str().ok()?)),
         }
     }
+}
+
+fn copy_start(body: &RequestBody) -> BodyStart {
+    let start = body.start(UNMASKED_BYTES_MAX);
+    BodyStart::new(&start, body.len() as u64, start.len() < body.len())
 }
 
 /// A gRPC call that is over. Its bodies are the first message of each direction, as JSON.

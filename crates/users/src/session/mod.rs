@@ -4,6 +4,7 @@ pub mod functions;
 pub(crate) mod stop;
 pub(crate) mod variables;
 
+use std::rc::Rc;
 use std::sync::Arc;
 
 use akrida_http::client::Client;
@@ -17,6 +18,7 @@ use self::variables::Variables;
 use crate::auth::state::AuthState;
 use crate::shared::setup_values::SetupValues;
 use crate::shared::user_spec::UserSpec;
+use crate::steps::page::LastPage;
 
 /// The state of one user.
 pub(crate) struct Session {
@@ -29,6 +31,8 @@ pub(crate) struct Session {
     pub(crate) siblings: Vec<Client>,
     /// While it is set, extracted values go here and leave the variables as they are.
     pub(crate) deferred: Option<Vec<(Arc<str>, Value)>>,
+    /// What a `submit` takes its form from.
+    pub(crate) page: Option<Rc<LastPage>>,
 }
 
 impl Session {
@@ -40,6 +44,7 @@ impl Session {
             siblings: Vec::new(),
             deferred: None,
             auth: None,
+            page: None,
         }
     }
 
@@ -103,8 +108,6 @@ impl Session {
 
 #[cfg(test)]
 mod tests {
-    use std::rc::Rc;
-
     use akrida_http::HttpOptions;
     use akrida_http::network::Network;
     use akrida_model::ids::UserIndex;

@@ -17,6 +17,8 @@ pub(crate) struct Compiler<'a> {
     /// The host that paths are appended to, or why there is none.
     pub(crate) base: Option<Result<Rc<Target>, String>>,
     pub(crate) defaults: &'a RequestDefaults,
+    /// Whether a `submit` may run after the step that is being compiled.
+    pub(crate) keeps_pages: bool,
     pub(crate) problems: Vec<String>,
     /// The URLs that are written without templates.
     pub(crate) targets: Vec<Rc<Target>>,

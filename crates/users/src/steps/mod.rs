@@ -2,14 +2,17 @@
 
 pub(crate) mod compiler;
 pub mod metrics;
+pub(crate) mod page;
 mod parallel;
 pub mod program;
 pub(crate) mod replay;
 pub(crate) mod request;
 pub(crate) mod request_body;
+pub(crate) mod request_headers;
 pub(crate) mod request_program;
 pub mod step_kinds;
 pub(crate) mod stream_step;
+mod submit;
 pub(crate) mod websocket;
 mod websocket_handshake;
 pub(crate) mod websocket_program;
@@ -43,6 +46,8 @@ impl Runner {
             self.show_secrets();
             let flow = match step {
                 Action::Request(request) => self.request(request).await,
+                Action::Visit(request) => Box::pin(self.visit(request)).await,
+                Action::Submit(submit) => Box::pin(self.submit(submit)).await,
                 Action::Replay(request) => Box::pin(self.replay(request)).await,
                 Action::Stream(stream) => Box::pin(self.stream_step(stream)).await,
                 Action::WebSocket(conversation) => Box::pin(self.websocket(conversation)).await,

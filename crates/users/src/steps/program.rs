@@ -21,6 +21,7 @@ use super::compiler::Compiler;
 use super::replay::ReplayProgram;
 use super::request_program::RequestProgram;
 use super::step_kinds::{self, StepProgram};
+use super::submit::SubmitProgram;
 use super::websocket_program::WebSocketProgram;
 use crate::native::names::NativeNames;
 use crate::runner::tasks::WeightTable;
@@ -87,6 +88,9 @@ pub(crate) enum TaskProgram {
 #[derive(Debug)]
 pub(crate) enum Action {
     Request(Box<RequestProgram>),
+    /// A request whose response may be the page of a later `submit`.
+    Visit(Box<RequestProgram>),
+    Submit(Box<SubmitProgram>),
     Replay(Box<RequestProgram>),
     Stream(Box<StreamProgram>),
     WebSocket(Box<WebSocketProgram>),
@@ -94,9 +98,20 @@ pub(crate) enum Action {
     Wait(WaitTime),
     TemplatedWait(Template),
     Parallel(ParallelProgram),
-    If { condition: Condition, then: Box<[Action]>, otherwise: Box<[Action]> },
-    Repeat { times: Times, until: Option<Condition>, steps: Box<[Action]> },
-    Group { endpoint: EndpointId, steps: Box<[Action]> },
+    If {
+        condition: Condition,
+        then: Box<[Action]>,
+        otherwise: Box<[Action]>,
+    },
+    Repeat {
+        times: Times,
+        until: Option<Condition>,
+        steps: Box<[Action]>,
+    },
+    Group {
+        endpoint: EndpointId,
+        steps: Box<[Action]>,
+    },
     Log(Template),
     Set(Box<[(Arc<str>, ValueTemplate)]>),
     Record(Box<[Recording]>),
@@ -173,6 +188,7 @@ fn compile(scenario: &Scenario, recorder: &mut Recorder) -> Compiled {
             host,
             base,
             defaults: &class.defaults,
+            keeps_pages: false,
             problems: Vec::new(),
             targets: Vec::new(),
         };
@@ -194,15 +210,16 @@ impl Compiler<'_> {
             let scheme = if base.https() { "https" } else { "http" };
             Some(format!("{scheme}://{}", base.host_header().to_str().ok()?).into())
         });
+        let keeps_pages = class.on_stop.iter().any(Step::submits) || class.tasks.submits();
         ClassProgram {
             name: Arc::clone(&class.name),
             origin,
             connection: Rc::new(ConnectionRules { own_host, ..class.connection.clone() }),
             variables: class.variables.clone().into(),
-            on_start: self.steps(&class.on_start),
+            on_start: self.keeping_pages(keeps_pages, |compiler| compiler.steps(&class.on_start)),
             on_stop: self.steps(&class.on_stop),
             on_unauthorized: self.steps(&class.on_unauthorized),
-            tasks: self.set(&class.tasks, class.wait_time),
+            tasks: self.keeping_pages(keeps_pages, |compiler| compiler.set(&class.tasks, class.wait_time)),
             is_native: class.is_native(),
             names: NativeNames::new(self.host, self.base.clone()),
         }
@@ -226,11 +243,31 @@ impl Compiler<'_> {
     }
 
     fn steps(&mut self, steps: &[Step]) -> Box<[Action]> {
-        steps.iter().map(|step| self.step(step)).collect()
+        let last_submit = steps.iter().rposition(Step::submits);
+        let compile = |(at, step): (usize, &Step)| {
+            // Within a step that holds a `submit`, such as a loop, any other may come before that one.
+            let is_before =
+                last_submit.is_some_and(|last| at < last || (at == last && !matches!(step, Step::Submit(_))));
+            self.keeping_pages(is_before, |compiler| compiler.step(step))
+        };
+        steps.iter().enumerate().map(compile).collect()
+    }
+
+    /// Compiles steps that keep their pages if a `submit` follows them, or follows the steps around them.
+    fn keeping_pages<T>(&mut self, is_before_submit: bool, compile: impl FnOnce(&mut Self) -> T) -> T {
+        let around = self.keeps_pages;
+        self.keeps_pages |= is_before_submit;
+        let compiled = compile(self);
+        self.keeps_pages = around;
+        compiled
     }
 
     pub(crate) fn step(&mut self, step: &Step) -> Action {
         match step {
+            Step::Request(request) if self.keeps_pages => {
+                Action::Visit(Box::new(RequestProgram::compile_keeping(self, request, true)))
+            }
+            Step::Submit(submit) => Action::Submit(Box::new(SubmitProgram::compile(self, submit))),
             Step::Request(request) => Action::Request(Box::new(RequestProgram::compile(self, request))),
             Step::Replay(request, prepared) => Action::Replay(Box::new(RequestProgram {
                 replay: Some(Box::new(ReplayProgram::compile(self, prepared))),
@@ -311,6 +348,21 @@ mod tests {
         let scenario = load(&source, register).expect("loads");
         let scenario = Scenario { host: host.map(Arc::from), ..Arc::unwrap_or_clone(scenario) };
         Program::problems(&scenario).iter().map(ToString::to_string).collect()
+    }
+
+    #[test]
+    fn only_a_request_that_a_submit_may_follow_keeps_its_page() {
+        let text = "host: http://a.test\nusers:\n  Login: { on_start: [/a, { submit: form }, /b], tasks: { t: /c } }\n  \
+            Editor: { on_start: [/a], on_stop: [/b], tasks: { t: /c, u: [{ group: g, steps: [{ submit: form }] }] } }";
+        let scenario = load(&Source { name: "test.yml", text, format: Format::Yaml }, register).expect("loads");
+        let (classes, ..) = compile(&scenario, &mut Recorder::default());
+        let kept = classes.iter().map(|class| {
+            let TaskProgram::Steps(task) = &class.tasks.tasks[0] else { panic!("{class:?}") };
+            let requests = class.on_start.iter().chain(&class.on_stop).chain(task);
+            let requests = requests.filter(|action| !matches!(action, Action::Submit(_)));
+            requests.map(|action| matches!(action, Action::Visit(_))).collect::<Vec<_>>()
+        });
+        assert_eq!(kept.collect::<Vec<_>>(), [[true, false, false], [true, false, true]]);
     }
 
     #[test]

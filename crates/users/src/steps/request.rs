@@ -97,6 +97,7 @@ impl Runner {
     pub(crate) fn ready<'r>(&mut self, request: &'r RequestProgram) -> Result<(EndpointId, Cow<'r, Outgoing>), Flow> {
         let rendered = match &request.outgoing {
             OutgoingSource::Fixed(outgoing) => Ok(Cow::Borrowed(outgoing)),
+            OutgoingSource::Form => Err("only `submit` sends a form".to_owned()),
             OutgoingSource::Broken(reason) => Err(reason.clone()),
             OutgoingSource::Rendered(template) => {
                 self.session.render(&self.program.templates, |renderer| template.render(renderer)).map(Cow::Owned)
@@ -105,15 +106,27 @@ impl Runner {
         let mut outgoing = rendered.map_err(|reason| self.record_unsent(request, &reason))?;
         let replayed = request.replay.as_ref().map(|replay| replay.apply(&mut self.line, outgoing.to_mut()));
         let replayed = replayed.transpose().map_err(|reason| self.record_unsent(request, &reason))?;
-        if self.context.capture.trace_sampled_ppm().is_some() {
-            add_traceparent(outgoing.to_mut(), &self.context.capture);
-        }
-        if let Some(auth) = &request.auth {
-            self.authenticate(auth, outgoing.to_mut()).map_err(|reason| self.record_unsent(request, &reason))?;
-        }
+        self.add_trace_and_credentials(request, &mut outgoing)
+            .map_err(|reason| self.record_unsent(request, &reason))?;
         match replayed.map_or_else(|| self.endpoint_of(&request.endpoint), Ok) {
             Ok(endpoint) => Ok((endpoint, outgoing)),
             Err(reason) => Err(self.record_unsent(request, &reason)),
+        }
+    }
+
+    /// The last changes to a request, which need all the rest of it.
+    #[inline(always)]
+    pub(super) fn add_trace_and_credentials(
+        &mut self,
+        request: &RequestProgram,
+        outgoing: &mut Cow<'_, Outgoing>,
+    ) -> Result<(), String> {
+        if self.context.capture.trace_sampled_ppm().is_some() {
+            add_traceparent(outgoing.to_mut(), &self.context.capture);
+        }
+        match &request.auth {
+            Some(auth) => self.authenticate(auth, outgoing.to_mut()),
+            None => Ok(()),
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use akrida_http::request_body::RequestBody;
 use akrida_scenario::model::{Body, Part, PartContent};
 use akrida_scenario::render::Renderer;
 use bytes::Bytes;
@@ -11,18 +12,23 @@ use super::request_program::{encoded_pairs, is_literal, text, value_is_literal};
 /// Between the parts of a multipart body; the same every time, so that such a body can be built once.
 const BOUNDARY: &str = "akrida-part-5e1b7c0f9d2a4863";
 
+pub(crate) const MULTIPART_TYPE: &str = "multipart/form-data; boundary=akrida-part-5e1b7c0f9d2a4863";
+
+/// A file up to this size is copied into a multipart body, which costs less than a write of its own.
+const COPIED_FILE_BYTES_MAX: usize = 16 * 1024;
+
 /// What is sent.
 ///
 /// # Errors
 /// When a template fails.
-pub(crate) fn rendered(renderer: &Renderer<'_>, body: &Body) -> Result<Option<Bytes>, String> {
+pub(crate) fn rendered(renderer: &Renderer<'_>, body: &Body) -> Result<Option<RequestBody>, String> {
     Ok(match body {
         Body::None => None,
         Body::Raw(template) => Some(text(renderer, template)?.into_owned().into()),
-        Body::File(content) => Some(Bytes::from_owner(Arc::clone(&content.0))),
+        Body::File(content) => Some(Bytes::from_owner(Arc::clone(&content.0)).into()),
         Body::Json(value) => Some(renderer.json(value).map_err(|error| error.to_string())?.into()),
         Body::Form(fields) => Some(encoded_pairs(renderer, fields)?.into()),
-        Body::Multipart(parts) => Some(multipart(renderer, parts)?.into()),
+        Body::Multipart(parts) => Some(multipart(renderer, parts)?),
     })
 }
 
@@ -32,7 +38,7 @@ pub(crate) fn content_type(body: &Body) -> Option<&'static str> {
         Body::None | Body::Raw(_) | Body::File(_) => None,
         Body::Json(_) => Some("application/json"),
         Body::Form(_) => Some("application/x-www-form-urlencoded"),
-        Body::Multipart(_) => Some("multipart/form-data; boundary=akrida-part-5e1b7c0f9d2a4863"),
+        Body::Multipart(_) => Some(MULTIPART_TYPE),
     }
 }
 
@@ -74,35 +80,87 @@ fn part_is_literal(part: &Part) -> bool {
     content_is_literal && part.file_name.as_ref().is_none_or(is_literal)
 }
 
-fn multipart(renderer: &Renderer<'_>, parts: &[Part]) -> Result<Vec<u8>, String> {
-    let mut body = Vec::new();
+fn multipart(renderer: &Renderer<'_>, parts: &[Part]) -> Result<RequestBody, String> {
+    let mut writer = MultipartWriter::default();
     for part in parts {
-        let mut head = format!("--{BOUNDARY}\r\nContent-Disposition: form-data; name=\"{}\"", quoted(&part.name));
-        if let Some(file_name) = &part.file_name {
-            head.push_str(&format!("; filename=\"{}\"", quoted(&text(renderer, file_name)?)));
-        }
-        if let Some(content_type) = &part.content_type {
-            head.push_str(&format!("\r\nContent-Type: {content_type}"));
-        }
-        head.push_str("\r\n\r\n");
-        body.extend_from_slice(head.as_bytes());
-        match &part.content {
-            PartContent::Text(template) => {
-                let content = text(renderer, template)?;
-                if content.contains(BOUNDARY) {
-                    return Err(format!("part {} contains the boundary {BOUNDARY}", part.name));
-                }
-                body.extend_from_slice(content.as_bytes());
-            }
-            PartContent::File(content) => body.extend_from_slice(&content.0),
-        }
-        body.extend_from_slice(b"\r\n");
+        let file_name = part.file_name.as_ref().map(|file_name| text(renderer, file_name)).transpose()?;
+        writer.begin_part(part.name.as_bytes(), file_name.as_deref().map(str::as_bytes), part.content_type.as_deref());
+        writer.end_with(part.name.as_bytes(), &part.content, renderer)?;
     }
-    body.extend_from_slice(format!("--{BOUNDARY}--\r\n").as_bytes());
-    Ok(body)
+    Ok(writer.finish())
 }
 
-/// A name in a part's header, escaped as browsers do (HTML standard, multipart/form-data encoding).
-fn quoted(name: &str) -> String {
-    name.replace('"', "%22").replace('\r', "%0D").replace('\n', "%0A")
+/// Writes a multipart body, which shares its files with the scenario.
+#[derive(Default)]
+pub(crate) struct MultipartWriter {
+    pieces: Vec<Bytes>,
+    /// What follows the pieces.
+    written: Vec<u8>,
+}
+
+impl MultipartWriter {
+    pub(crate) fn begin_part(&mut self, name: &[u8], file_name: Option<&[u8]>, content_type: Option<&str>) {
+        self.write(&[b"--", BOUNDARY.as_bytes(), b"\r\nContent-Disposition: form-data; name="]);
+        self.write_quoted(name);
+        if let Some(file_name) = file_name {
+            self.write(&[b"; filename="]);
+            self.write_quoted(file_name);
+        }
+        if let Some(content_type) = content_type {
+            self.write(&[b"\r\nContent-Type: ", content_type.as_bytes()]);
+        }
+        self.write(&[b"\r\n\r\n"]);
+    }
+
+    pub(crate) fn end_with(
+        &mut self,
+        name: &[u8],
+        content: &PartContent,
+        renderer: &Renderer<'_>,
+    ) -> Result<(), String> {
+        match content {
+            PartContent::Text(template) => return self.end_with_text(name, text(renderer, template)?.as_bytes()),
+            PartContent::File(file) if file.0.len() <= COPIED_FILE_BYTES_MAX => self.write(&[&file.0]),
+            PartContent::File(file) => {
+                self.pieces.extend([std::mem::take(&mut self.written).into(), Bytes::from_owner(Arc::clone(&file.0))]);
+            }
+        }
+        self.write(&[b"\r\n"]);
+        Ok(())
+    }
+
+    pub(crate) fn end_with_text(&mut self, name: &[u8], content: &[u8]) -> Result<(), String> {
+        if String::from_utf8_lossy(content).contains(BOUNDARY) {
+            return Err(format!("part {} contains the boundary {BOUNDARY}", String::from_utf8_lossy(name)));
+        }
+        self.write(&[content, b"\r\n"]);
+        Ok(())
+    }
+
+    pub(crate) fn finish(mut self) -> RequestBody {
+        self.write(&[b"--", BOUNDARY.as_bytes(), b"--\r\n"]);
+        if self.pieces.is_empty() {
+            return self.written.into();
+        }
+        self.pieces.push(self.written.into());
+        RequestBody::Pieces(self.pieces.into())
+    }
+
+    fn write(&mut self, texts: &[&[u8]]) {
+        texts.iter().for_each(|text| self.written.extend_from_slice(text));
+    }
+
+    /// Escapes a name as browsers do (HTML standard, multipart/form-data encoding).
+    fn write_quoted(&mut self, name: &[u8]) {
+        self.written.push(b'"');
+        for byte in name {
+            match byte {
+                b'"' => self.write(&[b"%22"]),
+                b'\r' => self.write(&[b"%0D"]),
+                b'\n' => self.write(&[b"%0A"]),
+                _ => self.written.push(*byte),
+            }
+        }
+        self.written.push(b'"');
+    }
 }

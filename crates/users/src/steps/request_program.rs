@@ -5,27 +5,25 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_http::header_name::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use akrida_http::request::Outgoing;
+use akrida_http::request_body::RequestBody;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, Method};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::check::{Check, HeaderExpectation, JsonExpectation};
 use akrida_scenario::extract::Extract;
-use akrida_scenario::model::{Auth, Body, Request, RequestDefaults, ValueTemplate};
+use akrida_scenario::model::{Body, Request, ValueTemplate};
 use akrida_scenario::render::Renderer;
 use akrida_template::Template;
 use akrida_text::url_credentials::url_without_login;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use bytes::Bytes;
 use minijinja::Value;
 use url::form_urlencoded;
 
 use super::compiler::Compiler;
 use super::replay::ReplayProgram;
-use super::request_body::{body_is_literal, content_type, contradicts, rendered, with_boundary};
+use super::request_body::{body_is_literal, content_type, rendered};
+use super::request_headers::{HeaderTemplate, completed, select_auth};
 use crate::auth::program::AuthProgram;
 
 /// A compiled request.
@@ -61,6 +59,8 @@ pub(crate) enum OutgoingSource {
     /// The same every time.
     Fixed(Outgoing),
     Rendered(Box<RequestTemplate>),
+    /// What a `submit` makes of a form.
+    Form,
     /// Nothing, because it cannot work.
     Broken(String),
 }
@@ -73,15 +73,12 @@ pub(crate) struct RequestTemplate {
     query: Box<[(Arc<str>, Template)]>,
     /// The parsed URL, when neither it nor the query has templates.
     target: Option<Rc<Target>>,
-    headers: Box<[(HeaderName, Template)]>,
-    /// Headers that are not added by default either.
-    omitted_headers: Box<[HeaderName]>,
+    headers: HeaderTemplate,
     /// The parsed headers, when they have no templates and the credentials neither.
     fixed_headers: Option<Rc<[(HeaderName, HeaderValue)]>>,
-    auth: Option<Auth>,
     body: Body,
     /// The body as it is sent, when it has no templates.
-    fixed_body: Option<Bytes>,
+    fixed_body: Option<RequestBody>,
     timeout: Duration,
     redirects_max: u32,
     keep_body: bool,
@@ -100,10 +97,12 @@ impl EndpointSource {
 impl RequestProgram {
     /// Compiles a request. One that cannot work is a problem of the compiler and fails whenever it is due.
     pub(crate) fn compile(compiler: &mut Compiler<'_>, request: &Request) -> Self {
+        Self::compile_keeping(compiler, request, needs_body(request))
+    }
+
+    /// The same with the choice whether the body of the response is kept.
+    pub(crate) fn compile_keeping(compiler: &mut Compiler<'_>, request: &Request, keep_body: bool) -> Self {
         let within = |reason: &str| format!("{} {}: {reason}", request.method, url_without_login(request.url.source()));
-        let endpoint = EndpointSource::compile(compiler, &request.method.0, &request.name);
-        let keep_body = request.checks.iter().any(check_needs_body)
-            || request.extracts.iter().any(|extract| extract.from.reads_body());
         let outgoing = RequestTemplate::compile(compiler, request, keep_body).and_then(|template| {
             compiler.targets.extend(template.target.clone());
             if !template.is_fixed() {
@@ -116,8 +115,13 @@ impl RequestProgram {
             compiler.problems.push(within(&reason));
             OutgoingSource::Broken(reason)
         });
+        Self::with_outgoing(compiler, request, outgoing)
+    }
+
+    /// Compiles all but what is sent.
+    pub(crate) fn with_outgoing(compiler: &mut Compiler<'_>, request: &Request, outgoing: OutgoingSource) -> Self {
         Self {
-            endpoint,
+            endpoint: EndpointSource::compile(compiler, &request.method.0, &request.name),
             outgoing,
             auth: select_auth(compiler.defaults, request).and_then(|auth| AuthProgram::compile(compiler, auth)),
             checks_render: request.checks.iter().any(check_renders),
@@ -142,7 +146,6 @@ impl RequestTemplate {
         if base.is_none() && !absolute && is_literal(&request.url) {
             return Err("the class has no host, and the URL names none; set `host`, or pass -H".to_owned());
         }
-        let omitted_headers = omitted_headers(defaults, request);
 
         let mut template = Self {
             method,
@@ -150,10 +153,8 @@ impl RequestTemplate {
             url: request.url.clone(),
             query: request.query.clone().into(),
             target: None,
-            headers: merged_headers(&inherited_headers(defaults, request), &request.headers)?,
-            omitted_headers,
+            headers: HeaderTemplate::compile(defaults, request, |_| false)?,
             fixed_headers: None,
-            auth: select_auth(defaults, request).cloned(),
             body: request.body.clone(),
             fixed_body: None,
             timeout: request.timeout.unwrap_or(defaults.timeout),
@@ -165,8 +166,7 @@ impl RequestTemplate {
             template.target = Some(template.render_target(&renderer)?);
         }
         if let Some(target) = &template.target
-            && template.headers.iter().all(|(_, value)| is_literal(value))
-            && template.auth.as_ref().is_none_or(auth_is_literal)
+            && template.headers.is_literal()
         {
             template.fixed_headers = Some(template.render_headers(&renderer, target)?);
         }
@@ -228,105 +228,8 @@ impl RequestTemplate {
         renderer: &Renderer<'_>,
         target: &Target,
     ) -> Result<Rc<[(HeaderName, HeaderValue)]>, String> {
-        let mut headers = Vec::with_capacity(self.headers.len() + 5);
-        for (name, value) in &self.headers {
-            let mut value = text(renderer, value)?;
-            if matches!(self.body, Body::Multipart(_)) && *name == CONTENT_TYPE {
-                value = Cow::Owned(with_boundary(&value));
-            }
-            headers.push((name.clone(), header_value(name, &value)?));
-        }
-        if let Some(credentials) = self.auth.as_ref().map(|auth| credentials(renderer, auth)).transpose()?.flatten() {
-            headers.retain(|(name, _)| *name != AUTHORIZATION);
-            headers.push((AUTHORIZATION, header_value(&AUTHORIZATION, &credentials)?));
-        }
-        Ok(completed(headers, target, content_type(&self.body), &self.omitted_headers))
+        Ok(completed(self.headers.render_own(renderer)?, target, content_type(&self.body), &self.headers.omitted))
     }
-}
-
-fn select_auth<'a>(defaults: &'a RequestDefaults, request: &'a Request) -> Option<&'a Auth> {
-    request
-        .auth
-        .as_ref()
-        .or(defaults.auth.as_ref().filter(|_| !omitted_headers(defaults, request).contains(&AUTHORIZATION)))
-}
-
-/// The headers that the request leaves out, and those that its class does unless the request has them.
-fn omitted_headers(defaults: &RequestDefaults, request: &Request) -> Box<[HeaderName]> {
-    let is_own = |name: &str| request.headers.iter().any(|(own, _)| own.eq_ignore_ascii_case(name));
-    let of_class = defaults.omitted_headers.iter().filter(|name| !is_own(name));
-    of_class.chain(&request.omitted_headers).filter_map(|name| HeaderName::parse(name)).collect()
-}
-
-/// The class's headers, without its credentials if the request has none, and without the type of another kind of body.
-fn inherited_headers(defaults: &RequestDefaults, request: &Request) -> Vec<(Arc<str>, Template)> {
-    let is_anonymous = matches!(request.auth, Some(Auth::Absent));
-    let is_omitted = |name: &str| request.omitted_headers.iter().any(|omitted| omitted.eq_ignore_ascii_case(name));
-    let is_kept = |name: &str| !(is_omitted(name) || is_anonymous && name.eq_ignore_ascii_case(AUTHORIZATION.as_str()));
-    let is_wrong_type = |name: &str, value: &Template| {
-        name.eq_ignore_ascii_case(CONTENT_TYPE.as_str()) && contradicts(value.source(), &request.body)
-    };
-    defaults.headers.iter().filter(|(name, value)| is_kept(name) && !is_wrong_type(name, value)).cloned().collect()
-}
-
-/// The class's headers but for those that the request names itself, then the request's.
-fn merged_headers(
-    defaults: &[(Arc<str>, Template)],
-    own: &[(Arc<str>, Template)],
-) -> Result<Box<[(HeaderName, Template)]>, String> {
-    let inherited = defaults.iter().filter(|(name, _)| !own.iter().any(|(other, _)| other.eq_ignore_ascii_case(name)));
-    let parse = |(name, value): &(Arc<str>, Template)| {
-        let parsed = HeaderName::parse(name).ok_or_else(|| format!("invalid header name {name:?}"))?;
-        Ok((parsed, value.clone()))
-    };
-    inherited.chain(own).map(parse).collect()
-}
-
-/// Headers with those that are sent unless the request names them itself, or omits them.
-pub(crate) fn completed(
-    mut headers: Vec<(HeaderName, HeaderValue)>,
-    target: &Target,
-    content_type: Option<&'static str>,
-    omitted: &[HeaderName],
-) -> Rc<[(HeaderName, HeaderValue)]> {
-    let has = |headers: &[(HeaderName, HeaderValue)], name: &HeaderName| {
-        headers.iter().any(|(n, _)| n == name) || omitted.contains(name)
-    };
-    if let Some(credentials) = target.credentials().filter(|_| !has(&headers, &AUTHORIZATION)) {
-        headers.push((AUTHORIZATION, credentials.clone()));
-    }
-    if !has(&headers, &USER_AGENT) {
-        headers.push((USER_AGENT, const { HeaderValue::from_static(akrida_http::USER_AGENT) }));
-    }
-    if !has(&headers, &ACCEPT) {
-        headers.push((ACCEPT, const { HeaderValue::from_static("*/*") }));
-    }
-    if !has(&headers, &ACCEPT_ENCODING) {
-        // As browsers and Locust's users do, so that the target has the same work.
-        headers.push((ACCEPT_ENCODING, const { HeaderValue::from_static("gzip") }));
-    }
-    if let Some(content_type) = content_type.filter(|_| !has(&headers, &CONTENT_TYPE)) {
-        headers.push((CONTENT_TYPE, HeaderValue::from_static(content_type)));
-    }
-    headers.into()
-}
-
-pub(crate) fn header_value(name: &HeaderName, text: &str) -> Result<HeaderValue, String> {
-    HeaderValue::from_str(text)
-        .or_else(|_| HeaderValue::from_bytes(text.as_bytes()))
-        .map_err(|_| format!("header {name}: value has characters that cannot be sent"))
-}
-
-/// The value of `Authorization`, if there is to be one.
-fn credentials(renderer: &Renderer<'_>, auth: &Auth) -> Result<Option<String>, String> {
-    Ok(Some(match auth {
-        Auth::Absent | Auth::OAuth2(_) | Auth::Aws(_) | Auth::Digest(_) => return Ok(None),
-        Auth::Basic { username, password } => {
-            let pair = format!("{}:{}", text(renderer, username)?, text(renderer, password)?);
-            format!("Basic {}", BASE64.encode(pair))
-        }
-        Auth::Bearer(token) => format!("Bearer {}", text(renderer, token)?),
-    }))
 }
 
 pub(crate) fn encoded_pairs(renderer: &Renderer<'_>, pairs: &[(Arc<str>, Template)]) -> Result<String, String> {
@@ -361,14 +264,6 @@ pub(crate) fn is_literal(template: &Template) -> bool {
     matches!(template, Template::Literal(_))
 }
 
-fn auth_is_literal(auth: &Auth) -> bool {
-    match auth {
-        Auth::Absent | Auth::OAuth2(_) | Auth::Aws(_) | Auth::Digest(_) => true,
-        Auth::Basic { username, password } => is_literal(username) && is_literal(password),
-        Auth::Bearer(token) => is_literal(token),
-    }
-}
-
 pub(crate) fn value_is_literal(value: &ValueTemplate) -> bool {
     match value {
         ValueTemplate::Literal(_) => true,
@@ -381,6 +276,11 @@ pub(crate) fn value_is_literal(value: &ValueTemplate) -> bool {
 
 fn wants_unauthorized(check: &Check) -> bool {
     matches!(check, Check::Status(ranges) if ranges.iter().any(|range| (range.low..=range.high).contains(&401)))
+}
+
+/// Whether a check or an extraction reads the body of the response.
+pub(super) fn needs_body(request: &Request) -> bool {
+    request.checks.iter().any(check_needs_body) || request.extracts.iter().any(|extract| extract.from.reads_body())
 }
 
 fn check_needs_body(check: &Check) -> bool {

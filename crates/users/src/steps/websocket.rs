@@ -165,7 +165,10 @@ impl Runner {
         action: &Action,
         keeps_messages: bool,
     ) -> Result<(), EarlyEnd> {
-        if matches!(action, Action::Request(_) | Action::Stream(_) | Action::Parallel(_)) {
+        if matches!(
+            action,
+            Action::Request(_) | Action::Visit(_) | Action::Submit(_) | Action::Stream(_) | Action::Parallel(_)
+        ) {
             // Messages that the request triggers may arrive on the socket before its response.
             conversation.pending.on_request(Instant::now());
         }
