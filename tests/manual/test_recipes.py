@@ -129,7 +129,8 @@ def test_csrf_login_where_the_token_is_verified(reader, is_broken):
         token = session[::-1]
         if path == "/login" and form.get("csrf") == token and not is_broken:
             members[session] = json.dumps({"username": form["username"]})
-        return 200, {"Set-Cookie": session}, members.get(session, f'<html><input name="csrf" value="{token}">')
+        fields = f"<input type=hidden name=csrf value='{token}'><input name=username><input name=password>"
+        return 200, {"Set-Cookie": session}, members.get(session, f"<form method=post action=/login>{fields}</form>")
 
     reader.open("recipes/csrf-login.md")
     replace_target(reader, respond)
