@@ -1,5 +1,6 @@
 //! A real Chromium, driven as a person would drive it.
 
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -118,6 +119,12 @@ impl Browser {
             // As a person does it: a page may put back what is cleared in any other way.
             field.send_keys(&format!("{CONTROL}a{RELEASED}{text}")).await.expect("keys");
         });
+    }
+
+    /// Chooses files in a file input.
+    pub fn choose_files(&self, selector: &str, paths: &[PathBuf]) {
+        let lines: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
+        self.runtime.block_on(async { self.find(selector).await.send_keys(&lines.join("\n")).await.expect("files") });
     }
 
     /// Presses keys, as whatever has the focus gets them.

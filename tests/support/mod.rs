@@ -20,6 +20,7 @@ pub mod prometheus;
 pub mod raw_http;
 pub mod receiver;
 pub mod relaunch;
+pub mod site;
 pub mod target;
 pub mod terminal;
 pub mod tinyproxy;

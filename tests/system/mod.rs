@@ -5,6 +5,7 @@ mod clocks;
 pub(crate) mod deployment;
 mod destinations;
 pub(crate) mod documentation;
+mod forms;
 mod grpc;
 mod http2;
 pub(crate) mod load_balancers;

@@ -98,7 +98,8 @@ impl GrpcStep {
         let at = step.get("grpc")?;
         let text = reader.text(&at, "a method such as `shop.Cart/Add`");
         let parsed = text.and_then(|text| MethodName::parse(text).map_err(|reason| reader.problem(&at, reason)).ok());
-        let request = reader.request(step, METHOD, (&at, parsed.as_ref().map_or("/", |(_, url)| url)), "metadata");
+        let request =
+            reader.request(step, METHOD, (&at, parsed.as_ref().map_or("/", |(_, url)| url)), ("metadata", RESERVED));
         let metadata = reader.optional(step, "metadata", check_metadata);
         let protos = protos(reader, step);
         let messages = messages(reader, step);

@@ -208,6 +208,9 @@ impl<T: Transport> Session<T> {
                 next.with_body &= previous.with_body;
                 next.cookies.extend(previous.cookies.iter().take(limits::COOKIES_OF_SERVER_MAX).cloned());
             }
+            if request.target.may_share_secrets(target) && next.withholds_credentials(request) {
+                self.connector.network.note_withheld_credentials();
+            }
             next.authenticate(request)?;
             *last = LastHop { redirect: Some(Rc::new(next)), cookie: None };
         }

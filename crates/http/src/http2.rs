@@ -187,7 +187,7 @@ fn headers_of(head: &http::response::Parts) -> ResponseHeaders {
     ResponseHeaders::of_block(HeaderBlock::new(&block, false), head.headers.contains_key(http::header::SET_COOKIE))
 }
 
-/// Request line and headers. What speaks of the connection has no place in HTTP/2, nor has white space around
+/// Request line and headers. What speaks of the connection has no place in HTTP/2 but for `TE: trailers`, nor has white space around
 /// a value (RFC 9113, section 8.2).
 fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
     let path = exchange.target.uri().path_and_query().map_or("/", |path| path.as_str());
@@ -202,12 +202,16 @@ fn head(exchange: &Exchange<'_>) -> Result<http::Request<()>, http::Error> {
         let dropped = *name == HOST || *name == CONTENT_LENGTH || *name == TRANSFER_ENCODING;
         if *name == COOKIE {
             own_cookies.push(value.as_bytes());
+        } else if name.as_str().eq_ignore_ascii_case("te")
+            && value.as_bytes().trim_ascii().eq_ignore_ascii_case(b"trailers")
+        {
+            request = request.header("te", "trailers");
         } else if !dropped && !no_place.iter().any(|other| name.as_str().eq_ignore_ascii_case(other)) {
             request = request.header(name.as_str(), value.as_bytes().trim_ascii());
         }
     }
     let cookies = exchange.cookie.map_or_else(|| own_cookies.join(&b"; "[..]), |all| all.as_bytes().to_vec());
-    if !cookies.is_empty() {
+    if !cookies.is_empty() || (exchange.cookie.is_none() && !own_cookies.is_empty()) {
         request = request.header("cookie", cookies.trim_ascii());
     }
     let length = exchange.request.body.as_ref().filter(|_| exchange.with_body).map(RequestBody::len);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use akrida_model::stats::destinations::Destinations;
-use akrida_model::stats::metrics::builtin::{FULL_HANDSHAKES, RESUMED_HANDSHAKES};
+use akrida_model::stats::metrics::builtin::{CREDENTIALS_WITHHELD, FULL_HANDSHAKES, RESUMED_HANDSHAKES};
 use akrida_model::stats::recorder::{Recorder, Sample};
 use akrida_model::stats::servers::ServerId;
 use rustls::ClientConfig;
@@ -38,6 +38,8 @@ pub struct Network {
     pub(super) routes: RouteTable,
     /// The full and the resumed ones that are not recorded yet.
     handshakes: Cell<[u64; 2]>,
+    /// Requests that a redirect took to another origin without their credentials, and that are not recorded yet.
+    withheld: Cell<u64>,
     /// `None` unless they are recorded.
     destinations: Option<RefCell<Destinations>>,
     has_unrecorded: Cell<bool>,
@@ -72,6 +74,7 @@ impl Network {
             observer: None,
             routes: RouteTable::default(),
             handshakes: Cell::default(),
+            withheld: Cell::default(),
             destinations: options.lists_destinations.then(RefCell::default),
             has_unrecorded: Cell::new(false),
             repeat_at: Cell::new(None),
@@ -112,6 +115,11 @@ impl Network {
         self.has_unrecorded.set(true);
     }
 
+    pub(super) fn note_withheld_credentials(&self) {
+        self.withheld.set(self.withheld.get() + 1);
+        self.has_unrecorded.set(true);
+    }
+
     /// Counts a request for its server's address, and records the connects and handshakes since the last call.
     #[inline]
     pub fn record(&self, sample: &Sample<'_>, recorder: &mut Recorder) {
@@ -130,6 +138,7 @@ impl Network {
         self.has_unrecorded.set(false);
         self.repeat_at.set(None);
         let [full, resumed] = self.handshakes.take();
+        recorder.add(&CREDENTIALS_WITHHELD, self.withheld.take());
         recorder.add(&FULL_HANDSHAKES, full);
         recorder.add(&RESUMED_HANDSHAKES, resumed);
         if let Some(destinations) = &self.destinations {

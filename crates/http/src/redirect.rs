@@ -46,6 +46,11 @@ impl Hop {
         Ok(())
     }
 
+    /// Whether it goes to another origin, and so lacks a header of the request.
+    pub(super) fn withholds_credentials(&self, request: &Outgoing) -> bool {
+        !request.target.may_share_secrets(&self.target) && request.headers.iter().any(|(name, _)| is_private(name))
+    }
+
     /// Whether it is to be sent again, as the answer to the challenge in its response.
     pub(super) fn is_challenged(&self, request: &Outgoing, response: &Response) -> bool {
         let authenticator = request.authenticator.as_ref().filter(|_| request.target.may_share_secrets(&self.target));
@@ -60,7 +65,12 @@ pub(super) fn is_sent_on(name: &HeaderName, value: &HeaderValue, with_body: bool
         return with_secrets && (with_body || *name == REFERER);
     }
     let describes_body = [CONTENT_TYPE, CONTENT_ENCODING, CONTENT_LENGTH, TRANSFER_ENCODING].contains(name);
-    (with_body || !describes_body) && (with_secrets || ![AUTHORIZATION, COOKIE, HOST].contains(name))
+    (with_body || !describes_body) && (with_secrets || !is_private(name))
+}
+
+/// Whether a header is meant for the request's own origin alone.
+fn is_private(name: &HeaderName) -> bool {
+    [AUTHORIZATION, COOKIE, HOST].contains(name)
 }
 
 /// Where a response sends the request; `None` when it is no redirect.

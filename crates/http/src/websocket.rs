@@ -24,6 +24,7 @@ use crate::lean::header_block::HeaderBlock;
 use crate::lean::{head, request_bytes, wire};
 use crate::limits;
 use crate::observe::{Event, Sent, Took};
+use crate::request::Outgoing;
 use crate::response::ResponseHeaders;
 use crate::stream::Stream;
 use crate::transport::Exchange;
@@ -62,7 +63,12 @@ pub enum MessageKind {
 
 /// Appends the request that opens a WebSocket, for this key.
 fn write_opening(out: &mut Vec<u8>, exchange: &Exchange<'_>, key: &str) {
-    request_bytes::write_head(out, exchange);
+    // A server refuses a handshake that has one of its headers twice.
+    let of_handshake = ["connection", "upgrade", "sec-websocket-version", "sec-websocket-key"];
+    let others =
+        exchange.headers().filter(|(name, _)| !of_handshake.iter().any(|own| name.as_str().eq_ignore_ascii_case(own)));
+    let request = &Outgoing { headers: others.cloned().collect(), ..exchange.request.clone() };
+    request_bytes::write_head(out, &Exchange { request, ..*exchange });
     // In front of the empty line.
     out.truncate(out.len() - 2);
     let upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ";

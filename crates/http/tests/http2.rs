@@ -10,6 +10,7 @@ use actix_tls::accept::rustls_0_23::Acceptor;
 use akrida_http::client::{Client, Outcome};
 use akrida_http::network::Network;
 use akrida_http::request::Outgoing;
+use akrida_http::request_body::RequestBody;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
 use akrida_model::http::StreamFormat;
@@ -242,6 +243,20 @@ async fn a_cookie_of_the_request_hides_that_of_the_jar() {
         client.send(&Outgoing { headers, ..request(&server.url(), Method::GET, None) }).await;
         assert_eq!(server.requests.take()[0].headers()["cookie"], expected);
     }
+}
+
+#[actix_rt::test]
+async fn a_body_of_pieces_arrives_in_order_with_the_one_hop_by_hop_header() {
+    let server = Server::start(vec![Mirror]).await;
+    let pieces = ["head".to_owned(), "file".repeat(300_000), String::new(), "tail".to_owned()];
+    let request = Outgoing {
+        headers: Rc::from([(HeaderName::from_static("TE"), HeaderValue::from_static("trailers"))]),
+        body: Some(RequestBody::Pieces(pieces.clone().map(Bytes::from).into())),
+        ..request(&server.url(), Method::POST, None)
+    };
+    let response = client(ConnectionRules::default()).send(&request).await.result.unwrap();
+    assert!(response.body == pieces.concat());
+    assert_eq!(server.requests.take()[0].headers()["te"], "trailers");
 }
 
 #[actix_rt::test]

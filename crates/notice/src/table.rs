@@ -210,6 +210,9 @@ codes! {
         "Fix the cause in the message.",
     RefreshesRejected "refreshes_rejected" Requests Note 7:
         "The OAuth 2 provider rejected refresh tokens." "Check how long the provider keeps them valid.",
+    CredentialsWithheld "credentials_withheld" Requests Note 8:
+        "A redirect or a form led to another origin, which did not get the scenario's `Authorization`, `Cookie` or `Host`."
+        "If that origin needs them, request its URL directly.",
     IterationsInterrupted "iterations_interrupted" Requests Gap 7:
         "k6 interrupted VUs that had long been silent: their requests hung, or a sleep outlasts the run."
         "Set a request `timeout`, or run longer.",
@@ -284,6 +287,12 @@ codes! {
         "No request or group of the scenario has the name in a threshold." "Correct the name.",
     ValueAmbiguous "value_ambiguous" Criteria Warning 8:
         "A value in the scenario probably does not mean what its author intended." "Write it as the message says.",
+    HeaderReplaced "header_replaced" Load Warning 8:
+        "A header of the scenario is not sent as it is written, because Akrida sets that header itself."
+        "Remove the header, or what the message says replaces it.",
+    HeaderSkipped "header_skipped" Load Note 8:
+        "Some requests leave out a header of the scenario, which does not fit their protocol or their body."
+        "Set the header only where it applies.",
     SecretInName "secret_in_name" Criteria Warning 8:
         "The name of a request shows a secret, and names are not masked." "Set another `name`.",
     SecretsInPlainText "secrets_in_plain_text" Criteria Note 8:

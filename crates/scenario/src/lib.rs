@@ -16,6 +16,7 @@ pub mod data;
 mod decode;
 pub mod extract;
 pub mod final_url;
+pub mod header_rules;
 pub mod hooks;
 pub mod hosts;
 mod include;
@@ -37,6 +38,7 @@ pub mod step_kind;
 pub mod stream;
 pub mod submit;
 pub mod threshold_names;
+mod walk;
 pub mod websocket;
 
 use std::io;

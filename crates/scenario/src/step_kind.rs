@@ -10,6 +10,7 @@ use akrida_template::Template;
 
 use crate::decode::keys::Keys;
 pub use crate::decode::registered::StepReader;
+use crate::model::Request;
 
 /// Decodes a step whose keys are checked already. `None` once a problem is reported.
 pub type DecodeStep = for<'n> fn(&mut StepReader<'_, 'n>, &Object<'n>) -> Option<RegisteredStep>;
@@ -48,6 +49,9 @@ impl StepRegistration {
     }
 }
 
+/// The request with which a step begins, and the headers that its protocol keeps for itself.
+pub type Opening = (Request, &'static [&'static str]);
+
 /// A decoded step of a registered kind.
 #[derive(Clone, Debug)]
 pub struct RegisteredStep {
@@ -55,6 +59,8 @@ pub struct RegisteredStep {
     pub sample_names: Vec<(Arc<str>, Template)>,
     /// The variables that it sets.
     pub variables: Vec<Arc<str>>,
+    /// Present if its protocol is on top of HTTP.
+    pub opening: Option<Opening>,
     /// What the engine compiles.
     pub definition: Arc<dyn Any + Send + Sync>,
 }

@@ -11,7 +11,7 @@ use crate::step::{GrpcStep, KEYS, SCHEMA};
 
 fn decode<'n>(reader: &mut StepReader<'_, 'n>, step: &Object<'n>) -> Option<RegisteredStep> {
     let definition = Arc::new(GrpcStep::decode(reader, step)?);
-    Some(RegisteredStep { sample_names: Vec::new(), variables: Vec::new(), definition })
+    Some(RegisteredStep { sample_names: Vec::new(), variables: Vec::new(), opening: reader.take_opening(), definition })
 }
 
 const KINDS: &[StepRegistration] = &[StepRegistration::new(KEYS, SCHEMA, decode)];

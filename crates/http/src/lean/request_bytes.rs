@@ -31,8 +31,8 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
     for (name, value) in exchange.headers() {
         let value = value.as_bytes();
         if *name == CONNECTION {
-            // The client writes `Connection` itself, but honours a request's `close`.
-            close |= value.eq_ignore_ascii_case(b"close");
+            close |= value.split(|byte| *byte == b',').any(|option| option.trim_ascii().eq_ignore_ascii_case(b"close"));
+            write_header(out, name.as_str(), value);
         } else if exchange.cookie.is_some() && *name == COOKIE {
             if let Some(cookies) = jar.take() {
                 write_header(out, name.as_str(), cookies.as_bytes());
@@ -46,9 +46,6 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
     }
     if let Some(authorization) = exchange.proxy.and_then(|proxy| proxy.authorization.as_ref()) {
         write_header(out, "Proxy-Authorization", authorization.as_bytes());
-    }
-    if close {
-        write_header(out, "Connection", b"close");
     }
     match exchange.request.body.as_ref().filter(|_| exchange.with_body) {
         Some(body) => write_length(out, body.len()),

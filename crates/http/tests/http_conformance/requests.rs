@@ -14,12 +14,7 @@ use super::server::{Server, answer, hold};
 #[actix_rt::test]
 async fn both_write_the_same_request() {
     let header = |name, value| (HeaderName::from_static(name), HeaderValue::from_static(value));
-    let own = [
-        header("accept", "*/*"),
-        header("cookie", "own=1"),
-        header("content-length", "7"),
-        header("connection", "keep-alive"),
-    ];
+    let own = [header("accept", "*/*"), header("cookie", "own=1"), header("content-length", "7")];
     for (method, body) in [
         (Method::GET, None),
         (Method::POST, None),

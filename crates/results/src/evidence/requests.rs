@@ -6,7 +6,8 @@ use akrida_model::script_rules::STORED;
 use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements, NO_MEMORY_FOR_USERS, STATISTICS_LOST};
 use akrida_model::stats::metrics::builtin::{
-    AUTH_RETRIES, BUSY_LOOP_PAUSES, INTERRUPTED, INTERRUPTED_ITERATIONS, ITERATION_STALLS, REJECTED_REFRESHES,
+    AUTH_RETRIES, BUSY_LOOP_PAUSES, CREDENTIALS_WITHHELD, INTERRUPTED, INTERRUPTED_ITERATIONS, ITERATION_STALLS,
+    REJECTED_REFRESHES,
 };
 use akrida_model::stats::unanswered::RequestState;
 use akrida_model::stop_reason::StopReason;
@@ -33,7 +34,11 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
     if scope == Scope::Ended {
         checks.extend([check_idle(run), check_unmeasured(total), check_unnamed(total)].into_iter().flatten());
         checks.extend(check_cancelled(run));
-        checks.extend([check_refreshes(total), check_iterations(total), check_versions(run)].into_iter().flatten());
+        checks.extend(
+            [check_refreshes(total), check_withheld(total), check_iterations(total), check_versions(run)]
+                .into_iter()
+                .flatten(),
+        );
         checks.extend(check_uncounted(total));
     }
     checks
@@ -194,6 +199,15 @@ fn check_unnamed(total: &Measurements) -> Option<Check> {
         format!("{} unanswered requests have no name or age, which takes version 0.3.0 on all nodes", grouped(unnamed));
     (unnamed > 0 && total.client_paths.is_empty())
         .then(|| Check::new(Code::RequestsUnnamed, Status::Gap, text).with_counts(0, unnamed))
+}
+
+fn check_withheld(total: &Measurements) -> Option<Check> {
+    let withheld = Some(total.count(&CREDENTIALS_WITHHELD)).filter(|count| *count > 0)?;
+    let text = format!(
+        "a redirect or a form led {} to another origin, without the scenario's credentials and its headers `Cookie` and `Host`",
+        count_of(withheld, "request")
+    );
+    Some(Check::new(Code::CredentialsWithheld, Status::Note, text).with_counts(0, withheld))
 }
 
 fn check_refreshes(total: &Measurements) -> Option<Check> {

@@ -92,6 +92,11 @@ impl<'n> Decoder<'n> {
             self.check_loads(cursor, &load.clone().unwrap_or_default(), classes);
         }
         let Defaults { variables, requests, connection, .. } = defaults?;
+        self.check_headers(hooks.iter().flat_map(|hooks| hooks.steps.iter().flatten()), &requests, &connection);
+        for class in classes.iter().flatten() {
+            let beside_tasks = [&class.on_start, &class.on_stop, &class.on_unauthorized].into_iter().flatten();
+            self.check_headers(beside_tasks.chain(class.tasks.steps()), &class.defaults, &class.connection);
+        }
         data?;
         Some(Document {
             host: host?,

@@ -72,6 +72,7 @@ struct Decoder<'n> {
     /// The variables that are set and used.
     names: Names<'n>,
     secrets: secrets::SecretNotes<'n>,
+    header_places: headers::HeaderPlaces<'n>,
     /// The sets under `task_sets`.
     sets: NamedSets<'n>,
     /// What all classes do beside their tasks.
@@ -113,6 +114,7 @@ impl<'n> Decoder<'n> {
             open_log: outside.open_log,
             prepared: None,
             names: Names::from_document(document),
+            header_places: BTreeMap::new(),
             sets: NamedSets::default(),
             secrets: secrets::SecretNotes::default(),
             default_steps: DefaultSteps::new(),

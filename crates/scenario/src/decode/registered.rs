@@ -16,7 +16,7 @@ use crate::check::Check;
 use crate::extract::Extract;
 use crate::model::{Method, Request, Step, ValueTemplate};
 use crate::problem::{Position, Problems};
-use crate::step_kind::StepRegistration;
+use crate::step_kind::{Opening, StepRegistration};
 
 impl<'n> Decoder<'n> {
     /// These kinds of steps and the registered ones.
@@ -27,7 +27,7 @@ impl<'n> Decoder<'n> {
 
     pub(super) fn registered_step(&mut self, cursor: &Cursor<'n>, kind: &StepRegistration) -> Option<Step> {
         let object = self.object(cursor, &kind.keys)?;
-        let step = (kind.decode)(&mut StepReader { decoder: self, variables: Vec::new() }, &object)?;
+        let step = (kind.decode)(&mut StepReader { decoder: self, variables: Vec::new(), opening: None }, &object)?;
         Some(Step::Registered(Box::new(step)))
     }
 }
@@ -38,6 +38,7 @@ impl<'n> Decoder<'n> {
 pub struct StepReader<'a, 'n> {
     decoder: &'a mut Decoder<'n>,
     variables: Vec<Arc<str>>,
+    opening: Option<Opening>,
 }
 
 impl<'n> StepReader<'_, 'n> {
@@ -138,14 +139,19 @@ impl<'n> StepReader<'_, 'n> {
         &self.variables
     }
 
+    /// What [`Self::request`] has decoded.
+    pub fn take_opening(&mut self) -> Option<Opening> {
+        self.opening.take()
+    }
+
     /// The request with which a protocol on top of HTTP begins, from the step's keys `name`, `auth` and `timeout` and the
-    /// one that has its headers.
+    /// one that has its headers. `reserved` are the headers that the protocol keeps for itself, in lower case.
     pub fn request(
         &mut self,
         step: &Object<'n>,
         method: &str,
         url: (&Cursor<'n>, &str),
-        headers: &str,
+        (headers, reserved): (&str, &'static [&'static str]),
     ) -> Option<Request> {
         let decoder = &mut *self.decoder;
         let url = decoder.url(url.0, url.1);
@@ -154,7 +160,7 @@ impl<'n> StepReader<'_, 'n> {
         let auth = decoder.optional(step, "auth", Decoder::auth);
         let timeout = decoder.optional(step, "timeout", Decoder::timeout);
         let (url, headers) = (url?, headers?.unwrap_or_default());
-        Some(Request {
+        let request = Request {
             method: Method(method.into()),
             name: name?.unwrap_or_else(|| as_written(&url)),
             url,
@@ -163,6 +169,8 @@ impl<'n> StepReader<'_, 'n> {
             auth: auth?,
             timeout: timeout?,
             ..empty_request()
-        })
+        };
+        self.opening = Some((request.clone(), reserved));
+        Some(request)
     }
 }

@@ -15,9 +15,8 @@ use url::{Url, form_urlencoded};
 
 use self::referrer::ReferrerPolicy;
 use crate::charset;
-use crate::model::{Part, PartContent, Request, Step, TaskBody, TaskSet};
+use crate::model::{Part, PartContent, Request};
 use crate::render::Renderer;
-use crate::websocket::WebSocketStep;
 
 /// A step that sends a form of the user's last page.
 #[derive(Clone, Debug)]
@@ -143,43 +142,6 @@ pub fn is_page(content_type: Option<&str>, body: &[u8]) -> bool {
     match content_type {
         Some(content_type) => ["text/html", "application/xhtml+xml"].contains(&&*charset::essence(content_type)),
         None => charset::first_character(body) == Some(b'<'),
-    }
-}
-
-impl Step {
-    /// Whether it is a `submit`, or has one in it.
-    #[must_use]
-    pub fn submits(&self) -> bool {
-        match self {
-            Self::Submit(_) => true,
-            Self::If { then, otherwise, .. } => then.iter().chain(otherwise).any(Self::submits),
-            Self::Repeat { steps, .. } | Self::Group { steps, .. } => steps.iter().any(Self::submits),
-            Self::WebSocket(socket) => socket.steps.iter().any(WebSocketStep::submits),
-            _ => false,
-        }
-    }
-}
-
-impl WebSocketStep {
-    fn submits(&self) -> bool {
-        match self {
-            Self::If { then, otherwise, .. } => then.iter().chain(otherwise).any(Self::submits),
-            Self::Repeat { steps, .. } | Self::Group { steps, .. } => steps.iter().any(Self::submits),
-            Self::Other(step) => step.submits(),
-            Self::Send(_) | Self::SendJson(_) | Self::SendBinary(_) | Self::Expect(_) => false,
-        }
-    }
-}
-
-impl TaskSet {
-    /// Whether a task has a `submit` in it.
-    #[must_use]
-    pub fn submits(&self) -> bool {
-        self.tasks.iter().any(|task| match &task.body {
-            TaskBody::Steps(steps) => steps.iter().any(Step::submits),
-            TaskBody::Set(set) => set.submits(),
-            TaskBody::Native(_) => false,
-        })
     }
 }
 

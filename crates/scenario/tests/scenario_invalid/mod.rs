@@ -33,7 +33,7 @@ users:
     let expected: &[&str] = &[
         "1:1: hots: unknown key `hots`, did you mean `host`? (allowed: host, users, setup, teardown, task_sets, variables, headers, auth, timeout, redirects, on_start, on_stop, on_unauthorized, connection, load, data, metrics, thresholds, strict, validity, observe, include, secret, accept_gaps, fail_on)",
         "4:5: users.A.wieght: unknown key `wieght`, did you mean `weight`? (allowed: weight, fixed_count, host, wait_time, variables, headers, auth, timeout, redirects, on_start, on_stop, order, sequential, tags, tasks, data, connection, on_unauthorized, load)",
-        "6:23: users.A.tasks.t.steps[0].gett: unknown key `gett`, did you mean `get`? (allowed: get, post, put, patch, delete, head, options, request, websocket, wait, if, repeat, group, parallel, log, set, record, fail, clear_cookies, interrupt, stop_user)",
+        "6:23: users.A.tasks.t.steps[0].gett: unknown key `gett`, did you mean `get`? (allowed: get, post, put, patch, delete, head, options, request, submit, websocket, wait, if, repeat, group, parallel, log, set, record, fail, clear_cookies, interrupt, stop_user)",
         "6:44: users.A.tasks.t.steps[1].chek: unknown key `chek`, did you mean `check`? (allowed: get, post, put, patch, delete, head, options, request, name, headers, query, json, form, multipart, body, auth, timeout, redirects, stream, check, extract)",
     ];
     assert_eq!(problems(text, Format::Yaml), expected);

@@ -5,6 +5,33 @@ use akrida_scenario::Format;
 use super::problems;
 
 #[test]
+fn a_submit_is_checked() {
+    let text = "users:
+  A:
+    tasks:
+      t:
+        - submit:
+        - { submit: 'form[' }
+        - { submit: form, form: { a: 1 } }
+        - { submit: form, fields: { a: null, b: { name: x } }, button: [a] }
+        - { parallel: [{ submit: form }] }
+";
+    let expected: &[&str] = &[
+        r##"5:17: users.A.tasks.t[0].submit: found nothing, expected a CSS selector such as `form` or `"#login"`"##,
+        r#"6:21: users.A.tasks.t[1].submit: invalid CSS selector "form[": Unexpected EOL"#,
+        "7:27: users.A.tasks.t[2].form: unknown key `form` (allowed: submit, fields, button, name, headers, query, auth, \
+         timeout, redirects, check, extract)",
+        "8:40: users.A.tasks.t[3].fields.a: found nothing, expected a string or an object with `content` or `file`",
+        "8:49: users.A.tasks.t[3].fields.b: expected one of the keys `content`, `file` and `base64`",
+        "8:51: users.A.tasks.t[3].fields.b.name: unknown key `name` (allowed: content, file, base64, template, \
+         file_name, content_type)",
+        "8:72: users.A.tasks.t[3].button: found a list, expected the name, value or text of a button",
+        "9:24: users.A.tasks.t[4].parallel[0]: `parallel` takes only plain HTTP requests; put this step before or after it",
+    ];
+    assert_eq!(problems(text, Format::Yaml), expected);
+}
+
+#[test]
 fn steps_are_checked() {
     let text = r#"users:
   A:
@@ -37,8 +64,8 @@ fn steps_are_checked() {
         r#"11:17: users.A.tasks.t[6].wait: the range "5s..1s" ends before it begins, expected `2s`, `1s..5s` or `poisson 2/s`"#,
         "12:16: users.A.tasks.t[7].log: found a list, expected a text",
         "13:22: users.A.tasks.t[8].stop_user: found `false`, expected `true`",
-        "14:11: users.A.tasks.t[9]: the step does nothing, expected one of get, post, put, patch, delete, head, options, request, websocket, wait, if, repeat, group, parallel, log, set, record, fail, clear_cookies, interrupt, stop_user",
-        "15:11: users.A.tasks.t[10]: the step does nothing, expected one of get, post, put, patch, delete, head, options, request, websocket, wait, if, repeat, group, parallel, log, set, record, fail, clear_cookies, interrupt, stop_user",
+        "14:11: users.A.tasks.t[9]: the step does nothing, expected one of get, post, put, patch, delete, head, options, request, submit, websocket, wait, if, repeat, group, parallel, log, set, record, fail, clear_cookies, interrupt, stop_user",
+        "15:11: users.A.tasks.t[10]: the step does nothing, expected one of get, post, put, patch, delete, head, options, request, submit, websocket, wait, if, repeat, group, parallel, log, set, record, fail, clear_cookies, interrupt, stop_user",
         "16:11: users.A.tasks.t[11]: found the number 5, expected a step: an object such as `{ get: / }` or a string \
          such as `GET /`",
         r#"17:31: users.A.tasks.t[12].until: invalid template "a >": syntax error: unexpected end of input, expected expression"#,

@@ -92,9 +92,12 @@ impl Runner {
         self.context.show(&Event::Begins("on_unauthorized"));
         // The lag is that of the refused request, not of those that log in.
         let lag_us = self.take_lag_us();
+        // A login in between is not where the user goes on from.
+        let page = self.session.page.clone();
         self.authorizing = true;
         let flow = self.run_steps(&program.classes[self.spec.class].on_unauthorized).await;
         self.authorizing = false;
+        self.session.page = page;
         self.put_lag_back(lag_us);
         if flow != Flow::Continue {
             rejected.count = 0;

@@ -72,12 +72,12 @@ impl Runner {
     where
         S: Retryable<'r, Reply = Answer<'r>>,
     {
-        // The pages of `on_unauthorized` in between do not count.
-        let before = self.session.page.clone();
         let sent = self.send_with_retries(step).await;
         let failed = || Some(Rc::new(Err("the last request failed, so there is no page")));
         let answer = match sent {
             Ok(answer) => answer,
+            // `on_stop` may still send a form of the page.
+            Err(Flow::Cut) => return Flow::Cut,
             Err(flow) => {
                 self.session.page = failed();
                 return flow;
@@ -94,7 +94,7 @@ impl Runner {
                 } else if response.status >= 400 && !content_type.is_some_and(|name| name.contains("json")) {
                     failed()
                 } else {
-                    before
+                    self.session.page.take()
                 }
             }
         };

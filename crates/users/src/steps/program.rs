@@ -210,7 +210,7 @@ impl Compiler<'_> {
             let scheme = if base.https() { "https" } else { "http" };
             Some(format!("{scheme}://{}", base.host_header().to_str().ok()?).into())
         });
-        let keeps_pages = class.on_stop.iter().any(Step::submits) || class.tasks.submits();
+        let keeps_pages = class.on_stop.iter().chain(class.tasks.steps()).any(Step::submits);
         ClassProgram {
             name: Arc::clone(&class.name),
             origin,

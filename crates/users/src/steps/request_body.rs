@@ -42,17 +42,6 @@ pub(crate) fn content_type(body: &Body) -> Option<&'static str> {
     }
 }
 
-/// Whether a `Content-Type` is that of another kind of body, as `application/json` is for a form.
-pub(crate) fn contradicts(content_type: &str, body: &Body) -> bool {
-    let others = match body {
-        Body::Json(_) => ["urlencoded", "multipart/"],
-        Body::Form(_) => ["json", "multipart/"],
-        // `with_boundary` corrects that of a multipart body.
-        Body::None | Body::Raw(_) | Body::File(_) | Body::Multipart(_) => return false,
-    };
-    others.iter().any(|other| content_type.to_ascii_lowercase().contains(other))
-}
-
 /// The `Content-Type` of a multipart body for which a header gives one: its subtype and parameters, and our boundary.
 pub(crate) fn with_boundary(content_type: &str) -> String {
     let begins = |text: &str, start: &str| text.get(..start.len()).is_some_and(|head| head.eq_ignore_ascii_case(start));

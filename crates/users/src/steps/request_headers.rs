@@ -7,13 +7,14 @@ use std::sync::Arc;
 use akrida_http::header_name::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue};
+use akrida_scenario::header_rules::{contradicts, inherit, select_auth};
 use akrida_scenario::model::{Auth, Body, Request, RequestDefaults};
 use akrida_scenario::render::Renderer;
 use akrida_template::Template;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
-use super::request_body::{contradicts, with_boundary};
+use super::request_body::with_boundary;
 use super::request_program::{is_literal, text};
 
 /// The headers that a scenario gives a request.
@@ -33,10 +34,17 @@ impl HeaderTemplate {
         request: &Request,
         is_left_out: impl Fn(&str) -> bool,
     ) -> Result<Self, String> {
-        let mut inherited = inherited_headers(defaults, request);
-        inherited.retain(|(name, _)| !is_left_out(name));
+        let is_wrong_type = |name: &str, value: &Template| {
+            name.eq_ignore_ascii_case(CONTENT_TYPE.as_str()) && contradicts(value.source(), &request.body)
+        };
+        let inherited =
+            inherit(defaults, request).filter(|(name, value)| !is_left_out(name) && !is_wrong_type(name, value));
+        let parse = |(name, value): &(Arc<str>, Template)| {
+            let parsed = HeaderName::parse(name).ok_or_else(|| format!("invalid header name {name:?}"))?;
+            Ok((parsed, value.clone()))
+        };
         Ok(Self {
-            lines: merged_headers(&inherited, &request.headers)?,
+            lines: inherited.chain(&request.headers).map(parse).collect::<Result<_, String>>()?,
             omitted: omitted_headers(defaults, request),
             auth: select_auth(defaults, request).cloned(),
             is_multipart: matches!(request.body, Body::Multipart(_)),
@@ -67,42 +75,11 @@ impl HeaderTemplate {
     }
 }
 
-pub(super) fn select_auth<'a>(defaults: &'a RequestDefaults, request: &'a Request) -> Option<&'a Auth> {
-    request
-        .auth
-        .as_ref()
-        .or(defaults.auth.as_ref().filter(|_| !omitted_headers(defaults, request).contains(&AUTHORIZATION)))
-}
-
 /// The headers that the request leaves out, and those that its class does unless the request has them.
 fn omitted_headers(defaults: &RequestDefaults, request: &Request) -> Box<[HeaderName]> {
     let is_own = |name: &str| request.headers.iter().any(|(own, _)| own.eq_ignore_ascii_case(name));
     let of_class = defaults.omitted_headers.iter().filter(|name| !is_own(name));
     of_class.chain(&request.omitted_headers).filter_map(|name| HeaderName::parse(name)).collect()
-}
-
-/// The class's headers, without its credentials if the request has none, and without the type of another kind of body.
-fn inherited_headers(defaults: &RequestDefaults, request: &Request) -> Vec<(Arc<str>, Template)> {
-    let is_anonymous = matches!(request.auth, Some(Auth::Absent));
-    let is_omitted = |name: &str| request.omitted_headers.iter().any(|omitted| omitted.eq_ignore_ascii_case(name));
-    let is_kept = |name: &str| !(is_omitted(name) || is_anonymous && name.eq_ignore_ascii_case(AUTHORIZATION.as_str()));
-    let is_wrong_type = |name: &str, value: &Template| {
-        name.eq_ignore_ascii_case(CONTENT_TYPE.as_str()) && contradicts(value.source(), &request.body)
-    };
-    defaults.headers.iter().filter(|(name, value)| is_kept(name) && !is_wrong_type(name, value)).cloned().collect()
-}
-
-/// The class's headers but for those that the request names itself, then the request's.
-fn merged_headers(
-    defaults: &[(Arc<str>, Template)],
-    own: &[(Arc<str>, Template)],
-) -> Result<Box<[(HeaderName, Template)]>, String> {
-    let inherited = defaults.iter().filter(|(name, _)| !own.iter().any(|(other, _)| other.eq_ignore_ascii_case(name)));
-    let parse = |(name, value): &(Arc<str>, Template)| {
-        let parsed = HeaderName::parse(name).ok_or_else(|| format!("invalid header name {name:?}"))?;
-        Ok((parsed, value.clone()))
-    };
-    inherited.chain(own).map(parse).collect()
 }
 
 /// Headers with those that are sent unless the request names them itself, or omits them.

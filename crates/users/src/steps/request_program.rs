@@ -13,6 +13,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::check::{Check, HeaderExpectation, JsonExpectation};
 use akrida_scenario::extract::Extract;
+use akrida_scenario::header_rules::select_auth;
 use akrida_scenario::model::{Body, Request, ValueTemplate};
 use akrida_scenario::render::Renderer;
 use akrida_template::Template;
@@ -23,7 +24,7 @@ use url::form_urlencoded;
 use super::compiler::Compiler;
 use super::replay::ReplayProgram;
 use super::request_body::{body_is_literal, content_type, rendered};
-use super::request_headers::{HeaderTemplate, completed, select_auth};
+use super::request_headers::{HeaderTemplate, completed};
 use crate::auth::program::AuthProgram;
 
 /// A compiled request.

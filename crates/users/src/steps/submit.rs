@@ -9,7 +9,9 @@ use akrida_http::request_body::RequestBody;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, Method};
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::metrics::builtin::CREDENTIALS_WITHHELD;
 use akrida_model::stats::recorder::EndpointId;
+use akrida_scenario::header_rules::{inherit, select_auth};
 use akrida_scenario::model::{Auth, Request};
 use akrida_scenario::render::Renderer;
 use akrida_scenario::submit::{FormBody, FormRequest, Submit};
@@ -46,6 +48,8 @@ pub(crate) struct SubmitProgram {
 struct Sender {
     request: RequestProgram,
     headers: Result<HeaderTemplate, String>,
+    /// Whether it leaves out credentials that the class has.
+    withholds: bool,
 }
 
 /// A form that is ready but for its headers, which are rendered again for a retry.
@@ -67,12 +71,18 @@ impl SubmitProgram {
             is_secret_header(name)
                 || [AUTHORIZATION, COOKIE, HOST].iter().any(|own| name.eq_ignore_ascii_case(own.as_str()))
         };
+        let class_has_credentials = select_auth(defaults, request).is_some_and(|auth| !matches!(auth, Auth::Absent))
+            || inherit(defaults, request).any(|(name, _)| is_private(name));
         let mut sender = |request: &Request, is_foreign: bool| {
             // A form has its own type of content, whatever the class's other requests have.
             let is_left_out =
                 |name: &str| (name.eq_ignore_ascii_case(CONTENT_TYPE.as_str())) || (is_foreign && is_private(name));
             let headers = HeaderTemplate::compile(defaults, request, is_left_out);
-            Sender { request: RequestProgram::with_outgoing(compiler, request, OutgoingSource::Form), headers }
+            Sender {
+                request: RequestProgram::with_outgoing(compiler, request, OutgoingSource::Form),
+                headers,
+                withholds: is_foreign && class_has_credentials,
+            }
         };
         let has_credentials = request.auth.as_ref().is_some_and(|auth| !matches!(auth, Auth::Absent))
             || request.headers.iter().any(|(name, _)| is_private(name));
@@ -210,6 +220,7 @@ impl<'r> Retryable<'r> for &'r FilledForm<'r> {
             user.record_not_sent(endpoint, &reason);
             Flow::EndTask
         })?;
+        user.context.recorder.borrow_mut().add(&CREDENTIALS_WITHHELD, self.sender.withholds.into());
         let outcome = user.exchange(endpoint, &outgoing).await?;
         Ok(Answer { endpoint, request: outgoing, outcome })
     }
@@ -235,7 +246,7 @@ impl Runner {
             Some(Err(reason)) => Err((*reason).to_owned()),
             Some(Ok(page)) => {
                 let filled = self.session.render(&self.program.templates, |renderer| program.fill(page, renderer));
-                let filled = filled.map_err(|reason| format!("{reason} (on {})", page.url.path()));
+                let filled = filled.map_err(|reason| format!("on {}, {reason}", page.url.path()));
                 filled.map(|form| (form, Rc::clone(&page.requested)))
             }
         };

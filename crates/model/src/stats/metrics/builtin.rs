@@ -36,6 +36,8 @@ pub const UNSENT: Builtin = Builtin::sum("akrida.unsent", |all| all.omissions.co
 pub const BUSY_LOOP_PAUSES: Builtin = Builtin::counter("akrida.busy_loop_pauses");
 /// Answers that are no samples, since their request is sent again with other credentials.
 pub const AUTH_RETRIES: Builtin = Builtin::counter("akrida.auth_retries");
+/// Redirects and forms that led to another origin, where headers of the scenario were left out.
+pub const CREDENTIALS_WITHHELD: Builtin = Builtin::counter("akrida.credentials_withheld");
 /// OAuth 2 refresh tokens that the provider rejected.
 pub const REJECTED_REFRESHES: Builtin = Builtin::counter("akrida.rejected_refreshes");
 /// How long requests waited for an OAuth 2 token. It is no part of their latency.
@@ -85,8 +87,15 @@ const ALL: &[Builtin] = &[
 ];
 
 /// Rows that only decisions read, and no output lists.
-const INTERNAL: &[Builtin] =
-    &[ARRIVALS_DUE, UNFINISHED_TASKS, BUSY_LOOP_PAUSES, OVERLAPPING_REPLIES, ITERATION_STALLS, SCRIPT_PAUSED_S];
+const INTERNAL: &[Builtin] = &[
+    ARRIVALS_DUE,
+    UNFINISHED_TASKS,
+    BUSY_LOOP_PAUSES,
+    CREDENTIALS_WITHHELD,
+    OVERLAPPING_REPLIES,
+    ITERATION_STALLS,
+    SCRIPT_PAUSED_S,
+];
 
 fn has_arrivals(all: &Measurements) -> bool {
     all.arrivals() != Arrivals::default()

@@ -74,7 +74,7 @@ fn decode<'n, K: StepKind>(reader: &mut StepReader<'_, 'n>, step: &Object<'n>) -
     let step = K::decode(reader, step)?;
     let (sample_names, variables) = (step.sample_names(), reader.variables().to_vec());
     let definition = Definition(Box::new(move |compiler| Box::new(ProgramOf::<K>(step.compile(compiler)))));
-    Some(RegisteredStep { sample_names, variables, definition: Arc::new(definition) })
+    Some(RegisteredStep { sample_names, variables, opening: reader.take_opening(), definition: Arc::new(definition) })
 }
 
 pub(crate) fn compile(compiler: &mut Compiler<'_>, step: &RegisteredStep) -> Box<dyn StepProgram> {
