@@ -173,13 +173,7 @@ fn print_notes(name: &str, imported: &Imported) {
         } else {
             String::new()
         };
-        format!(
-            "{}:{}:{}: {}{more}\n",
-            note.file.as_deref().unwrap_or(name),
-            note.at.line,
-            note.at.column,
-            note.message
-        )
+        format!("{}:{}:{}: {}{more}\n", note.file.as_deref().unwrap_or(name), note.at.line, note.at.column, note.text())
     });
     print_to_stderr(&notes.collect::<String>());
 }

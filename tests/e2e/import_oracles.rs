@@ -152,6 +152,52 @@ fn a_recording_is_replayed_entry_by_entry_with_the_values_of_each_visit() {
     }
 }
 
+/// A visit that creates a note with this id, edits it by its form, and locks it by a script.
+fn edit_note(id: u32) -> Vec<Value> {
+    let form = |action: &str, title: &str| {
+        let token = format!("<input type=hidden name=csrf value=a1b2c3d4e5f6a7b8c{id}>");
+        format!("<form method=post action={action}>{token}<input name=title value='{title}'><input name=text></form>")
+    };
+    let entry = |line: &str, fields: &str, status: u16, (header, value): (&str, &str), text: &str| {
+        let (method, target) = line.split_once(' ').expect("a method");
+        let body = if fields.is_empty() { String::new() } else { format!("csrf=a1b2c3d4e5f6a7b8c{id}&{fields}") };
+        let data = json!({ "mimeType": "application/x-www-form-urlencoded", "text": body });
+        let headers = json!([{ "name": header, "value": value }]);
+        json!({
+            "request": { "method": method, "url": format!("SERVER{target}"), "postData": data },
+            "response": { "status": status, "headers": headers, "content": { "text": text } },
+        })
+    };
+    let (html, path) = (("Content-Type", "text/html"), format!("/notes/{id}/edit"));
+    vec![
+        entry("GET /notes/new", "", 200, html, &form("/notes", "")),
+        entry("POST /notes", "title=a+b&text=", 303, ("Location", &path), ""),
+        entry(&format!("GET {path}"), "", 200, html, &form(&path, &format!("n{id}"))),
+        entry(&format!("POST {path}"), &format!("title=n{id}&text=c"), 200, html, &format!("<a href=/drafts/{id}0>")),
+        entry(&format!("PUT /locks/note/{id}"), "", 200, html, ""),
+        entry(&format!("DELETE /drafts/{id}0"), "", 200, html, ""),
+    ]
+}
+
+#[test]
+fn recorded_forms_and_ids_follow_what_each_visit_creates() {
+    let (recording, expected) = (json!({ "log": { "entries": edit_note(3) } }).to_string(), edit_note(48));
+    let responses = expected.iter().map(|entry| entry["response"].clone()).collect();
+    let received = replay(&[("visit.har", recording)], responses, |text| {
+        assert_eq!(text.matches("- submit: ").count(), 2, "{text}");
+        text.replace("host: http://127.0.0.1", "host: http://localhost")
+    });
+    let text = |value: &Value| value.as_str().expect("text").replace("SERVER", "");
+    let expected = expected.iter().map(|entry| &entry["request"]).map(|request| {
+        (format!("{} {}", text(&request["method"]), text(&request["url"])), text(&request["postData"]["text"]))
+    });
+    let sent = received.iter().map(|request| (request.line.clone(), String::from_utf8_lossy(&request.body).into()));
+    assert_eq!(Vec::from_iter(sent), Vec::from_iter(expected));
+    let (headers, origin) = (&received[3].headers, format!("http://{}", received[3].headers["host"]));
+    assert!(origin.starts_with("http://localhost:"));
+    assert_eq!((&headers["origin"], &headers["referer"]), (&origin, &format!("{origin}/notes/48/edit")));
+}
+
 #[test]
 fn a_recorded_upload_arrives_with_its_bytes() {
     let head = "Content-Disposition: form-data; name=\"a\"; filename=\"a.jpg\"\r\nContent-Type: image/jpeg";

@@ -102,7 +102,7 @@ def test_an_id_is_extracted_from_a_path_that_is_long_enough_for_a_token(tmp_path
 def test_an_id_that_no_response_shows_clearly_is_listed(tmp_path, site):
     site.created = 200, {}
     notes, _ = replay(tmp_path, site, entry("/goals/new", is_post=True), entry("/goals/1/close", is_post=True))
-    assert notes.count("`/goals/1` is sent as recorded") == 1
+    assert notes.count("POST /goals/1/close: 1 in `/goals/1` is sent as recorded") == 1
 
 
 def test_each_iteration_of_a_recording_is_a_new_visit(tmp_path, site):

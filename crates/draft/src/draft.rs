@@ -186,6 +186,8 @@ pub struct Request {
     pub url: String,
     pub name: Option<String>,
     pub headers: Vec<(String, String)>,
+    /// Headers of its class that it does not send.
+    pub omitted_headers: Vec<String>,
     pub query: Vec<(String, String)>,
     pub body: Body,
     pub auth: Option<Auth>,
@@ -210,6 +212,20 @@ pub enum Body {
     Text(String),
     /// Not UTF-8.
     Bytes(Vec<u8>),
+    /// A form of the last page, which gives the method and the URL too.
+    Submit(Submit),
+}
+
+/// What a user enters into a form.
+#[derive(Debug, Default)]
+pub struct Submit {
+    pub selector: String,
+    pub fields: Vec<Part>,
+    /// The fields that are not sent, although the form would.
+    pub cleared: Vec<String>,
+    /// The fields that are password inputs, whatever their names.
+    pub passwords: Vec<String>,
+    pub button: Option<String>,
 }
 
 /// A part of a form with files.

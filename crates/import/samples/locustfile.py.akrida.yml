@@ -14,8 +14,7 @@ users:
         form:
           user: ann
           password: secret
-        extract:
-          token: $.token
+        extract: { token: $.token }
     tasks:
       Checkout:
         iterations: forever
@@ -32,13 +31,7 @@ users:
               - post: /api/v1/pay
                 form:
                   card: test
-                check:
-                  status:
-                    - 100..399
-                    - 402
-                  body:
-                    not_contains:
-                      - declined
+                check: { status: [ 100..399, 402 ], body: { not_contains: [ declined ] } }
               - interrupt: true
       browse:
         weight: 5
@@ -49,8 +42,7 @@ users:
                   number: "{{ loop_index + 1 }}"
               - get: "/products/{{ number }}"
                 name: /products/[id]
-                headers:
-                  Authorization: "Bearer {{ token }}"
+                headers: { Authorization: "Bearer {{ token }}" }
               - wait: 0.5s
       search:
         tags:

@@ -19,16 +19,11 @@ users:
           - pets
         steps:
           - get: /pets
-            query:
-              status: available
-              limit: "20"
+            query: { status: available, limit: "20" }
             auth:
               bearer: "{{ token }}"
             redirects: false
-            check:
-              status:
-                - 2xx
-                - 304
+            check: { status: [ 2xx, 304 ] }
       # line 26: no example, so values are made up for: born, tags
       addPet:
         tags:
@@ -36,8 +31,7 @@ users:
           - writes
         steps:
           - post: /pets
-            query:
-              limit: "20"
+            query: { limit: "20" }
             auth:
               bearer: "{{ token }}"
             redirects: false
@@ -46,10 +40,7 @@ users:
               born: 2026-01-01
               tags:
                 - text
-            check:
-              status:
-                - 2xx
-                - 304
+            check: { status: [ 2xx, 304 ] }
       # line 39: no example, so values are made up for: petId
       "GET /pets/{petId}":
         steps:
@@ -58,10 +49,7 @@ users:
             auth:
               bearer: "{{ token }}"
             redirects: false
-            check:
-              status:
-                - 2xx
-                - 304
+            check: { status: [ 2xx, 304 ] }
       # line 42: no example, so values are made up for: petId
       # line 42: the credential `key` is empty: give it a value under `variables`
       removePet:
@@ -70,14 +58,9 @@ users:
         steps:
           - delete: /pets/1
             name: "/pets/{petId}"
-            headers:
-              X-Reason: sold out
-              X-Api-Key: "{{ key }}"
+            headers: { X-Reason: sold out, X-Api-Key: "{{ key }}" }
             redirects: false
-            check:
-              status:
-                - 2xx
-                - 304
+            check: { status: [ 2xx, 304 ] }
       # line 57: cannot resolve "bodies.yml#/Photo": other files are not read here; what needs it is left out
       addPhoto:
         tags:
@@ -86,7 +69,4 @@ users:
           - post: /pets/12/photo
             name: "/pets/{petId}/photo"
             redirects: false
-            check:
-              status:
-                - 2xx
-                - 304
+            check: { status: [ 2xx, 304 ] }

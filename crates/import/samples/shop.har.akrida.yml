@@ -3,11 +3,11 @@
 # line 280: a request left out: another host, https://metrics.example (--include-host metrics.example takes it)
 # line 672: a request left out: a CORS preflight, which only browsers send
 # line 947: a request left out: a WebSocket; write a `websocket` step for it
-# line 20: cookies that no earlier response sets are left out (--with-secrets copies them): sid
+# GET /: cookies that no earlier response sets are left out (--with-secrets copies them): sid
 
 host: https://shop.example
 variables:
-  # line 370: the secret `password` is left out: set IMPORT_PASSWORD, or use --with-secrets
+  # POST /login: the secret `password` is left out: set IMPORT_PASSWORD, or use --with-secrets
   password: "${IMPORT_PASSWORD:-}"
 users:
   Visitor:
@@ -21,45 +21,25 @@ users:
         steps:
           - get: /
             redirects: false
-            check:
-              status:
-                - 2xx
-                - 304
-            extract:
-              csrf:
-                regex: "input name=csrf value=\"([^\"'<>&\\s]+)"
+            check: { status: [ 2xx, 304 ] }
+            extract: { csrf: { regex: "input name=csrf value=\"([^\"'<>&\\s]+)" } }
           - wait: 3.6s
           - post: /login
-            headers:
-              origin: "{{ user.origin }}"
+            headers: { origin: "{{ user.origin }}" }
             form:
               user: ann
               password: "{{ password }}"
               csrf: "{{ csrf }}"
-            check:
-              url:
-                equals: /account
-                not_contains: "?"
-            extract:
-              token: $.token
+            check: { url: { equals: /account, not_contains: "?" } }
+            extract: { token: $.token }
           - get: /api/products
-            headers:
-              authorization: "Bearer {{ token }}"
-              accept: application/json
-            query:
-              q: red shoes
-              size:
-                - "42"
-                - "43"
+            headers: { authorization: "Bearer {{ token }}", accept: application/json }
+            query: { q: red shoes, size: [ "42", "43" ] }
             redirects: false
-            check:
-              status:
-                - 2xx
-                - 304
+            check: { status: [ 2xx, 304 ] }
           - wait: 3.7s
           - post: /api/cart
-            headers:
-              accept: application/json
+            headers: { accept: application/json }
             redirects: false
             json:
               product: 7
@@ -67,15 +47,9 @@ users:
               options:
                 - 1
                 - a
-            check:
-              status:
-                - 2xx
-                - 304
-            extract:
-              id: $.id
+            check: { status: [ 2xx, 304 ] }
+            extract: { id: $.id }
           - get: "/api/cart/{{ id }}"
-            headers:
-              accept: application/json
+            headers: { accept: application/json }
             redirects: false
-            check:
-              status: 404
+            check: { status: 404 }

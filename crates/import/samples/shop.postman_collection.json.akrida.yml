@@ -19,14 +19,12 @@ users:
         steps:
           - post: /login
             name: Log in
-            headers:
-              X-Client: postman
+            headers: { X-Client: postman }
             json:
               user: ann
               password: "{{ password }}"
               at: "{{ (now() // 1000) | string }}"
-            extract:
-              token: $.token
+            extract: { token: $.token }
       Orders:
         steps:
           - get: "/customers/{{ customer_id }}/orders?page=1"
@@ -38,8 +36,7 @@ users:
               # line 155: the content of the file "invoice 1.pdf" is left out: write `file: NAME`
               - post: /invoices
                 name: Upload
-                headers:
-                  X-Api-Key: "{{ apiKey }}"
+                headers: { X-Api-Key: "{{ apiKey }}" }
                 auth:
                   bearer: "{{ token }}"
                 multipart:
@@ -49,8 +46,7 @@ users:
                     file_name: invoice 1.pdf
           - post: /orders
             name: Order
-            headers:
-              Content-Type: application/json
+            headers: { Content-Type: application/json }
             auth:
               bearer: "{{ token }}"
             body: "{\"amount\": {{ random_int(0, 1000) }}, \"currency\": \"{{ currency }}\"}"

@@ -9,6 +9,7 @@
 
 mod access_log;
 mod har;
+mod hoist;
 mod json;
 pub mod limits;
 mod node;
@@ -74,6 +75,7 @@ pub fn import_with(
         (Tool::Locust, locust::draft(&tree, &mut notes).map_err(nothing)?)
     } else {
         let mut document = parse(file, text)?;
+        notes.is_one_line = !text.trim().contains('\n');
         let tool = match tool {
             Some(tool) => tool,
             None => tool::detect(&document).map_err(|reason| refused(Position::START, reason))?,

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use akrida_draft::draft::{Action, Auth, Body, Class, Draft, Part, Request, Step, Task, requests_of, requests_of_task};
+use akrida_draft::draft::{Action, Auth, Body, Class, Draft, Part, Request, Step, Submit, Task};
 use akrida_draft::note::Notes;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde_json::{Value, json};
 
 use crate::Tool;
+use crate::hoist::hoist_headers;
 use crate::yaml::{self, Map, Yaml};
 
 /// Methods that are keys of steps.
@@ -35,15 +36,15 @@ pub(crate) fn scenario(file: &str, tool: Tool, mut draft: Draft, notes: &mut Not
     map.put_some("auth", draft.auth.as_ref().map(auth));
     let mut users = Map::default();
     for class in draft.classes {
-        users.put_with(class.comments.clone(), &class.name.clone(), class_of(class));
+        users.put_with(class.comments.clone(), &class.name.clone(), class_of(class, tool));
     }
     map.put("users", users.done());
     text.push_str(&yaml::document(&map.done()));
     text
 }
 
-fn class_of(mut class: Class) -> Yaml {
-    let common = take_common_headers(&mut class);
+fn class_of(mut class: Class, tool: Tool) -> Yaml {
+    let common = hoist_headers(&mut class, tool);
     let mut map = Map::default();
     map.put_some("weight", class.weight);
     map.put_some("fixed_count", class.fixed_count);
@@ -119,14 +120,18 @@ fn action(action: Action) -> Yaml {
 
 fn request(request: Request) -> Yaml {
     let mut map = Map::default();
-    if METHODS.contains(&&*request.method) {
+    if let Body::Submit(submit) = &request.body {
+        map.put("submit", &*submit.selector);
+    } else if METHODS.contains(&&*request.method) {
         map.put(&request.method.to_lowercase(), request.url);
     } else {
         map.put("request", json!({ "method": request.method, "url": request.url }));
     }
     map.put_some("name", request.name);
-    map.put_some("headers", some_fields(&request.headers));
-    map.put_some("query", some_fields(&request.query));
+    let mut headers = grouped(&request.headers);
+    headers.extend(request.omitted_headers.into_iter().map(|name| (name, Value::Null)));
+    map.put_some("headers", some_compact(headers));
+    map.put_some("query", some_compact(grouped(&request.query)));
     map.put_some("auth", request.auth.as_ref().map(auth));
     map.put_some("timeout", request.timeout);
     map.put_some("redirects", request.redirects);
@@ -137,16 +142,23 @@ fn request(request: Request) -> Yaml {
         Body::Multipart(parts) => map.put("multipart", multipart(parts)),
         Body::Text(text) => map.put("body", text),
         Body::Bytes(bytes) => map.put("body", json!({ "base64": BASE64.encode(bytes) })),
+        Body::Submit(Submit { fields, cleared, button, .. }) => {
+            let cleared = cleared.into_iter().map(|name| (name, json!([])));
+            map.put_some("fields", some_compact(multipart(fields).into_iter().chain(cleared).collect()));
+            map.put_some("button", button);
+        }
     }
     let status = request.status.map(|status| ("status".to_owned(), status));
-    let checks: serde_json::Map<String, Value> = status.into_iter().chain(request.checks).collect();
-    map.put_some("check", (!checks.is_empty()).then_some(Value::Object(checks)));
-    let extract: serde_json::Map<String, Value> = request.extract.into_iter().collect();
-    map.put_some("extract", (!extract.is_empty()).then_some(Value::Object(extract)));
+    map.put_some("check", some_compact(status.into_iter().chain(request.checks).collect()));
+    map.put_some("extract", some_compact(request.extract.into_iter().collect()));
     map.done()
 }
 
-fn multipart(parts: Vec<Part>) -> Value {
+fn some_compact(entries: serde_json::Map<String, Value>) -> Option<Yaml> {
+    (!entries.is_empty()).then(|| Yaml::Compact(entries.into()))
+}
+
+fn multipart(parts: Vec<Part>) -> serde_json::Map<String, Value> {
     let mut by_name: Vec<(String, Vec<Value>)> = Vec::new();
     for Part { name, content, bytes, file_name, content_type } in parts {
         let mut part = serde_json::Map::new();
@@ -162,7 +174,7 @@ fn multipart(parts: Vec<Part>) -> Value {
             None => by_name.push((name, vec![part])),
         }
     }
-    Value::Object(by_name.into_iter().map(|(name, parts)| (name, one_or_list(parts))).collect())
+    by_name.into_iter().map(|(name, parts)| (name, one_or_list(parts))).collect()
 }
 
 fn one_or_list(mut values: Vec<Value>) -> Value {
@@ -197,24 +209,4 @@ fn auth(auth: &Auth) -> Yaml {
         Auth::Bearer(token) => json!({ "bearer": token }).into(),
         Auth::Scheme(kind, fields) => json!({ *kind: serde_json::Value::from_iter(fields.iter().cloned()) }).into(),
     }
-}
-
-/// Takes the headers that all requests of a class have with the same value from them.
-fn take_common_headers(class: &mut Class) -> Vec<(String, String)> {
-    let mut requests = Vec::new();
-    requests_of(&mut class.on_start, &mut requests);
-    requests_of(&mut class.on_stop, &mut requests);
-    class.tasks.iter_mut().for_each(|task| requests_of_task(task, &mut requests));
-    if requests.len() < 2 {
-        return Vec::new();
-    }
-    // One line in a request replaces all lines of that name in the class.
-    let is_common = |header: &&(String, String)| {
-        requests.iter().all(|request| request.headers.iter().filter(|(name, _)| *name == header.0).eq([*header]))
-    };
-    let common: Vec<(String, String)> = requests[0].headers.iter().filter(is_common).cloned().collect();
-    for request in requests {
-        request.headers.retain(|header| !common.contains(header));
-    }
-    common
 }

@@ -6,11 +6,16 @@ use akrida_document::node::NodeValue;
 use akrida_document::plain;
 use serde_json::Value;
 
+/// The longest line that a compact value may make.
+const LINE_CHARS_MAX: usize = 120;
+
 /// A value whose parts can carry comments.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Yaml {
     /// Anything without comments.
     Value(Value),
+    /// The same on the line of its key, as far as it fits.
+    Compact(Value),
     /// Items in order.
     List(Vec<(Vec<String>, Yaml)>),
     /// Entries in order.
@@ -79,13 +84,16 @@ fn block(value: &Yaml, indent: usize, text: &mut String) {
                 keyed(&entry.key, &entry.value, indent, text);
             }
         }
-        Yaml::Value(Value::Array(items)) => {
+        Yaml::Compact(Value::Object(entries)) => {
+            entries.iter().for_each(|(key, item)| keyed(key, &Yaml::Compact(item.clone()), indent, text));
+        }
+        Yaml::Value(Value::Array(items)) | Yaml::Compact(Value::Array(items)) => {
             items.iter().for_each(|item| listed(&Yaml::Value(item.clone()), indent, text));
         }
         Yaml::Value(Value::Object(entries)) => {
             entries.iter().for_each(|(key, item)| keyed(key, &Yaml::Value(item.clone()), indent, text));
         }
-        Yaml::Value(_) => {}
+        Yaml::Value(_) | Yaml::Compact(_) => {}
     }
 }
 
@@ -112,8 +120,11 @@ fn listed(item: &Yaml, indent: usize, text: &mut String) {
 }
 
 fn keyed(key: &str, value: &Yaml, indent: usize, text: &mut String) {
-    let _ = write!(text, "{:indent$}{}:", "", quoted(key));
-    match scalar(value) {
+    let start = format!("{:indent$}{}:", "", quoted(key));
+    text.push_str(&start);
+    let fits = |line: &String| start.chars().count() + line.chars().count() < LINE_CHARS_MAX;
+    let compact = if let Yaml::Compact(value) = value { Some(flow(value)).filter(fits) } else { None };
+    match scalar(value).or(compact) {
         Some(scalar) => {
             let _ = writeln!(text, " {scalar}");
         }
@@ -133,12 +144,30 @@ fn write_comments(comments: &[String], indent: usize, text: &mut String) {
 /// What fits on the line of its key; `None` for a list or map with something in it.
 fn scalar(value: &Yaml) -> Option<String> {
     match value {
-        Yaml::Value(Value::String(text)) => Some(quoted(text)),
-        Yaml::Value(Value::Array(items)) if !items.is_empty() => None,
-        Yaml::Value(Value::Object(entries)) if !entries.is_empty() => None,
-        Yaml::Value(value) => Some(value.to_string()),
+        Yaml::Value(value) | Yaml::Compact(value) => match value {
+            Value::String(text) => Some(quoted(text)),
+            Value::Array(items) if !items.is_empty() => None,
+            Value::Object(entries) if !entries.is_empty() => None,
+            _ => Some(value.to_string()),
+        },
         Yaml::List(items) => items.is_empty().then(|| "[]".to_owned()),
         Yaml::Map(entries) => entries.is_empty().then(|| "{}".to_owned()),
+    }
+}
+
+/// A value in YAML's flow style.
+fn flow(value: &Value) -> String {
+    let text = |text: &str| if text.contains([',', '[', ']', '?', ':']) { in_quotes(text) } else { quoted(text) };
+    match value {
+        Value::String(string) => text(string),
+        Value::Array(items) if !items.is_empty() => {
+            format!("[ {} ]", Vec::from_iter(items.iter().map(flow)).join(", "))
+        }
+        Value::Object(entries) if !entries.is_empty() => {
+            let entries = entries.iter().map(|(key, item)| format!("{}: {}", text(key), flow(item)));
+            format!("{{ {} }}", Vec::from_iter(entries).join(", "))
+        }
+        _ => value.to_string(),
     }
 }
 
@@ -159,6 +188,10 @@ fn quoted(text: &str) -> String {
     {
         return text.to_owned();
     }
+    in_quotes(text)
+}
+
+fn in_quotes(text: &str) -> String {
     let mut quoted = String::with_capacity(text.len() + 2);
     for character in Value::from(text).to_string().chars() {
         // JSON leaves these as they are, YAML does not take or changes them.
@@ -192,11 +225,20 @@ mod tests {
             "nested": [[1, [2]], { "a": { "b": [{ "c": null, "d": {} }] } }, [], {}, [[]]],
             "a: b": 1.5, "5": true, "": "", "<<": "x", "- x": 1
         });
-        let text = document(&Yaml::Value(value.clone()));
-        let mut problems = Problems::new("test");
-        let node = read(&Source { name: "test", text: &text, format: Format::Yaml }, &mut problems);
-        assert!(problems.is_empty(), "{:#?}\n{text}", problems.in_order());
-        assert_eq!(Node::from(node.expect("a document")).json(), value, "{text}");
+        let texts = value["texts"].as_array().expect("a list").iter().map(|text| text.as_str().expect("a text"));
+        let short: Value = texts.map(|text| (text, json!({ text: [text, { "a": text }] }))).collect();
+        assert!(document(&Yaml::Compact(short.clone())).contains("\na: { a: [ a, { a: a } ] }\n"));
+        for (yaml, value) in [
+            (Yaml::Value(value.clone()), &value),
+            (Yaml::Compact(value.clone()), &value),
+            (Yaml::Compact(short.clone()), &short),
+        ] {
+            let text = document(&yaml);
+            let mut problems = Problems::new("test");
+            let node = read(&Source { name: "test", text: &text, format: Format::Yaml }, &mut problems);
+            assert!(problems.is_empty(), "{:#?}\n{text}", problems.in_order());
+            assert_eq!(&Node::from(node.expect("a document")).json(), value, "{text}");
+        }
     }
 
     #[test]

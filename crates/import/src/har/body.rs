@@ -1,12 +1,14 @@
 //! Bodies of recorded requests: as `json`, `form` or `multipart` where that sends the same, else as they are.
 
-use akrida_draft::draft::{Body, Part};
+use akrida_draft::draft::{Body, Part, Submit};
 use akrida_draft::text::{is_media_type, literal, on_one_line};
+use akrida_markup::form::FormEncoding;
 use serde_json::Value;
 
-use super::entry::{decode_base64, essence, number};
+use super::entry::{Recorded, decode_base64, essence, number};
+use super::form::{LastPage, Match};
 use super::multipart::{self, RawPart};
-use super::request::{Context, decode_field, is_grouped, parse_fields};
+use super::request::{Context, decode_field, is_grouped, parse_fields, parse_pairs};
 use crate::json::is_too_deep;
 use crate::node::Node;
 
@@ -17,20 +19,107 @@ const MULTIPART: &str = "multipart/form-data";
 const FILE_TYPES: &[&str] =
     &["image/", "audio/", "video/", "application/octet-stream", "application/pdf", "application/zip"];
 
-/// Translates what was sent.
-pub(super) fn translate(context: &mut Context<'_>) -> Body {
+/// What a recording has of a body.
+struct PostData<'n> {
+    /// By `Content-Length`, and by that or the recorder's count.
+    length: Option<usize>,
+    size: Option<usize>,
+    data: Option<&'n Node>,
+    media_type: String,
+    text: &'n str,
+    params: &'n [Node],
+}
+
+impl<'n> PostData<'n> {
+    fn read(entry: &Recorded<'n>) -> Self {
+        let length = entry.header("content-length").and_then(|length| length.trim().parse::<usize>().ok());
+        let size = length.or_else(|| Some(number(entry.request.field("bodySize")?)? as usize)).filter(|size| *size > 0);
+        let data = entry.request.field("postData");
+        let media_type = entry.header("content-type").or(data.and_then(|data| data.str_of("mimeType")));
+        let media_type = essence(media_type.unwrap_or_default());
+        let text = data.and_then(|data| data.str_of("text")).unwrap_or_default();
+        let params = data.map_or(&[][..], |data| data.items_of("params"));
+        Self { length, size, data, media_type, text, params }
+    }
+}
+
+/// The fields of a request that a form may have sent, in their order.
+pub(super) struct SentFields {
+    pub(super) encoding: FormEncoding,
+    pub(super) parts: Vec<RawPart>,
+    /// The size of the body confirms that its bytes are those that were sent.
+    is_exact: bool,
+}
+
+impl SentFields {
+    /// All that is known of an upload whose body was not recorded.
+    pub(super) fn without_parts() -> Self {
+        Self { encoding: FormEncoding::Multipart, parts: Vec::new(), is_exact: false }
+    }
+
+    pub(super) fn read(entry: &Recorded<'_>) -> Option<Self> {
+        let from_pairs = |text: &str| {
+            let pairs = if text.is_empty() { Vec::new() } else { parse_pairs(text)? };
+            let parts =
+                pairs.into_iter().map(|(name, value)| RawPart { name, content: value.into(), ..RawPart::default() });
+            Some(Self { encoding: FormEncoding::UrlEncoded, parts: parts.collect(), is_exact: true })
+        };
+        let PostData { size, data, media_type, text, params, .. } = PostData::read(entry);
+        if entry.method == "GET" {
+            return from_pairs(entry.url.query().filter(|_| text.is_empty() && params.is_empty())?);
+        }
+        if text.is_empty() {
+            return from_pairs(text).filter(|_| media_type == FORM && size.is_none() && params.is_empty());
+        }
+        params.iter().for_each(Node::skip);
+        let bytes =
+            recover_bytes(data?, text, size, &media_type).filter(|_| !text.contains(char::REPLACEMENT_CHARACTER))?;
+        let is_exact = size == Some(bytes.len());
+        match &*media_type {
+            FORM => from_pairs(str::from_utf8(&bytes).ok()?),
+            MULTIPART => Some(Self { encoding: FormEncoding::Multipart, parts: multipart::parse(&bytes)?, is_exact }),
+            _ => None,
+        }
+    }
+}
+
+/// Translates what a visitor entered into a form.
+pub(super) fn translate_form(context: &mut Context<'_>, mut sent: SentFields, found: Match) -> Body {
+    let button = found.button.map(|button| context.template("button", &button));
+    let mut submit = Submit { selector: found.selector, button, ..Submit::default() };
+    for change in found.changes {
+        for place in &change.parts {
+            let mut field = part(context, std::mem::take(&mut sent.parts[*place]), sent.is_exact);
+            // `submit` sends each line break of a text as CRLF.
+            if field.file_name.is_none() {
+                field.content = field.content.replace("\r\n", "\n");
+            }
+            submit.fields.push(field);
+        }
+        submit.cleared.extend(change.parts.is_empty().then(|| change.name.clone()));
+        submit.passwords.extend(change.is_password.then_some(change.name));
+    }
+    Body::Submit(submit)
+}
+
+/// Chrome does not record a body that has a file in it.
+fn advise_on_upload(entry: &Recorded<'_>, page: Option<&LastPage>) -> String {
+    let Some((selector, field)) = page.and_then(|page| page.find_upload(entry)) else {
+        return ": write its parts under `multipart`".to_owned();
+    };
+    let fields = format!("fields: {{ {}: {{ file: NAME }} }}", Value::from(on_one_line(&field)));
+    format!(": replace `post` and `headers` with `submit: {selector}` and `{fields}`, and add what was typed")
+}
+
+/// Translates what was sent, after this page.
+pub(super) fn translate(context: &mut Context<'_>, page: Option<&LastPage>) -> Body {
     let entry = context.entry;
-    let length = entry.header("content-length").and_then(|length| length.trim().parse::<usize>().ok());
-    let size = length.or_else(|| Some(number(entry.request.field("bodySize")?)? as usize)).filter(|size| *size > 0);
-    let data = entry.request.field("postData");
-    let media_type = entry.header("content-type").or(data.and_then(|data| data.str_of("mimeType")));
-    let media_type = essence(media_type.unwrap_or_default());
-    let text = data.and_then(|data| data.str_of("text")).unwrap_or_default();
-    let params = data.map_or(&[][..], |data| data.items_of("params"));
+    let PostData { length, size, data, media_type, text, params } = PostData::read(entry);
     let Some(data) = data.filter(|_| !text.is_empty() || !params.is_empty()) else {
         // Old versions of Firefox count the head of a GET.
         if length.is_some_and(|length| length > 0) || size.is_some() && entry.method != "GET" {
-            context.notes.add(entry.at, "the recording does not have the body that was sent");
+            let advice = if media_type == MULTIPART { advise_on_upload(entry, page) } else { String::new() };
+            context.notes.add(entry.at, format!("the recording does not have the body that was sent{advice}"));
         }
         return Body::None;
     };
@@ -181,7 +270,8 @@ fn part(context: &mut Context<'_>, raw: RawPart, is_exact: bool) -> Part {
     let at = context.entry.at;
     if content == b"(binary)" || content.is_empty() && !is_exact && file_name.as_ref().is_some_and(|n| !n.is_empty()) {
         let file = on_one_line(file_name.as_ref().unwrap_or(&name));
-        context.notes.add(at, format!("the recording does not have the content of the file {file:?}"));
+        let advice = "replace `content` with `file: NAME`";
+        context.notes.add(at, format!("the recording does not have the content of the file {file:?}: {advice}"));
         content.clear();
     }
     if !is_exact && content_type.as_deref().is_some_and(is_file_type) {

@@ -12,8 +12,12 @@ use akrida_draft::text::{literal, on_one_line};
 use serde_json::{Value, json};
 
 use super::entry::Recorded;
-use super::tokens::{self, ValueLocation, is_csrf_name, is_id_name, words};
+use super::ids::{self, to_noun};
+use super::tokens::{
+    self, ValueLocation, from_id_key, is_csrf_name, is_id_name, is_number, to_field_key, to_id_key, words,
+};
 use super::value_path;
+use crate::secret::is_secret_name;
 
 /// A scenario has not many more patterns.
 const EXTRACTIONS_MAX: usize = 200;
@@ -21,11 +25,17 @@ const EXTRACTIONS_MAX: usize = 200;
 /// The places of one value that are kept.
 const SOURCES_MAX: usize = 6;
 
+/// The last responses that are searched for a link.
+const LINK_SOURCES_MAX: usize = 20;
+
 /// What got a response.
 #[derive(Clone, Copy)]
 pub(super) enum Producer {
-    /// The step at this index.
-    Step(usize),
+    /// A step. `is_own`: its response is about what this visit has done, and not the same for all visitors.
+    Step {
+        index: usize,
+        is_own: bool,
+    },
     /// The entry at this index, whose redirect is followed: no step sees its response.
     Redirect(usize),
     LeftOut,
@@ -35,6 +45,8 @@ pub(super) enum Producer {
 #[derive(Clone, Copy)]
 pub(super) struct Usage<'a> {
     pub(super) at: Position,
+    /// Of its request, unless it is in a path itself.
+    pub(super) path: &'a str,
     /// Of its field or header.
     pub(super) name: &'a str,
     /// What encodes a value for this place, such as ` | urlencode`.
@@ -61,6 +73,7 @@ struct Extraction {
 #[derive(Clone)]
 struct Variable {
     name: String,
+    step: usize,
     is_id: bool,
     is_number: bool,
 }
@@ -74,6 +87,10 @@ pub(super) struct Correlation {
     /// Values that were sent as they are. A response that repeats one is not its source.
     constants: HashSet<String>,
     variables: HashMap<String, Variable>,
+    /// What `sources` knows each created id by, under its noun and its number.
+    created: HashMap<(String, String), String>,
+    /// The last variable for each number, for advice.
+    numbered: HashMap<String, String>,
     extractions: Vec<Extraction>,
     needed_redirects: BTreeSet<usize>,
     listed: BTreeSet<String>,
@@ -86,6 +103,14 @@ impl Correlation {
         for (value, place) in tokens::find(entry, &body) {
             // A short id is often sent before for another reason, such as a page's number.
             if !self.constants.contains(&value) || value.len() < tokens::ID_BYTES_MIN {
+                if let ValueLocation::Id(..) = place {
+                    let nouns = match split_id_key(&value) {
+                        Some((noun, number)) => vec![(noun, number.to_owned())],
+                        None => entry.url.path().split('/').map(|segment| (to_noun(segment), value.clone())).collect(),
+                    };
+                    self.created
+                        .extend(nouns.into_iter().filter(|(noun, _)| !noun.is_empty()).map(|id| (id, value.clone())));
+                }
                 let sources = self.sources.entry(value).or_default();
                 sources.retain(|(known, _)| !matches!(self.responses.get(*known), Some(one) if one.is_left_out()));
                 if sources.len() < SOURCES_MAX {
@@ -104,6 +129,15 @@ impl Correlation {
     /// The variable that a value is extracted into.
     pub(super) fn find_variable(&self, value: &str) -> Option<&str> {
         Some(&self.variables.get(value)?.name)
+    }
+
+    /// The note on a value that a response had, and that a field sends as it was recorded.
+    pub(super) fn describe_stale(&self, field: &str, value: &str, source: &str) -> String {
+        let advice = match self.find_variable(value).or(self.numbered.get(value).map(|name| &**name)) {
+            Some(variable) => format!("if it is that id, write `{{{{ {variable} }}}}`"),
+            None => "`extract` it there".to_owned(),
+        };
+        format!("{}, but came in the response to {source}: {advice}", describe_constant(field, value))
     }
 
     /// The expression for a value, if a response had all of it.
@@ -129,19 +163,90 @@ impl Correlation {
             .unwrap_or_else(|| replace_words(text, |word| self.whole(Usage { filter: "", ..usage }, word, notes)))
     }
 
-    /// The same without further extractions, for a text that only repeats what was sent.
-    pub(super) fn template_of_known(&self, text: &str) -> String {
-        replace_words(text, |word| Some(format!("{{{{ {} }}}}", self.variables.get(word)?.name)))
+    /// The template for a path and what is behind it, with only the variables that steps before this one extract.
+    pub(super) fn template_of_known(&self, path: &str, behind: &str, step: usize) -> String {
+        let known = |value: &str| {
+            let variable = self.variables.get(value).filter(|variable| variable.step < step)?;
+            Some(format!("{{{{ {} }}}}", variable.name))
+        };
+        let mut end = 0;
+        let segments = path.split('/').map(|segment| {
+            end += segment.len() + 1;
+            known(&to_id_key(&path[..end - 1]))
+                .or_else(|| known(segment))
+                .unwrap_or_else(|| replace_words(segment, known))
+        });
+        known(path).unwrap_or_else(|| segments.collect::<Vec<_>>().join("/")) + &replace_words(behind, known)
     }
 
+    /// The variable for a value, or else for the created id that it stands for at this place.
     fn variable(&mut self, usage: Usage<'_>, value: &str, notes: &mut Notes) -> Option<Variable> {
-        let takes_id = is_id_name(usage.name);
+        let hidden = is_number(value).then(|| to_field_key(usage.name, value)).filter(|_| !usage.path.is_empty());
+        let is_of_step =
+            |(response, _): &(usize, _)| matches!(self.responses[*response].producer, Producer::Step { .. });
+        let has_room = self.extractions.len() < EXTRACTIONS_MAX;
+        if let Some(key) =
+            hidden.filter(|key| has_room && self.sources.get(key).is_some_and(|all| all.iter().any(is_of_step)))
+        {
+            return self.find_or_extract(usage, usage.name, &key, notes);
+        }
+        let in_path = split_id_key(value);
+        let is_open = !self.variables.contains_key(value) && !self.sources.contains_key(value);
+        let ids = match &in_path {
+            // A path that was sent before the id was created names something else.
+            Some((noun, number)) if is_open && !self.constants.contains(value) => vec![(noun.clone(), *number)],
+            None if is_number(value) => {
+                ids::list_nouns(usage.name, usage.path).into_iter().map(|noun| (noun, value)).collect()
+            }
+            _ => Vec::new(),
+        };
+        let created = ids.into_iter().find_map(|(noun, number)| self.created.get(&(noun, number.to_owned())).cloned());
+        if let Some(key) = created.filter(|key| key != value || !is_id_name(usage.name)) {
+            let variable = self.find_or_extract(usage, "id", &key, notes)?;
+            self.variables.extend(in_path.map(|_| (value.to_owned(), variable.clone())));
+            return Some(variable);
+        }
+        // A long id is known by itself, in any path.
+        if let Some((_, number)) = in_path.filter(|_| is_open && !self.constants.contains(value))
+            && !self
+                .sources
+                .get(number)
+                .is_some_and(|all| number.len() >= tokens::ID_BYTES_MIN && all.iter().any(is_id_source))
+        {
+            self.learn_link(usage, value, notes);
+        }
+        self.find_or_extract(usage, usage.name, value, notes)
+    }
+
+    /// Makes a link in one of the visit's own responses the source of the number that ends a path.
+    fn learn_link(&mut self, usage: Usage<'_>, key: &str, notes: &mut Notes) {
+        let Some(path) = from_id_key(key) else { return };
+        let recent = self.responses.iter().enumerate().skip(self.responses.len().saturating_sub(LINK_SOURCES_MAX));
+        let mut own = recent.filter(|(_, response)| matches!(response.producer, Producer::Step { is_own: true, .. }));
+        let Some((index, link)) =
+            own.find_map(|(index, response)| Some((index, ids::find_link(path, &response.body)?)))
+        else {
+            return;
+        };
+        if link.has_rivals {
+            let (path, source) = (on_one_line(path), &self.responses[index].label);
+            let choice = format!("the id in `{path}` is taken from the first such link in the response to {source}");
+            notes.add(usage.at, format!("{choice}: check that no other user's can come first"));
+        }
+        let named = split_id_key(key).filter(|(noun, _)| !noun.is_empty());
+        self.created.extend(named.map(|(noun, number)| ((noun, number.to_owned()), key.to_owned())));
+        self.sources.insert(key.to_owned(), vec![(index, ValueLocation::Id(link.from, false))]);
+    }
+
+    /// `role` is the name that says what kind of value the place takes.
+    fn find_or_extract(&mut self, usage: Usage<'_>, role: &str, value: &str, notes: &mut Notes) -> Option<Variable> {
+        let takes_id = is_id_name(role);
         if let Some(variable) = self.variables.get(value) {
             return Some(variable.clone()).filter(|variable| takes_id || !variable.is_id);
         }
         let name = on_one_line(usage.name);
         let sources = self.sources.get(value).into_iter().flatten();
-        let sources: Vec<_> = sources.filter(|(_, place)| place.is_source_for(usage.name)).collect();
+        let sources: Vec<_> = sources.filter(|(_, place)| place.is_source_for(role)).collect();
         let Some((first, _)) = sources.first() else {
             let is_new = self.constants.insert(value.to_owned());
             if is_new && is_csrf_name(usage.name) && value.len() >= 8 && !value.contains(' ') {
@@ -152,7 +257,7 @@ impl Correlation {
         let found =
             sources.iter().filter(|_| self.extractions.len() < EXTRACTIONS_MAX).find_map(|(response, place)| {
                 let response = &self.responses[*response];
-                let Producer::Step(step) = response.producer else { return None };
+                let Producer::Step { index: step, .. } = response.producer else { return None };
                 Some((step, locate(value, place, &response.body)?, place))
             });
         let Some((step, from, place)) = found else {
@@ -161,11 +266,18 @@ impl Correlation {
                     self.needed_redirects.insert(entry);
                 }
             }
-            let response = &self.responses[*first];
-            let advice = if response.is_left_out() { "that request is left out" } else { "`extract` it there" };
-            let label = &response.label;
-            notes.add(usage.at, format!("`{name}` is sent as recorded, but came in the response to {label}: {advice}"));
-            self.listed.insert(value.to_owned());
+            let (response, shown) = (&self.responses[*first], split_id_key(value).map_or(value, |(_, number)| number));
+            let (field, label) = (if usage.path.is_empty() { "url" } else { usage.name }, &response.label);
+            let note = if response.is_left_out() {
+                format!(
+                    "{}, but came in the response to {label}: that request is left out",
+                    describe_constant(field, shown)
+                )
+            } else {
+                self.describe_stale(field, shown, label)
+            };
+            notes.add(usage.at, note);
+            self.listed.insert(shown.to_owned());
             // Looking for it again would go through all of a response for each request that has it.
             self.sources.remove(value);
             self.constants.insert(value.to_owned());
@@ -174,12 +286,15 @@ impl Correlation {
         let is_taken = |name: &str| self.extractions.iter().any(|known| known.variable == name);
         let variable = Variable {
             name: unique_identifier(&usage.name.to_lowercase(), is_taken),
+            step,
             is_id: matches!(place, ValueLocation::Id(..)),
             is_number: matches!(place, ValueLocation::Id(_, true)),
         };
         let cookie_filters = if let ValueLocation::Cookie(_, filters) = place { Some(filters.clone()) } else { None };
         self.extractions.push(Extraction { step, variable: variable.name.clone(), from, cookie_filters });
         self.variables.insert(value.to_owned(), variable.clone());
+        let named = split_id_key(value).filter(|(noun, _)| !noun.is_empty());
+        self.numbered.extend(named.map(|(_, number)| (number.to_owned(), variable.name.clone())));
         Some(variable)
     }
 
@@ -206,6 +321,23 @@ impl Response {
     fn is_left_out(&self) -> bool {
         matches!(self.producer, Producer::LeftOut)
     }
+}
+
+fn is_id_source((_, place): &(usize, ValueLocation)) -> bool {
+    matches!(place, ValueLocation::Id(..))
+}
+
+/// The noun and the number of an id that is known by its path.
+fn split_id_key(key: &str) -> Option<(String, &str)> {
+    let mut segments = from_id_key(key)?.rsplit('/');
+    let number = segments.next()?;
+    Some((to_noun(segments.next()?), number))
+}
+
+/// Names a value that is not extracted. Only a short number is shown, since any other may be a secret.
+pub(super) fn describe_constant(field: &str, value: &str) -> String {
+    let is_shown = is_number(value) && value.len() <= 10 && !is_secret_name(field);
+    format!("{} in `{}` is sent as recorded", if is_shown { value } else { "a value" }, on_one_line(field))
 }
 
 /// The location of a value in `extract` syntax, if it is unambiguous.

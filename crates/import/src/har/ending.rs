@@ -75,7 +75,7 @@ fn fits(path: &str, pattern: &str) -> bool {
 }
 
 /// A path with wildcards for the segments that may differ between visits, or be secrets.
-fn to_url_check(path: &str, correlation: &Correlation) -> String {
+pub(super) fn to_url_check(path: &str, correlation: &Correlation) -> String {
     let varies = |segment: &str| {
         // Such as `v2` and `step3`.
         let word = segment.trim_end_matches(|one: char| one.is_ascii_digit());

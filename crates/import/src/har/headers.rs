@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use akrida_document::problem::Position;
-use akrida_draft::draft::{Body, Request};
+use akrida_draft::draft::{Action, Body, Request, Step};
 use akrida_draft::note::Notes;
 use akrida_draft::text::{literal, on_one_line};
 
+use super::correlation::Correlation;
 use super::entry::Recorded;
-use super::request::Context;
+use super::request::{Context, ORIGIN, split_address};
 
 /// Headers that belong to one connection, or that the client derives from the request.
 const OF_THE_CONNECTION: &[&str] = &[
@@ -28,9 +29,6 @@ const OF_THE_CONNECTION: &[&str] = &[
 /// Headers that describe the client, by the start of their names: their values never come from a response.
 const OF_THE_CLIENT: &[&str] = &["accept", "content-type", "host", "origin", "sec-", "user-agent"];
 
-/// Stands for the recorded server, so that `Origin` and `Referer` follow `-H`.
-const ORIGIN: &str = "{{ user.origin }}";
-
 /// Cookies that a note names.
 const NAMED_COOKIES_MAX: usize = 8;
 
@@ -42,6 +40,7 @@ pub(super) fn add(context: &mut Context<'_>, request: &mut Request) {
         let is_derived = match &*lower {
             "host" | ":authority" => is_own_host(entry, &value),
             "content-type" => is_implied(&request.body, &value),
+            "origin" | "referer" => matches!(request.body, Body::Submit(_)),
             // WebPageTest lists the request line.
             _ => lower.starts_with(':') || lower.contains(" /") || lower == "cookie",
         };
@@ -51,10 +50,8 @@ pub(super) fn add(context: &mut Context<'_>, request: &mut Request) {
         let (scheme, credentials) = value.split_at(value.find(' ').map_or(0, |space| space + 1));
         let template = match &*lower {
             "origin" if value == context.server => ORIGIN.to_owned(),
-            "referer" => match value.strip_prefix(context.server).filter(|rest| rest.starts_with('/')) {
-                Some(path) => ORIGIN.to_owned() + &context.correlation.template_of_known(path),
-                None => context.correlation.template_of_known(&value),
-            },
+            // `template_referers` sees to it.
+            "referer" => value.clone(),
             "authorization" => literal(scheme) + &context.template("token", credentials),
             _ if OF_THE_CLIENT.iter().any(|start| lower.starts_with(start)) => literal(&value),
             _ => context.template(name, &value),
@@ -65,11 +62,22 @@ pub(super) fn add(context: &mut Context<'_>, request: &mut Request) {
         }
     }
     let media_type = entry.request.path(&["postData", "mimeType"]).and_then(|node| node.str()).unwrap_or_default();
-    let has_body = !matches!(request.body, Body::None);
+    let has_body = !matches!(request.body, Body::None | Body::Submit(_));
     if has_body && entry.header("content-type").is_none() && !media_type.is_empty() {
         let is_sent = is_implied(&request.body, media_type) || request.add_header("Content-Type", literal(media_type));
         if !is_sent {
             context.notes.add(entry.at, "`Content-Type` is left out: invalid `mimeType`");
+        }
+    }
+}
+
+/// Makes a template of each `Referer`. Nothing is extracted for its sake, so it waits for what all other places need.
+pub(super) fn template_referers(steps: &mut [Step], server: &str, correlation: &Correlation) {
+    for (index, step) in steps.iter_mut().enumerate() {
+        let Action::Request(request) = &mut step.action else { continue };
+        for (_, value) in request.headers.iter_mut().filter(|(name, _)| name.eq_ignore_ascii_case("referer")) {
+            let (origin, path, behind) = split_address(value, server).unwrap_or(("", "", value));
+            *value = origin.to_owned() + &correlation.template_of_known(path, behind, index);
         }
     }
 }
@@ -103,6 +111,7 @@ fn is_implied(body: &Body, media_type: &str) -> bool {
         Body::Json(_) => media_type == "application/json",
         Body::Form(_) => media_type == "application/x-www-form-urlencoded",
         Body::Multipart(_) => true,
+        Body::Submit(_) => media_type == "application/x-www-form-urlencoded" || media_type.starts_with("multipart/"),
     }
 }
 

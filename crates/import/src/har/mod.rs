@@ -7,7 +7,9 @@ mod body;
 mod correlation;
 mod ending;
 mod entry;
+mod form;
 mod headers;
+mod ids;
 mod multipart;
 mod request;
 mod select;
@@ -132,7 +134,10 @@ impl Recording<'_> {
             }
             let request = translator.translate(entry, last, notes);
             stale_ids.check(entry, &request, &mut translator.correlation, notes);
-            translator.correlation.learn(last, Producer::Step(steps.len()));
+            notes.name_step(entry.at, &request::label(&request));
+            // What a write answers, and the page of something that the visit has created, may link to more of that.
+            let is_own = entry.method != "GET" || request.url.contains("{{");
+            translator.correlation.learn(last, Producer::Step { index: steps.len(), is_own });
             for pair in chain.windows(2) {
                 translator.correlation.learn(&self.entries[pair[0]], Producer::Redirect(pair[0]));
                 self.entries[pair[1]].node.skip();
@@ -146,6 +151,7 @@ impl Recording<'_> {
             quiet_since = quiet_since.max(last.ended());
         }
         translator.cookies.report(notes);
+        headers::template_referers(&mut steps, &self.server, &translator.correlation);
         let (mut steps, unfollowed) = translator.correlation.finish(steps);
         // A user who is still logged in would be led elsewhere than the recorded visitor.
         if translator.cookies.has_any() {

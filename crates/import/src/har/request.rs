@@ -5,12 +5,15 @@ use std::time::Duration;
 
 use akrida_draft::draft::{Auth, Body, Request};
 use akrida_draft::note::Notes;
-use akrida_draft::text::literal;
+use akrida_draft::text::{Segment, literal, on_one_line, segments};
+use akrida_text::secret_names::is_secret_header;
 use percent_encoding::percent_decode_str;
 use url::form_urlencoded;
 
+use super::body::SentFields;
 use super::correlation::{Correlation, Usage};
 use super::entry::{Recorded, pairs};
+use super::form::{LastPage, Match};
 use super::headers::{self, Cookies};
 use super::tokens::{is_number, to_id_key};
 use super::{body, ending};
@@ -26,12 +29,16 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(3_600);
 /// Bytes of all binary bodies together, which leaves room for the rest in the 4 MiB of a scenario.
 const BINARY_BYTES_MAX: usize = 2 * 1024 * 1024;
 
+/// Stands for the recorded server, so that what names it follows `-H`.
+pub(super) const ORIGIN: &str = "{{ user.origin }}";
+
 /// Translates one request after the other.
 pub(super) struct Translator<'a> {
     server: &'a str,
     with_secrets: bool,
     binary_bytes_left: usize,
     fixed_paths: BTreeSet<String>,
+    page: Option<LastPage>,
     pub(super) correlation: Correlation,
     pub(super) cookies: Cookies,
 }
@@ -52,20 +59,41 @@ pub(super) struct Context<'a> {
 impl<'a> Translator<'a> {
     pub(super) fn new(server: &'a str, with_secrets: bool) -> Self {
         let (fixed_paths, correlation, cookies) = Default::default();
-        Self { server, with_secrets, binary_bytes_left: BINARY_BYTES_MAX, fixed_paths, correlation, cookies }
+        Self {
+            server,
+            with_secrets,
+            binary_bytes_left: BINARY_BYTES_MAX,
+            fixed_paths,
+            page: None,
+            correlation,
+            cookies,
+        }
     }
 
     /// The request for an entry. `last` is where following its redirects ends, or the entry itself.
     pub(super) fn translate(&mut self, entry: &Recorded<'_>, last: &Recorded<'_>, notes: &mut Notes) -> Request {
-        let Self { server, with_secrets, binary_bytes_left, fixed_paths, correlation, cookies } = self;
+        let form = self.find_form(entry);
+        let Self { server, with_secrets, binary_bytes_left, fixed_paths, correlation, cookies, page } = self;
         fixed_paths.extend(ending::find_fixed_path(entry, correlation));
         let mut context =
             Context { entry, server, correlation, notes, with_secrets: *with_secrets, binary_bytes_left, fixed_paths };
         let mut request = Request { at: Some(entry.at), method: entry.method.clone(), ..Request::default() };
         let origin = if entry.server() == *server { String::new() } else { entry.server() };
-        request.url = origin + &path(&mut context);
-        add_query(&mut context, &mut request);
-        request.body = body::translate(&mut context);
+        if let Some((sent, found)) = form {
+            let path = ending::to_url_check(entry.url.path(), context.correlation);
+            request.url = origin + &literal(&path);
+            // An action with an id would make a line of the statistics for each.
+            request.name = (path != entry.url.path()).then(|| request.url.clone());
+            request.body = body::translate_form(&mut context, sent, found);
+            entry.request.field("queryString").into_iter().for_each(Node::skip);
+        } else {
+            // The hash in the name of a script is the same for all users.
+            let path = entry.url.path();
+            request.url = origin + &if entry.is_static() { literal(path) } else { context.path_template(path) };
+            add_query(&mut context, &mut request);
+            request.body = body::translate(&mut context, page.as_ref());
+        }
+        *page = LastPage::after(page.take(), last);
         let name = operation(&request.body).map(|name| literal(&format!("{} {name}", entry.url.path())));
         request.name = name.or(request.name);
         headers::add(&mut context, &mut request);
@@ -79,31 +107,89 @@ impl<'a> Translator<'a> {
         let notes = context.notes;
         request.timeout = (last.took > SLOW).then(|| format!("{}s", (last.took * 2).min(TIMEOUT_MAX).as_secs()));
         if last.status == 0 {
-            notes.add(last.at, format!("{} got no response in the recording", last.label()));
+            notes.add(last.at, "no response in the recording");
         } else if last.media_type == "text/event-stream" {
-            notes.add(
-                last.at,
-                format!("{} is a stream of events: it fails at its timeout unless it ends", last.label()),
-            );
+            notes.add(last.at, "the response is a stream of events: it fails at its timeout unless it ends");
         }
         request
     }
+
+    /// The form of the last page that gives this request.
+    fn find_form(&self, entry: &Recorded<'_>) -> Option<(SentFields, Match)> {
+        let page = self.page.as_ref().filter(|_| !entry.is_static())?;
+        let is_credential = |(name, _): (&str, &str)| {
+            is_secret_header(name) && (self.with_secrets || !name.eq_ignore_ascii_case("cookie"))
+        };
+        // `submit` refuses to send a step's credentials to another origin.
+        if page.url.origin() != entry.url.origin() && pairs(entry.request, "headers").any(is_credential) {
+            return None;
+        }
+        let sent = SentFields::read(entry)?;
+        let found = page.find_match(entry, &sent)?;
+        Some((sent, found))
+    }
 }
 
-impl Context<'_> {
-    pub(super) fn usage<'u>(&self, name: &'u str, filter: &'u str) -> Usage<'u> {
-        Usage { at: self.entry.at, name, filter }
+/// The method and the path of a step, for notes.
+pub(super) fn label(request: &Request) -> String {
+    on_one_line(&format!("{} {}", request.method, request.url.split('?').next().unwrap_or_default()))
+}
+
+/// The path of an address on the recorded server, the template of what is before it, and what is behind it.
+pub(super) fn split_address<'t>(text: &'t str, server: &str) -> Option<(&'static str, &'t str, &'t str)> {
+    let below = text.strip_prefix(server).filter(|rest| rest.is_empty() || rest.starts_with(['/', '?', '#']));
+    let rest = below.or(text.starts_with('/').then_some(text)).filter(|rest| !rest.contains(char::is_whitespace))?;
+    let (path, behind) = rest.split_at(rest.find(['?', '#']).unwrap_or(rest.len()));
+    Some((if below.is_some() { ORIGIN } else { "" }, path, behind))
+}
+
+impl<'a> Context<'a> {
+    pub(super) fn usage<'u>(&self, name: &'u str, filter: &'u str) -> Usage<'u>
+    where
+        'a: 'u,
+    {
+        Usage { at: self.entry.at, path: self.entry.url.path(), name, filter }
     }
 
     /// The template for the value of a field or header.
     pub(super) fn template(&mut self, name: &str, value: &str) -> String {
-        self.correlation.template(self.usage(name, ""), value, self.notes)
+        let usage = self.usage(name, "");
+        let Some((origin, path, behind)) = split_address(value, self.server) else {
+            return self.correlation.template(usage, value, self.notes);
+        };
+        self.correlation.whole(usage, value, self.notes).unwrap_or_else(|| {
+            let path = self.correlation.whole(usage, path, self.notes).unwrap_or_else(|| self.path_template(path));
+            [origin, &path, &self.correlation.template(usage, behind, self.notes)].concat()
+        })
+    }
+
+    fn path_template(&mut self, path: &str) -> String {
+        let mut end = 0;
+        let segments = path.split('/').map(|segment| {
+            end += segment.len() + 1;
+            // A number is recognised by the path that leads to it, however short it is.
+            let usage = Usage { path: "", ..self.usage("id", "") };
+            let created =
+                is_number(segment).then(|| self.correlation.whole(usage, &to_id_key(&path[..end - 1]), self.notes));
+            let decoded = percent_decode_str(segment).decode_utf8().ok().filter(|decoded| decoded != segment);
+            let encoded = Usage { filter: " | urlencode", ..usage };
+            (created.flatten())
+                .or_else(|| self.correlation.whole(encoded, &decoded?, self.notes))
+                .unwrap_or_else(|| self.correlation.template(usage, segment, self.notes))
+        });
+        segments.collect::<Vec<_>>().join("/")
     }
 
     /// The template for a percent-encoded value, which stays as it is written unless a response had it.
     fn encoded_template(&mut self, name: &str, written: &str, decoded: &str) -> String {
         let whole = self.correlation.whole(self.usage(name, " | urlencode"), decoded, self.notes);
-        whole.unwrap_or_else(|| self.template(name, written))
+        whole.unwrap_or_else(|| {
+            let is_address = written != decoded && split_address(decoded, self.server).is_some();
+            match is_address.then(|| self.template(name, decoded)).filter(|template| *template != literal(decoded)) {
+                Some(template) => encode_template(&template),
+                None => self.template(name, written),
+            }
+        })
     }
 
     /// The template for a query or form as it is written.
@@ -127,24 +213,13 @@ impl Context<'_> {
     }
 }
 
-fn path(context: &mut Context<'_>) -> String {
-    let entry = context.entry;
-    // The hash in the name of a script is the same for all users.
-    if entry.is_static() {
-        return literal(entry.url.path());
-    }
-    let (path, mut end) = (entry.url.path(), 0);
-    let segments = path.split('/').map(|segment| {
-        end += segment.len() + 1;
-        // A number is recognised by the path that leads to it, however short it is.
-        let created = is_number(segment)
-            .then(|| context.correlation.whole(context.usage("id", ""), &to_id_key(&path[..end - 1]), context.notes));
-        created.flatten().unwrap_or_else(|| match percent_decode_str(segment).decode_utf8() {
-            Ok(decoded) if decoded != segment => context.encoded_template("id", segment, &decoded),
-            _ => context.template("id", segment),
-        })
+/// A template that gives the same text, percent-encoded.
+fn encode_template(template: &str) -> String {
+    let encoded = segments(template).map(|segment| match segment {
+        Segment::Text(text) => form_urlencoded::byte_serialize(text.as_bytes()).collect(),
+        Segment::Code(code) => code.replace(" }}", " | urlencode }}"),
     });
-    segments.collect::<Vec<_>>().join("/")
+    encoded.collect()
 }
 
 /// Puts the query under `query` if that sends the same, else into the URL.
@@ -169,9 +244,13 @@ fn add_query(context: &mut Context<'_>, request: &mut Request) {
 
 /// The fields of a query or form, if they mean the same when a scenario sends them by name.
 pub(super) fn parse_fields(text: &str) -> Option<Vec<(String, String)>> {
+    parse_pairs(text).filter(|fields| is_grouped(fields.iter().map(|(name, _)| &**name)))
+}
+
+/// The fields of a query or form, if each has a value and is UTF-8.
+pub(super) fn parse_pairs(text: &str) -> Option<Vec<(String, String)>> {
     let is_plain = text.split('&').all(|field| field.contains('=')) && percent_decode_str(text).decode_utf8().is_ok();
-    let fields: Vec<(String, String)> = form_urlencoded::parse(text.as_bytes()).into_owned().collect();
-    (is_plain && is_grouped(fields.iter().map(|(name, _)| &**name))).then_some(fields)
+    is_plain.then(|| form_urlencoded::parse(text.as_bytes()).into_owned().collect())
 }
 
 /// Whether fields of one name stand together, as a scenario sends them. `a[]=1&b[]=2&a[]=3` may mean pairs.

@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use akrida_draft::draft::{Body, Request};
+use akrida_draft::draft::{Body, Request, Submit};
 use akrida_draft::note::Notes;
-use akrida_draft::text::on_one_line;
 use serde_json::Value;
 
-use super::correlation::Correlation;
+use super::correlation::{Correlation, describe_constant};
 use super::entry::Recorded;
 use super::tokens::{ID_BYTES_MIN, is_id_name, is_number};
 
@@ -58,18 +57,17 @@ impl StaleIds {
         let mut listed = correlation.take_listed();
         let fields = list_fields(request);
         self.last_sent.clear();
+        // A form's action repeats ids of its page, which the response has not created.
+        if let Body::Submit(_) = request.body {
+            self.last_sent.extend(entry.url.path().split('/').filter(|word| is_id(word)).map(str::to_owned));
+            self.sent.extend(self.last_sent.iter().cloned());
+        }
         for (field, text) in &fields {
             for id in text.split(|one| !is_id_character(one)).filter(|word| is_id(word)) {
                 self.sent.insert(id.to_owned());
                 self.last_sent.insert(id.to_owned());
                 let Some(source) = self.created.get(id).filter(|_| listed.insert(id.to_owned())) else { continue };
-                let advice = correlation.find_variable(id).map_or_else(
-                    || "`extract` it there".to_owned(),
-                    |variable| format!("if it is that id, write `{{{{ {variable} }}}}`"),
-                );
-                let field = on_one_line(field);
-                let stale = format!("an id in `{field}` is sent as recorded, but came in the response to {source}");
-                notes.add(entry.at, format!("{stale}: {advice}"));
+                notes.add(entry.at, correlation.describe_stale(field, id, source));
             }
         }
         // No response may show what a write has created, so any number that first appears after one is suspect.
@@ -82,9 +80,9 @@ impl StaleIds {
         let mut noted = BTreeSet::new();
         for (place, number) in in_path.chain(in_fields.filter(|(_, number)| is_number(number))) {
             let is_new = self.numbers.insert((place.clone(), number.to_owned()));
-            if is_new && self.has_written && !listed.contains(number) && noted.insert(place.clone()) {
+            if is_new && self.has_written && number != "0" && !listed.contains(number) && noted.insert(place.clone()) {
                 let advice = "if this visit has created it, `extract` it";
-                notes.add(entry.at, format!("the number in `{}` is sent as recorded: {advice}", on_one_line(&place)));
+                notes.add(entry.at, format!("{}: {advice}", describe_constant(&place, number)));
             }
         }
     }
@@ -97,7 +95,9 @@ fn list_fields(request: &Request) -> Vec<(&str, String)> {
     match &request.body {
         Body::Json(value) => fields.extend(list_scalars("json", value)),
         Body::Form(form) => fields.extend(form.iter().map(|(name, value)| (&**name, value.clone()))),
-        Body::Multipart(parts) => fields.extend(parts.iter().map(|part| (&*part.name, part.content.clone()))),
+        Body::Multipart(parts) | Body::Submit(Submit { fields: parts, .. }) => {
+            fields.extend(parts.iter().map(|part| (&*part.name, part.content.clone())))
+        }
         Body::Text(text) => fields.push(("body", text.clone())),
         Body::None | Body::Bytes(_) => {}
     }

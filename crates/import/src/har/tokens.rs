@@ -1,5 +1,6 @@
 //! Finds the values in a response that appear to be generated per visitor.
 
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use percent_encoding::percent_decode_str;
@@ -154,6 +155,15 @@ pub(super) fn to_id_key(path: &str) -> String {
     format!("\0{path}")
 }
 
+/// What the id in a hidden input is known by: it stands only for a field of the same name.
+pub(super) fn to_field_key(name: &str, id: &str) -> String {
+    format!("\u{1}{name}={id}")
+}
+
+pub(super) fn from_id_key(key: &str) -> Option<&str> {
+    key.strip_prefix('\0')
+}
+
 pub(super) fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
@@ -192,7 +202,7 @@ fn in_form_fields(html: &str, found: &mut Vec<(String, ValueLocation)>) {
     static TAG: LazyLock<Regex> = LazyLock::new(|| Regex::new("<(?i-u:(input|meta))[^<>]*>").expect("valid"));
     static ATTRIBUTE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"([A-Za-z-]+)=(?:"([^"]*)"|'([^']*)'|([^ \n>]*))"#).expect("valid"));
-    let mut seen = std::collections::BTreeSet::new();
+    let (mut counts, mut ids) = (BTreeMap::<String, usize>::new(), Vec::new());
     for tag in TAG.captures_iter(html) {
         let attribute = |wanted: &str| {
             let groups = ATTRIBUTE.captures_iter(&tag[0]).find(|groups| groups[1].eq_ignore_ascii_case(wanted))?;
@@ -202,14 +212,20 @@ fn in_form_fields(html: &str, found: &mut Vec<(String, ValueLocation)>) {
         let key = if element == "meta" { "content" } else { "value" };
         let (Some(name), Some(value)) = (attribute("name"), attribute(key)) else { continue };
         let selector = format!("{element}[name={}]", Value::from(&*name));
-        if seen.insert(selector.clone()) && is_named_token(&name, &value) {
+        let count = counts.entry(selector.clone()).or_default();
+        *count += 1;
+        if *count == 1 && is_named_token(&name, &value) {
             found.push((value, ValueLocation::Body(Some(json!({ "css": selector, "attribute": key })))));
         } else if attribute("type").is_some_and(|kind| kind.eq_ignore_ascii_case("hidden"))
             && (may_be_id(&value) || is_number(&value) && value != "0")
         {
+            ids.extend((is_id_name(&name) && is_number(&value)).then(|| (to_field_key(&name, &value), selector)));
             found.push((value, ValueLocation::Field(name)));
         }
     }
+    // Of several, the visitor has chosen one.
+    let only = ids.into_iter().filter(|(_, selector)| counts[selector] == 1);
+    found.extend(only.map(|(key, css)| (key, ValueLocation::Exact(json!({ "css": css, "attribute": "value" })))));
 }
 
 fn decode_references(text: &str) -> String {

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use akrida_document::problem::Position;
-use akrida_draft::draft::{Action, Auth, Body, Draft, Request, Variable, unique_identifier};
+use akrida_draft::draft::{Action, Auth, Body, Draft, Request, Submit, Variable, unique_identifier};
 use akrida_draft::note::Notes;
 use akrida_draft::text::{Segment, literal_text, segments};
 use embedded::Encoding;
@@ -46,7 +46,7 @@ pub(crate) fn redact(draft: &mut Draft, notes: &mut Notes) {
     added.append(&mut draft.variables);
     draft.variables = added;
     let mask = |text: &mut String| *text = mask(text, &by_value);
-    notes.messages_mut().for_each(mask);
+    notes.texts_mut().for_each(mask);
     draft.for_each_label(&mut |text| mask(text));
     for variable in draft.variables.iter_mut().filter(|variable| from_environment.contains(&variable.name)) {
         let key = format!("{ENVIRONMENT_PREFIX}{}", variable.name.to_uppercase());
@@ -154,6 +154,13 @@ impl Redactor {
             }
             Body::Multipart(parts) => {
                 parts.iter_mut().for_each(|part| self.field(&part.name, is_secret_name(&part.name), &mut part.content));
+            }
+            Body::Submit(Submit { fields, passwords, button, .. }) => {
+                for part in fields {
+                    let is_secret = is_secret_name(&part.name) || passwords.contains(&part.name);
+                    self.field(&part.name, is_secret, &mut part.content);
+                }
+                button.iter_mut().for_each(|button| self.text(button));
             }
             Body::Text(text) => self.text(text),
         }

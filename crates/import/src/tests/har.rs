@@ -1,3 +1,6 @@
+use serde_json::json;
+
+use super::har_requests::entry;
 use super::*;
 
 #[test]
@@ -30,4 +33,17 @@ fn wishes_bring_what_is_left_out_otherwise() {
 
 fn without_comments(scenario: &str) -> String {
     scenario.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn the_class_has_the_most_frequent_headers_and_each_request_what_differs() {
+    let page = json!({ "Accept": "text/html", "X-Page": "1", "Referer": "http://b.test/" });
+    let headers = [&page, &page, &page, &json!({ "accept": "*/*", "X-Rare": "1" })];
+    let entries = headers.map(|headers| entry("GET /", json!({ "request.headers": headers })));
+    let made = imported("a.har", &json!({ "log": { "entries": entries } }).to_string(), &ImportOptions::default());
+    let class = &crate::parse("made.yml", &made.scenario).expect("YAML").json()["users"]["Visitor"];
+    assert_eq!(class["headers"], json!({ "Accept": "text/html", "X-Page": "1" }));
+    let steps = &class["tasks"]["recorded"]["steps"];
+    assert_eq!(steps[0]["headers"], json!({ "Referer": "http://b.test/" }));
+    assert_eq!(steps[3]["headers"], json!({ "accept": "*/*", "X-Rare": "1", "X-Page": null }));
 }

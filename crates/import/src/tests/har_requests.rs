@@ -5,7 +5,7 @@ use super::*;
 const TOKEN: &str = "a1b2c3d4e5f60718293a4b5c";
 
 /// An entry for `METHOD URL`, with values at paths such as `response.status`. Headers are given as objects.
-fn entry(line: &str, changes: Value) -> Value {
+pub(super) fn entry(line: &str, changes: Value) -> Value {
     let (method, url) = line.split_once(' ').expect("a method");
     let url = if url.starts_with('/') { format!("http://a.test{url}") } else { url.to_owned() };
     let mut entry = json!({ "request": { "method": method, "url": url }, "response": { "status": 200 } });
@@ -18,7 +18,7 @@ fn entry(line: &str, changes: Value) -> Value {
     entry
 }
 
-fn redirect(line: &str, status: u16, location: &str) -> Value {
+pub(super) fn redirect(line: &str, status: u16, location: &str) -> Value {
     entry(line, json!({ "response.status": status, "response.headers": { "Location": location } }))
 }
 
@@ -26,7 +26,7 @@ fn without_query(path: &str) -> Value {
     json!({ "equals": path, "not_contains": "?" })
 }
 
-fn succeeds() -> Value {
+pub(super) fn succeeds() -> Value {
     json!({ "status": ["2xx", 304] })
 }
 
@@ -34,12 +34,12 @@ fn leads_to(regex: &str) -> Value {
     json!({ "status": "3xx", "header": { "Location": { "regex": regex } } })
 }
 
-fn post(media_type: &str, text: &str) -> Value {
+pub(super) fn post(media_type: &str, text: &str) -> Value {
     entry("POST /", json!({ "request.postData": { "mimeType": media_type, "text": text } }))
 }
 
 /// The steps, and the notes.
-fn translate(entries: &[Value]) -> (Value, String) {
+pub(super) fn translate(entries: &[Value]) -> (Value, String) {
     let made = imported("a.har", &json!({ "log": { "entries": entries } }).to_string(), &ImportOptions::default());
     let notes = made.notes.iter().map(|note| format!("{}\n", note.message)).collect();
     let scenario = crate::parse("made.yml", &made.scenario).expect("YAML").json();
@@ -206,10 +206,11 @@ fn a_short_value_that_comes_back_under_its_name_is_listed() {
         entry("GET /carts/c-77?revision=1042&limit=250&sku=a-100&step=e1s2", json!({})),
     ]);
     assert_eq!(steps[2]["get"], "/carts/c-77");
-    let note = |(name, path)| {
-        format!("`{name}` is sent as recorded, but came in the response to GET {path}: `extract` it there\n")
+    let note = |(value, path)| {
+        format!("{value} is sent as recorded, but came in the response to GET {path}: `extract` it there\n")
     };
-    assert_eq!(notes, [("id", "/cart"), ("revision", "/cart"), ("step", "/form")].map(note).concat());
+    let stale = [("a value in `url`", "/cart"), ("1042 in `revision`", "/cart"), ("a value in `step`", "/form")];
+    assert_eq!(notes, stale.map(note).concat());
 }
 
 #[test]
@@ -235,9 +236,9 @@ fn the_note_on_an_id_that_is_extracted_for_another_place_names_the_field_and_the
     let (_, notes) = translate(&[
         entry("POST /orders", json!({ "response.content.text": r#"{"id": 4711}"# })),
         entry("GET /orders/4711", json!({})),
-        entry("GET /invoice?order=4711", json!({})),
+        entry("GET /invoice?for=4711", json!({})),
     ]);
-    let stale = "an id in `order` is sent as recorded, but came in the response to POST /orders";
+    let stale = "4711 in `for` is sent as recorded, but came in the response to POST /orders";
     assert_eq!(notes, format!("{stale}: if it is that id, write `{{{{ id }}}}`\n"));
 }
 
@@ -248,13 +249,13 @@ fn a_number_under_the_name_of_an_id_is_listed_if_it_is_new_after_a_write() {
         entry("POST /cards", json!({})),
         post("application/json", r#"{"ids": [55, 56], "board_id": 3, "count": 2}"#),
     ]);
-    assert_eq!(notes, "the number in `ids` is sent as recorded: if this visit has created it, `extract` it\n");
+    assert_eq!(notes, "55 in `ids` is sent as recorded: if this visit has created it, `extract` it\n");
 }
 
 #[test]
 fn a_created_id_that_is_not_extracted_is_listed_once_wherever_it_is_sent() {
     for (created, later) in [
-        (r#"{"data": [{"id": 4102}, {"id": 4103}]}"#, entry("DELETE /items?ids=4102,4103", json!({}))),
+        (r#"{"data": [{"id": 4102}, {"id": 4103}]}"#, entry("DELETE /items?ids=4102,9", json!({}))),
         (r#"{"slug": "hello-world"}"#, entry("GET /articles/hello-world", json!({}))),
         (r#"{"data": {"id": 5}}"#, entry("GET /cards?list=5", json!({}))),
         (r#"{"orderNo": 7}"#, post("application/json", r#"{"order": 7}"#)),

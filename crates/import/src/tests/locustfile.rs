@@ -176,9 +176,9 @@ class Shopper(HttpUser):
     assert_eq!(made.notes, []);
     assert_has_lines(
         &made.scenario,
-        "on_start: ; - post: /login ; extract: ; token: $.token ; on_stop: ; - post: /logout",
+        "on_start: ; - post: /login ; extract: { token: $.token } ; on_stop: ; - post: /logout",
     );
-    assert_has_lines(&made.scenario, "X-Token: \"{{ token }}\"");
+    assert_has_lines(&made.scenario, "headers: { X-Token: \"{{ token }}\" }");
 }
 
 #[test]

@@ -1,6 +1,8 @@
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "tests")]
 
 mod har;
+mod har_forms;
+mod har_ids;
 mod har_requests;
 mod locustfile;
 mod openapi;
@@ -64,7 +66,7 @@ fn samples_become_these_scenarios() {
         }
         let imported = imported(name, &text, &ImportOptions::default());
         let notes: String =
-            imported.notes.iter().map(|note| format!("{name}:{}: {}\n", note.at.line, note.message)).collect();
+            imported.notes.iter().map(|note| format!("{name}:{}: {}\n", note.at.line, note.text())).collect();
         for (file, made) in [(format!("{name}.akrida.yml"), imported.scenario), (format!("{name}.notes"), notes)] {
             let file = sample(&file);
             if std::env::var_os("UPDATE_GOLDEN").is_some() {
