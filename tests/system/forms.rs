@@ -73,8 +73,7 @@ fn a_form_arrives_as_it_does_from_chromium() {
     let task =
         |(index, case): (usize, &Case)| format!("t{index}: ['{}', {{ submit: form, {} }}]", path_of(index), case.keys);
     let akrida = Akrida::with_scenario(&format!(
-        "load: {{ users: 1, iterations: {} }}\nusers: {{ A: {{ order: sequential, tasks: {{ {} }} }} }}",
-        CASES.len(),
+        "load: {{ users: 1, iterations: 1 }}\nusers: {{ A: {{ order: sequential, tasks: {{ {} }} }} }}",
         CASES.iter().enumerate().map(task).collect::<Vec<_>>().join(", ")
     ));
     let browser = Browser::open("about:blank");

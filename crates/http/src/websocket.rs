@@ -65,10 +65,13 @@ pub enum MessageKind {
 fn write_opening(out: &mut Vec<u8>, exchange: &Exchange<'_>, key: &str) {
     // A server refuses a handshake that has one of its headers twice.
     let of_handshake = ["connection", "upgrade", "sec-websocket-version", "sec-websocket-key"];
-    let others =
-        exchange.headers().filter(|(name, _)| !of_handshake.iter().any(|own| name.as_str().eq_ignore_ascii_case(own)));
-    let request = &Outgoing { headers: others.cloned().collect(), ..exchange.request.clone() };
-    request_bytes::write_head(out, &Exchange { request, ..*exchange });
+    let others = exchange
+        .request
+        .headers
+        .iter()
+        .filter(|(name, _)| !of_handshake.iter().any(|own| name.as_str().eq_ignore_ascii_case(own)));
+    let request = &Outgoing { headers: others.cloned().collect(), body: None, ..exchange.request.clone() };
+    request_bytes::write_head(out, &Exchange { request, with_body: true, ..*exchange });
     // In front of the empty line.
     out.truncate(out.len() - 2);
     let upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ";

@@ -13,6 +13,7 @@ pub(crate) mod request_program;
 pub mod step_kinds;
 pub(crate) mod stream_step;
 mod submit;
+mod submit_program;
 pub(crate) mod websocket;
 mod websocket_handshake;
 pub(crate) mod websocket_program;

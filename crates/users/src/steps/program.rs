@@ -21,7 +21,7 @@ use super::compiler::Compiler;
 use super::replay::ReplayProgram;
 use super::request_program::RequestProgram;
 use super::step_kinds::{self, StepProgram};
-use super::submit::SubmitProgram;
+use super::submit_program::SubmitProgram;
 use super::websocket_program::WebSocketProgram;
 use crate::native::names::NativeNames;
 use crate::runner::tasks::WeightTable;
