@@ -113,17 +113,17 @@ fn assert_saved_scenarios_run(cluster: &mut Cluster, release: &str) {
     }
 }
 
-/// Objects may have gained keys, and evidence another text; everything else is equal.
+/// Objects may have gained keys, and evidence and findings another text; everything else is equal.
 fn assert_contains(current: &Value, released: &Value, path: &str) {
     match (current, released) {
         (Value::Object(current), Value::Object(released)) => {
             for (key, value) in released {
                 let path = format!("{path} .{key}");
                 let current = current.get(key).unwrap_or_else(|| panic!("{path} is missing"));
-                let is_text_of_evidence = key == "text" && path.contains(" .accounts[");
+                let is_wording = key == "text" && (path.contains(" .accounts[") || path.contains(" .findings["));
                 // The list of 0.4.0 lacked one of a k6 run. `verdicts.rs` compares them with those of the summary.
                 let is_listed_warnings = path.starts_with("/api/v1/runs[") && path.ends_with(" .verdict .warnings");
-                if !FREE_KEYS.contains(&key.as_str()) && !is_text_of_evidence && !is_listed_warnings {
+                if !FREE_KEYS.contains(&key.as_str()) && !is_wording && !is_listed_warnings {
                     assert_contains(current, value, &path);
                 }
             }

@@ -779,6 +779,13 @@ export type Finding = {
   "text": string;
   "evidence": "throughput" | "latency" | "failures" | "phases" | "workers" | "comparison";
   "subject": string | null;
+  "headline": string | null;
+  "from_s": number | null;
+  "to_s": number | null;
+  "endpoints": Array<{
+    "method": string;
+    "name": string;
+  }>;
 };
 
 export type Comparison = {

@@ -3,6 +3,7 @@
 mod breakdown;
 mod delivery;
 mod evidence;
+mod findings;
 mod hooks;
 mod hosting;
 mod judging;

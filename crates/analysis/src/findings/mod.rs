@@ -1,7 +1,8 @@
-//! Findings: a few sentences on what went wrong in a run, each with the evidence for it. A healthy run has none.
+//! Findings: a few statements on what went wrong in a run, each with the evidence for it. A healthy run has none.
 
-mod errors;
-mod over_time;
+mod generator;
+mod periods;
+mod saturation;
 mod workers;
 
 use akrida_model::stats::breakdown::{Counts, Span};
@@ -13,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::comparison::Comparison;
 use crate::estimates::{Estimates, Figure, SubjectKind};
 use crate::measured::MeasuredRun;
+pub use generator::{Generator, Incident};
 
 const FINDINGS_MAX: usize = 5;
 
@@ -21,20 +23,62 @@ const DIFFERENCE_MIN_US: f64 = 2_000.0;
 
 const PHASES: [&str; 4] = ["connecting", "the TLS handshake", "waiting for the first byte", "receiving the response"];
 
-/// A sentence that the data supports.
+/// A statement that the data supports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Finding {
     /// The category of the finding, for programs.
     pub kind: FindingKind,
-    /// The finding as one sentence.
+    /// The finding in words.
     pub text: String,
     /// The chart or table that shows it.
     pub evidence: Evidence,
     /// The request, transaction, metric or worker that it is about.
     pub subject: Option<String>,
+    /// The endpoints and the time of a slow or failing period, in a few words.
+    #[serde(default)]
+    pub headline: Option<String>,
+    /// The start of that period, in seconds since the start of the run.
+    #[serde(default)]
+    pub from_s: Option<u64>,
+    /// Its end.
+    #[serde(default)]
+    pub to_s: Option<u64>,
+    /// Up to 20 of its endpoints, the most affected first.
+    #[serde(default)]
+    pub endpoints: Vec<AffectedEndpoint>,
+}
+
+/// An endpoint that was slow or failing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AffectedEndpoint {
+    pub method: String,
+    pub name: String,
+}
+
+impl Finding {
+    /// One that is about no period.
+    #[must_use]
+    pub fn new(kind: FindingKind, text: String, evidence: Evidence, subject: Option<String>) -> Self {
+        Self { kind, text, evidence, subject, headline: None, from_s: None, to_s: None, endpoints: Vec::new() }
+    }
+}
+
+/// What findings need to know about a run, beyond its measurements.
+#[derive(Clone, Debug, Default)]
+pub struct Circumstances {
+    /// The number of its user classes.
+    pub classes: usize,
+    /// Whether a script drives the load, so that the plan does not describe it.
+    pub is_scripted: bool,
+    /// Whether a threshold on anything but failures was missed. Periods that the load or a cold start explains then count.
+    pub is_too_slow: bool,
+    /// Whether its failures were more than allowed. Even a few then count.
+    pub has_too_many_failures: bool,
+    pub generator: Generator,
 }
 
 /// A kind of finding.
+// Clients of earlier releases reject a run that has any other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FindingKind {
@@ -65,9 +109,14 @@ struct Point {
     counts: Counts,
 }
 
-/// The findings of an ended run with so many classes of users, after those of its comparison.
+/// The findings of an ended run, after those of its comparison.
 #[must_use]
-pub fn find(run: &MeasuredRun<'_>, stats: &RunStats, classes: usize, compared: &[Finding]) -> Vec<Finding> {
+pub fn find(
+    run: &MeasuredRun<'_>,
+    stats: &RunStats,
+    circumstances: &Circumstances,
+    compared: &[Finding],
+) -> Vec<Finding> {
     let points = stats.series.points().filter(|(_, point)| point.from_us >= stats.since_us).map(|(_, point)| Point {
         span: Span { segment: stats.segment, from_us: point.from_us, to_us: point.to_us },
         counts: Counts {
@@ -81,14 +130,16 @@ pub fn find(run: &MeasuredRun<'_>, stats: &RunStats, classes: usize, compared: &
     let points: Vec<_> = points.collect();
     // A generator at its limit causes these, too.
     let plan = run.plan.filter(|_| run.facts.validity != "INVALID");
-    let own = [
-        errors::find(&points, &stats.total),
-        plan.and_then(|plan| over_time::find_saturation(plan, &points)),
-        run.plan.and_then(|plan| workers::find_slowest(run.breakdown, plan, classes)),
-        plan.and_then(|plan| over_time::find_drift(plan, run.breakdown)),
+    let mut periods = periods::find(run, stats, circumstances);
+    // A second period of one kind is worth less than the first finding of another.
+    let further = Vec::from_iter(periods.iter_mut().flat_map(|same| same.split_off(same.len().min(1))));
+    let others = [
+        plan.and_then(|plan| saturation::find(plan, &points)),
+        run.plan.and_then(|plan| workers::find_slowest(run.breakdown, plan, circumstances.classes)),
         find_slow_connections(run).filter(|_| compared.iter().all(|one| one.kind != FindingKind::Phase)),
     ];
-    compared.iter().cloned().chain(own.into_iter().flatten()).take(FINDINGS_MAX).collect()
+    let own = periods.into_iter().flatten().chain(others.into_iter().flatten()).chain(further);
+    compared.iter().cloned().chain(own).take(FINDINGS_MAX).collect()
 }
 
 fn find_slow_connections(run: &MeasuredRun<'_>) -> Option<Finding> {
@@ -107,23 +158,19 @@ fn find_slow_connections(run: &MeasuredRun<'_>) -> Option<Finding> {
         grouped(total.phases[0].count()),
         grouped(total.requests)
     );
-    (setup_us >= DIFFERENCE_MIN_US && setup_us > all_us / 2.0).then_some(Finding {
-        kind: FindingKind::Phase,
-        text,
-        evidence: Evidence::Phases,
-        subject: None,
-    })
+    (setup_us >= DIFFERENCE_MIN_US && setup_us > all_us / 2.0)
+        .then(|| Finding::new(FindingKind::Phase, text, Evidence::Phases, None))
 }
 
 /// The findings of a comparison.
 pub(crate) fn explain(comparison: &Comparison, base: &Estimates, new: &Estimates) -> Vec<Finding> {
     let Some(worst) = comparison.find_worst() else { return Vec::new() };
-    let largest = Finding {
-        kind: FindingKind::Regression,
-        text: format!("The largest regression is in {}.", worst.describe()),
-        evidence: Evidence::Comparison,
-        subject: (worst.kind != SubjectKind::Aggregate).then(|| worst.endpoint.clone()),
-    };
+    let largest = Finding::new(
+        FindingKind::Regression,
+        format!("The largest regression is in {}.", worst.describe()),
+        Evidence::Comparison,
+        (worst.kind != SubjectKind::Aggregate).then(|| worst.endpoint.clone()),
+    );
     let named = [base.by_name(), new.by_name()];
     let mut slower = comparison.notable().into_iter().filter(|one| one.regression && one.figure.is_time(one.kind));
     let phase = slower.find_map(|figure| {
@@ -138,12 +185,8 @@ pub(crate) fn explain(comparison: &Comparison, base: &Estimates, new: &Estimates
             format_us(us.min(all_us)),
             format_us(all_us)
         );
-        (all_us >= DIFFERENCE_MIN_US && us > 0.6 * all_us).then_some(Finding {
-            kind: FindingKind::Phase,
-            text,
-            evidence: Evidence::Phases,
-            subject,
-        })
+        (all_us >= DIFFERENCE_MIN_US && us > 0.6 * all_us)
+            .then(|| Finding::new(FindingKind::Phase, text, Evidence::Phases, subject))
     });
     [largest].into_iter().chain(phase).collect()
 }

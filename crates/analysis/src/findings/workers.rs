@@ -44,10 +44,5 @@ pub(super) fn find_slowest(breakdown: &Breakdown, plan: &Plan, classes: usize) -
         format_us(own_us),
         format_us(others_us)
     );
-    is_lasting.then(|| Finding {
-        kind: FindingKind::Worker,
-        text,
-        evidence: Evidence::Workers,
-        subject: Some(slowest.name.to_string()),
-    })
+    is_lasting.then(|| Finding::new(FindingKind::Worker, text, Evidence::Workers, Some(slowest.name.to_string())))
 }

@@ -15,7 +15,7 @@ use akrida_state::baseline_spec::BaselineMode;
 use akrida_state::run::Run;
 use serde::{Deserialize, Serialize};
 
-use super::{EndpointView, RunView, Status, old_side};
+use super::{EndpointView, RunView, Status, circumstances, old_side};
 use crate::evidence::stalls::count_overdue;
 
 /// What is derived from the final statistics of a run.
@@ -52,7 +52,8 @@ impl Analysis {
             (baseline.mode, comparison.into_brief())
         });
         let compared = comparison.as_ref().map_or(&[][..], |(_, comparison)| &comparison.findings);
-        Self { findings: findings::find(&measured, stats, spec.classes.len(), compared), estimates, comparison }
+        let findings = findings::find(&measured, stats, &circumstances::collect(run, view), compared);
+        Self { findings, estimates, comparison }
     }
 }
 

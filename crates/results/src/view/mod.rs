@@ -7,6 +7,7 @@ mod before;
 pub mod breakdown;
 mod brief;
 pub mod build;
+mod circumstances;
 mod history;
 pub mod hooks;
 pub mod inactive_users;
@@ -24,6 +25,7 @@ pub mod search;
 pub mod series_changes;
 pub mod shortfall;
 pub mod silence;
+pub mod time_share;
 pub mod trend;
 
 use std::collections::BTreeMap;
