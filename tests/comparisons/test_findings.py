@@ -31,13 +31,13 @@ def test_errors_that_begin_in_mid_run_follow_the_verdict(tmp_path):
     with Target(lambda name, age_s: FAILING if name == "pay" and age_s > 3 else HEALTHY) as target:
         done = akrida("-f", "shop.yml", "-H", target.url, "--headless", "--summary-json", "out.json", cwd=tmp_path)
     text = finding(json.loads((tmp_path / "out.json").read_text()), "errors")
-    assert "began" in text and "500" in text and "/pay" in text and "/home" not in text
+    assert "to the end" in text and "500" in text and "/pay" in text and "/home" not in text
     assert text in (done.stdout + done.stderr).partition("FAILED")[2]
 
 
 def test_errors_from_the_start(recorded):
     text = finding(json.loads(recorded("failing").read_text()), "errors")
-    assert "/pay" in text and "began" not in text
+    assert "/pay" in text and "throughout the run" in text
 
 
 @extended
@@ -59,11 +59,24 @@ def test_saturation(target, tmp_path, load):
 
 
 @extended
-@pytest.mark.parametrize(("lag", "expected"), [("60s", ["drift"]), ("1us", [])], ids=["valid", "invalid"])
-def test_drift(tmp_path, lag, expected):
+@pytest.mark.parametrize("lag", ["60s", "1us"], ids=["valid", "invalid"])
+def test_drift(tmp_path, lag):
     text = single(load=arrivals(40, 14), validity={"degraded_lag": lag, "invalid_lag": lag})
     with Target(lambda name, age_s: after(LATENCY_S * (1 + age_s / 7))) as target:
-        assert kinds(run(tmp_path, target, text)) == expected
+        summary = run(tmp_path, target, text)
+    assert kinds(summary) == ["drift"] and "steadily" in finding(summary, "drift")
+    assert ("the run is INVALID" in finding(summary, "drift")) == (lag == "1us")
+
+
+def test_a_failed_run_opens_with_a_slow_period_that_has_passed(tmp_path):
+    text = single({"get": "/home"}, {"get": "/pay"}, load=arrivals(20, 14), thresholds=["p95 < 300ms"])
+    (tmp_path / "shop.yml").write_text(text)
+    with Target(lambda name, age_s: after(0.5 if name == "pay" and 5 < age_s < 10 else 0.05)) as target:
+        options = ["--headless", "--only-summary", "--summary-json", "out.json"]
+        done = akrida("-f", "shop.yml", "-H", target.url, *options, cwd=tmp_path)
+    first = json.loads((tmp_path / "out.json").read_text())["findings"][0]
+    assert first["endpoints"][0] == {"method": "GET", "name": "/pay"} and 0 < first["from_s"] < first["to_s"]
+    assert f"FAILED: {first['headline']}" in done.stderr.partition("# reqs")[0]
 
 
 def slow_body(reply):

@@ -28,6 +28,7 @@ mod client_paths;
 pub mod compare;
 pub mod console;
 pub mod csv;
+mod culprits;
 pub mod drill_text;
 pub mod duration_text;
 mod evidence;

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use akrida_analysis::comparison::Comparison;
 use akrida_results::view::{EndpointView, RunView};
-use akrida_text::numbers::{grouped, ms, rate};
+use akrida_text::numbers::{grouped, ms, percent, rate};
 
 use crate::compare;
 use crate::old_side::list_failures;
@@ -25,9 +25,10 @@ const TEXT_BYTES_MAX: usize = 600;
 pub fn of_run(view: &RunView) -> String {
     let (verdict, validity) = (&view.verdict, &view.validity);
     let mut text = format!(
-        "{MARKER}\n## {}: {}\n\nRun `{}`, {:.0} s, {}.\n\n",
+        "{MARKER}\n## {}: {}\n\n{}Run `{}`, {:.0} s, {}.\n\n",
         verdict.as_str(),
         escape(&view.run.scenario, &[]),
+        list("", crate::culprits::opening(view)),
         view.run.id,
         view.elapsed_s,
         validity.verdict.as_str()
@@ -37,8 +38,8 @@ pub fn of_run(view: &RunView) -> String {
     text += &list_with_code("", capacity.chain(view.notices().iter().map(ToString::to_string)), &written);
     let steps = view.search.iter().flat_map(|search| search.steps.iter().enumerate().map(crate::search::describe));
     text += &list_with_code("### Steps\n\n", steps, &written);
-    text += &list("### Evidence\n\n", crate::evidence::lines(view));
     text += &list("### Findings\n\n", view.findings().iter().map(|finding| finding.text.clone()));
+    text += &list("### Evidence\n\n", crate::evidence::lines(view));
     text.extend(view.comparison().map(|comparison| format!("#{}{}", conclusion(comparison), changes(comparison))));
     if let Some((old, comparison)) = view.old_side.as_ref().zip(view.comparison()) {
         text += &list("", comparison.runs.iter().cloned().chain(list_failures(old)));
@@ -51,8 +52,8 @@ pub fn of_run(view: &RunView) -> String {
     lines.sort_by_key(|line| Reverse((line.failures, line.latency.sum_us())));
     text + "### Requests\n\n"
         + &table(
-            ["Name", "Requests", "Failures", "Rate", "p50", "p95", "p99"],
-            [&view.total].into_iter().chain(lines).map(cells),
+            ["Name", "Requests", "Failures", "Rate", "p50", "p95", "p99", "Time"],
+            [&view.total].into_iter().chain(lines).map(|line| cells(view, line)),
         )
 }
 
@@ -81,7 +82,7 @@ fn changes(comparison: &Comparison) -> String {
         + &list("", compare::remarks(comparison))
 }
 
-fn cells(line: &EndpointView) -> [String; 7] {
+fn cells(view: &RunView, line: &EndpointView) -> [String; 8] {
     let [p50, p95, p99] = [0.5, 0.95, 0.99].map(|quantile| {
         line.latency.quantile_us(quantile).map_or_else(|| "-".to_owned(), |us| format!("{} ms", ms(us)))
     });
@@ -93,6 +94,7 @@ fn cells(line: &EndpointView) -> [String; 7] {
         p50,
         p95,
         p99,
+        percent(view.time_share(line)),
     ]
 }
 
@@ -106,13 +108,11 @@ fn list_with_code(heading: &str, items: impl IntoIterator<Item = String>, code: 
 }
 
 /// Only the first cell of a row is a user's text.
-fn table(titles: [&str; 7], rows: impl Iterator<Item = [String; 7]>) -> String {
+fn table<const N: usize>(titles: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
     let head = format!("| {} |\n|---|{}\n", titles.join(" | "), "--:|".repeat(titles.len() - 1));
     section(
         &head,
-        rows.map(|[name, rest @ ..]| {
-            format!("| {} | {} |\n", escape(&name, &[]).replace('|', "\\|"), rest.join(" | "))
-        }),
+        rows.map(|cells| format!("| {} | {} |\n", escape(&cells[0], &[]).replace('|', "\\|"), cells[1..].join(" | "))),
     )
 }
 

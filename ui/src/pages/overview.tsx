@@ -23,6 +23,7 @@ export function Overview({ run, points, theme }: { run: Run; points: Point[]; th
   const { run: head, incidents, thresholds, endpoints } = run;
   const shown = useMemo(() => settled(head, points), [head.status, points]);
   const chart = { run: head, points: shown, incidents, theme, height: CHART_HEIGHT_PX };
+  const allTime = endpoints.reduce((sum, line) => sum + timeOf(line), 0);
   return (
     <div class="overview">
       <Headline run={run} />
@@ -40,8 +41,8 @@ export function Overview({ run, points, theme }: { run: Run; points: Point[]; th
         <ThresholdPanel run={run} />
         <Panel title="Slowest endpoints" link={linkTo("statistics")} more="Statistics">
           <Ranking
-            lines={top(endpoints, (line) => line.latency_us.p95 ?? 0)}
-            show={(line) => [`${ms(line.latency_us.p95)} ms`, "p95"]}
+            lines={top(endpoints, timeOf)}
+            show={(line) => [`${percent(timeOf(line) / allTime)} of time`, `p95 ${ms(line.latency_us.p95)} ms`]}
             empty="No completed requests yet."
           />
         </Panel>
@@ -55,6 +56,11 @@ export function Overview({ run, points, theme }: { run: Run; points: Point[]; th
       </div>
     </div>
   );
+}
+
+/** The sum of an endpoint's latencies: a slow request that is sent once has little of it. */
+function timeOf({ latency_us: { count, mean } }: Line): number {
+  return count * (mean ?? 0);
 }
 
 function top(lines: Line[], score: (line: Line) => number): Line[] {

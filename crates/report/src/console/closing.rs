@@ -26,6 +26,8 @@ const UNANSWERED_SHOWN: usize = 10;
 /// The same for the addresses of servers.
 const ADDRESSES_SHOWN: usize = 10;
 
+const SLOWEST_SHOWN: usize = 3;
+
 pub(super) fn block(view: &RunView, columns: &Columns, layout: Layout) -> String {
     let mut text = String::new();
     if !view.groups.is_empty() {
@@ -48,6 +50,9 @@ pub(super) fn block(view: &RunView, columns: &Columns, layout: Layout) -> String
 
 fn labelled_lines(view: &RunView) -> String {
     let mut text = capacity(view);
+    for (at, (name, figures)) in crate::culprits::list_slowest(view, SLOWEST_SHOWN).iter().enumerate() {
+        text += &line(if at == 0 { "Slowest endpoints" } else { "" }, &printable(&format!("{name}: {figures}")));
+    }
     text += &load_text::warm_up(view).map_or_else(|| reset(view), |warm_up| line("Warm-up", &warm_up));
     text.extend(view.loads.iter().map(|load| line("Load", &printable(&loads::in_words(load)))));
     for (at, sentence) in crate::replay::summary(view).iter().enumerate() {

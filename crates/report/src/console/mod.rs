@@ -43,7 +43,9 @@ pub fn summary(view: &RunView, layout: Layout) -> String {
 /// The same with other percentiles.
 #[must_use]
 pub fn summary_with(view: &RunView, columns: &Columns, layout: Layout) -> String {
-    let mut text = tables::requests(&view.endpoints, Some(&view.total), Rates::WholeRun, columns, layout);
+    let opening = crate::culprits::opening(view).map(|opening| format!("FAILED: {}\n\n", printable(&opening)));
+    let mut text = layout.wrap(&opening.unwrap_or_default(), 8);
+    text += &tables::requests(&view.endpoints, Some(&view.total), Rates::WholeRun, columns, layout);
     text += "\n";
     text += &percentiles(view, columns, layout);
     text += "\n";

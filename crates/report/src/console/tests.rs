@@ -31,6 +31,8 @@ Error report
 2                  POST /slow/endpoint: timeout after 330 ms
 ------------------|---------------------------------------------------------------------------------------------------------------------------------------------
 
+Slowest endpoints  POST /slow/endpoint: 89.9 % of the total time (3 requests, p95 331 ms)
+                   GET /: 10.1 % of the total time (5 requests, p95 49 ms)
 HTTP exchanges     9
 Interrupted        0
 Verdict            PENDING

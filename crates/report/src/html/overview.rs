@@ -11,11 +11,15 @@ use akrida_text::numbers::grouped;
 use serde::Serialize;
 
 use super::format::{mean_ms, optional_ms, percent, rate};
-use crate::validity_text;
+use crate::{culprits, validity_text};
+
+const SLOWEST_SHOWN: usize = 5;
 
 #[derive(Serialize)]
 pub(super) struct Overview {
     verdict: Badge,
+    /// Where and when a failed run went wrong.
+    opening: Option<String>,
     /// Why the run has failed, or is failing.
     notices: Vec<Notice>,
     evidence: Vec<String>,
@@ -27,6 +31,8 @@ pub(super) struct Overview {
     /// What became of the arrivals of an open model.
     arrivals: Vec<Tile>,
     thresholds: Vec<Threshold>,
+    /// Names and figures, by share of the total time.
+    slowest: Vec<(String, String)>,
 }
 
 #[derive(Serialize)]
@@ -82,6 +88,8 @@ pub(super) fn content(view: &RunView) -> Overview {
     };
     Overview {
         verdict: verdict_badge(view),
+        opening: culprits::opening(view),
+        slowest: culprits::list_slowest(view, SLOWEST_SHOWN),
         notices: view.notices().into_iter().map(Notice::new).collect(),
         evidence: crate::evidence::lines(view),
         ending: verdict.exit_code.map_or_else(|| verdict.message.clone(), |code| format!("exit code {code}")),

@@ -37,7 +37,7 @@ pub(super) fn section(view: &RunView) -> Value {
     }
 }
 
-/// The most failing, the slowest and the busiest endpoints.
+/// The endpoints that findings name, the most failing, those with the most time, and the busiest.
 fn endpoints(view: &RunView) -> Vec<Value> {
     let p95_us = |line: &EndpointView| line.latency.quantile_us(0.95);
     let ranked = |key: &dyn Fn(&EndpointView) -> u64| {
@@ -45,8 +45,15 @@ fn endpoints(view: &RunView) -> Vec<Value> {
         lines.sort_by_cached_key(|line| std::cmp::Reverse(key(line)));
         lines
     };
-    let rankings =
-        [ranked(&|line| line.failures), ranked(&|line| p95_us(line).unwrap_or(0)), ranked(&|line| line.requests)];
+    let named = view.findings().iter().filter_map(|finding| finding.endpoints.first()).filter_map(|one| {
+        view.endpoints.iter().find(|line| (&*line.method, &*line.name) == (&*one.method, &*one.name))
+    });
+    let rankings = [
+        named.collect(),
+        ranked(&|line| line.failures),
+        ranked(&|line| line.latency.sum_us()),
+        ranked(&|line| line.requests),
+    ];
     let chosen = take_in_turns(&rankings, ENDPOINTS_MAX, |line| (line.method.clone(), line.name.clone()));
     let position =
         |method: &str, name: &str| chosen.iter().position(|line| (&*line.method, &*line.name) == (method, name));
