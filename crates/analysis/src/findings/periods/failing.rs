@@ -43,13 +43,15 @@ pub(super) fn find<'a>(run: &RunSeries<'a>) -> Vec<Period<'a>> {
     for (key, points) in &run.endpoints {
         let rises = if has_enough(points) { find_rises(run, &pool(&[points]), tested) } else { Vec::new() };
         periods.extend(rises.iter().filter_map(|rise| measure(run, key, points, rise, &rises)));
-        // One that always fails would turn a change of the mix into a period.
-        if rises.is_empty() && !(has_enough(points) && sum(points.iter()).fail_ratio() >= RISE_MIN) {
+        if rises.is_empty() {
             pooled.push((*key, points));
         }
     }
-    // Endpoints with few requests show an outage only together.
-    let rises = find_rises(run, &pool(&Vec::from_iter(pooled.iter().map(|(_, points)| *points))), tested);
+    // Endpoints with few requests show an outage only together. One that often fails would turn a change of the mix
+    // into a period.
+    let fails_often = |points: &[Point]| has_enough(points) && sum(points.iter()).fail_ratio() >= RISE_MIN;
+    let series = Vec::from_iter(pooled.iter().map(|(_, points)| *points).filter(|points| !fails_often(points)));
+    let rises = find_rises(run, &pool(&series), tested);
     for rise in &rises {
         periods.extend(pooled.iter().filter_map(|(key, points)| measure(run, key, points, rise, &rises)));
     }
