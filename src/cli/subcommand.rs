@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use akrida_api::MasterUrl;
 use akrida_kind::option_problem::Problem;
+use akrida_locust::python::launcher::PYTHON_VARIABLE;
 use clap::FromArgMatches;
 
 use super::flags::{CommandLine, Subcommand};
@@ -20,9 +21,6 @@ const MISTAKES_MAX: usize = 1;
 /// The option that makes a worker a bridge, and a bridge's default listen address.
 const LISTEN: &str = "--listen";
 const BRIDGE_ADDRESS: &str = "0.0.0.0:5557";
-
-/// Names the Python for locustfiles.
-const PYTHON_VARIABLE: &str = "AKRIDA_PYTHON";
 
 /// Specifies which master of a configuration this host is.
 const NODE_VARIABLE: &str = "AKRIDA_NODE";

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import struct
 from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
@@ -14,13 +13,13 @@ from gevent import socket
 from gevent.event import Event
 
 from .forks import block_if_forked
+from .parent import HEADER
 
 # The body is a command or an event, in JSON.
 CONTROL = 0xFFFFFFFF
 # The body is a message of Locust's protocol about this process. Lower addresses are positions of workers.
 OWN_REPORT = 0xFFFFFFFE
 
-HEADER = struct.Struct(">II")
 READ_BYTES = 256 * 1024
 # Senders wait while more is unwritten.
 BUFFER_BYTES_MAX = 16 * 1024 * 1024

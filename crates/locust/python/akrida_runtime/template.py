@@ -18,7 +18,7 @@ from locust import main
 
 from . import forks, parent
 from .arguments import CommandLine, UsageError
-from .channel import CONTROL, HEADER
+from .channel import CONTROL
 from .client.link import link
 from .fork_server import ForkServer, close, fork_quietly
 from .import_watch import ImportWatch
@@ -96,7 +96,7 @@ class Template:
         on_sigterm, server = signal.getsignal(signal.SIGTERM), ForkServer(self.control or -1)
         body = json.dumps(described).encode()
         try:
-            server.control.sendall(HEADER.pack(len(body), CONTROL) + body)
+            server.control.sendall(parent.HEADER.pack(len(body), CONTROL) + body)
         except OSError:
             os._exit(0)
         own = psutil.Process()

@@ -19,8 +19,8 @@ pub const MODULES: [(&str, &str); 4] = [
 /// Names the socket on which the launcher of this process serves forks.
 const SOCKET_VARIABLE: &str = "AKRIDA_LAUNCHER";
 
-/// Names its Python.
-const PYTHON_VARIABLE: &str = "AKRIDA_PYTHON";
+/// Names the Python for locustfiles. A launcher sets it to its own.
+pub const PYTHON_VARIABLE: &str = "AKRIDA_PYTHON";
 
 static LAUNCHER: OnceLock<ForkServer> = OnceLock::new();
 
