@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
+use akrida_model::layout::Versioned;
 use akrida_model::samples::{
-    CaptureSettings, DELTA_BYTES_MAX, Message, ReceivedResponse, RequestSample, Samples, SentRequest, TraceContext,
+    CaptureSettings, DELTA_BYTES_MAX, ExcerptSource, Message, ReceivedResponse, Redirect, RequestSample, Samples,
+    SentRequest, TraceContext,
 };
 use akrida_model::stats::endpoint::EndpointKey;
-use akrida_model::stats::errors::ErrorKey;
+use akrida_model::stats::errors::{ErrorCount, ErrorKey};
 use akrida_model::stats::measurements::Measurements;
 use akrida_wire::FromWorker;
 use akrida_wire::body::unpack;
@@ -28,6 +30,7 @@ fn samples(body: &str) -> Samples {
         error: Some("boom".into()),
         request: Some(SentRequest { method: "GET".into(), url: "http://a/".into(), trace, message: message.clone() }),
         response: Some(ReceivedResponse { status: 500, message }),
+        ..RequestSample::default()
     });
     let (mut samples, key) = (Samples { dropped_log_lines: 8, ..Samples::default() }, EndpointKey::request("GET", "/"));
     samples.add_failure(ErrorKey::bounded(key.clone(), "boom"), Arc::clone(&sample));
@@ -53,4 +56,33 @@ fn samples_and_their_settings_keep_their_bytes() {
 fn a_delta_with_too_many_samples_is_rejected() {
     assert!(message(samples("c")).check_bounds().is_ok());
     assert!(message(samples(&"c".repeat(DELTA_BYTES_MAX / 4))).check_bounds().is_err());
+}
+
+/// A failure with its group, its excerpt and a redirect.
+fn explain() -> Measurements {
+    let mut measured = Measurements { samples: samples("c"), ..Measurements::default() };
+    measured.add_failures(ErrorKey::bounded(EndpointKey::request("GET", "/"), "no order 7"), ErrorCount::at(3, 1));
+    let sample = Arc::make_mut(&mut measured.samples.failures.values_mut().next().unwrap()[0]);
+    sample.redirects.push(Redirect { method: "POST".into(), url: "http://a/pay".into(), status: 303 });
+    sample.excerpt.text = "No stock".into();
+    measured
+}
+
+#[test]
+fn the_reasons_of_failures_keep_their_bytes_and_an_unmasked_body_is_never_written() {
+    let mut unread = explain();
+    let sample = Arc::make_mut(&mut unread.samples.failures.values_mut().next().unwrap()[0]);
+    sample.excerpt.source = Some(Arc::new(ExcerptSource { body: b"secret".into(), ..ExcerptSource::default() }));
+    assert_eq!(rmp_serde::to_vec(&unread).unwrap(), rmp_serde::to_vec(&explain()).unwrap());
+    let known = compare("failure-reasons", &[sample_of("measurements", &explain())]);
+    assert_same("measurements", &unpack::<Measurements>(&known[0].1).unwrap(), &explain());
+}
+
+#[test]
+fn an_earlier_cluster_has_the_failures_without_their_reasons() {
+    let mut measured = explain();
+    assert_eq!(measured.samples.find_newer(7), Some("redirects"));
+    measured.downgrade(7);
+    assert_eq!((measured.find_newer(7), measured.errors.len()), (None, 1));
+    assert_eq!((measured.samples, measured.failure_groups.0.len()), (samples("c"), 0));
 }

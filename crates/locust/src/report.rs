@@ -43,8 +43,7 @@ pub fn measurements(report: &Report, now_us: u64) -> Measurements {
         measured.endpoints.entry(EndpointKey { kind, ..key(&entry.method, &entry.name) }).or_default().merge(&endpoint);
     }
     for failure in report.errors.values() {
-        let count = ErrorCount::at(now_us, failure.occurrences);
-        measured.errors.entry(error_key(failure)).and_modify(|known| known.merge(count)).or_insert(count);
+        measured.add_failures(error_key(failure), ErrorCount::at(now_us, failure.occurrences));
     }
     client_report::add(report, &mut measured);
     measured

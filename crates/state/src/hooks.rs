@@ -128,7 +128,10 @@ impl Run {
         let Some(HookJob { seq, hook, worker, at_us, .. }) = hooks.job.take() else { return };
         if let Some(mut measured) = measurements {
             let now_us = self.stats.until_us;
-            measured.errors.values_mut().for_each(|count| (count.first_seen_us, count.last_seen_us) = (now_us, now_us));
+            let of_groups = measured.failure_groups.0.values_mut().map(|group| &mut group.count);
+            for count in measured.errors.values_mut().chain(of_groups) {
+                (count.first_seen_us, count.last_seen_us) = (now_us, now_us);
+            }
             self.stats.total.merge(&measured);
         }
         // The steps of a scenario file were found before the run; code in Rust shows only now.

@@ -1,5 +1,7 @@
 //! Collapses the varying parts of a failure's text, so that failures with one cause have one pattern.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::excerpt::cut_text;
 
 /// Stands for a part that varies.
@@ -7,6 +9,9 @@ pub const WILDCARD: &str = "<*>";
 
 /// What follows rarely tells causes apart, and a text that was cut ends anywhere.
 const PATTERN_CHARS_MAX: usize = 200;
+
+/// So many patterns that differ in one word are one.
+const VARIANTS_MIN: usize = 8;
 
 /// Words after which a number is a code, and names the cause.
 const BEFORE_CODES: [&str; 7] = ["status", "code", "http", "errno", "error", "statuscode", "ora"];
@@ -34,6 +39,28 @@ pub fn collapse(text: &str) -> String {
     }
     pattern.push_str(rest);
     cut_text(&pattern, PATTERN_CHARS_MAX)
+}
+
+/// The patterns of one endpoint, with [`WILDCARD`] also for a word in which many of them differ, such as a user's name.
+pub fn generalize<'p>(patterns: impl Iterator<Item = &'p str> + Clone) -> Vec<String> {
+    let distinct = BTreeSet::from_iter(patterns.clone());
+    let mut variants = BTreeMap::<_, usize>::new();
+    distinct.iter().flat_map(|pattern| list_contexts(pattern)).for_each(|key| *variants.entry(key).or_default() += 1);
+    let generalize = |pattern: &str| {
+        let context = list_contexts(pattern).find(|context| variants[context] >= VARIANTS_MIN);
+        context.map_or_else(|| pattern.to_owned(), |(before, after)| [before, WILDCARD, after].concat())
+    };
+    patterns.map(generalize).collect()
+}
+
+/// What is before and after each word that could be a name. A status is none, and neither is a whole text.
+fn list_contexts(pattern: &str) -> impl Iterator<Item = (&str, &str)> {
+    let words = pattern.split(|next: char| !next.is_alphanumeric() && !"-_.".contains(next));
+    let names = words.filter(|word| (1..pattern.len()).contains(&word.len()));
+    names.filter(|word| word.len() != 3 || word.parse::<u16>().is_err()).map(|word| {
+        let start = word.as_ptr().addr() - pattern.as_ptr().addr();
+        (&pattern[..start], &pattern[start + word.len()..])
+    })
 }
 
 /// Letters and digits, with the marks that join them in ids, addresses, times and decimals.
@@ -109,6 +136,15 @@ mod tests {
         ] {
             assert_eq!(collapse(text), text);
         }
+    }
+
+    #[test]
+    fn many_names_are_one_pattern_and_many_statuses_are_not() {
+        let names = ["ann", "bo", "cy", "dee", "eli", "flo", "gus", "hé"].map(|name| format!("no user '{name}'"));
+        assert_eq!(generalize(names.iter().map(|name| &**name)), ["no user '<*>'"; 8]);
+        assert_eq!(generalize(names[1..].iter().map(|name| &**name)), names[1..]);
+        let statuses = Vec::from_iter((400..420).map(|status| format!("status was {status}")));
+        assert_eq!(generalize(statuses.iter().map(|status| &**status)), statuses);
     }
 
     proptest! {

@@ -95,6 +95,8 @@ fn check_measurements(measured: &Measurements) -> Result<(), Excess> {
     holds(measured.observed.texts().all(|text| fits(text, observed::TEXT_CHARS_MAX)), "an observed series")?;
     let has_short_reasons = omissions.0.values().all(|row| fits(&row.unsent_reason, limits::ERROR_TEXT_CHARS_MAX));
     holds(has_short_reasons && errors.keys().all(is_short_error), "the text of a failure")?;
+    let mut groups = measured.failure_groups.0.iter();
+    holds(groups.all(|(key, group)| is_short_error(key) && is_short_text(&group.example)), "the text of a failure")?;
     let servers = &measured.servers.0;
     let mut texts = servers.iter().flat_map(|(address, row)| [address, &row.connect_error]);
     let is_short = texts.all(|text| fits(text, limits::ERROR_TEXT_CHARS_MAX));

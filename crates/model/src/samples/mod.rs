@@ -11,6 +11,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 pub use settings::{CaptureSettings, PPM, TraceContext, check_trace_url};
 
+use crate::layout::Versioned;
 use crate::stats::endpoint::EndpointKey;
 use crate::stats::errors::ErrorKey;
 
@@ -19,6 +20,9 @@ pub const FIRST_FAILURES_MAX: usize = 3;
 
 /// The slowest requests that are kept of an endpoint.
 pub const SLOWEST_MAX: usize = 3;
+
+/// How much of the body of a failure is searched for its excerpt.
+pub const BODY_BYTES_MAX: usize = 256 * 1024;
 
 /// The size of all samples of failures of a run.
 pub const FAILURES_BYTES_MAX: usize = 1024 * 1024;
@@ -31,6 +35,9 @@ pub const SENT_BYTES_PER_S: usize = 256 * 1024;
 
 /// The size of the samples in one delta. A worker may exceed each of its two budgets by one sample.
 pub const DELTA_BYTES_MAX: usize = 2 * (SENT_BYTES_PER_S + 32 * 1024);
+
+/// A body that waits for its excerpt counts as this part of its size, which bounds those that a worker holds.
+const BODY_WEIGHT_DIVISOR: usize = 32;
 
 /// Stands for the numbers and the framing of a sample or a key.
 const OVERHEAD_BYTES: usize = 96;
@@ -50,7 +57,7 @@ pub struct Samples {
 pub type SampleList = Vec<Arc<RequestSample>>;
 
 /// One request. Samples are ordered by time.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 pub struct RequestSample {
     /// When it ended, in plan time.
     pub ended_us: u64,
@@ -69,6 +76,43 @@ pub struct RequestSample {
     pub request: Option<SentRequest>,
     /// What came back.
     pub response: Option<ReceivedResponse>,
+    /// Of a failure: the hops before the last, in order.
+    #[serde(default)]
+    pub redirects: Vec<Redirect>,
+    /// Of a failure: what its response says.
+    #[serde(default)]
+    pub excerpt: Excerpt,
+}
+
+crate::layout!(RequestSample {
+    ended_us, latency_us, phases_us, worker, user, user_class, error, request, response
+} since 8 { redirects, excerpt });
+
+/// A request that was answered with a redirect.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Redirect {
+    pub method: String,
+    pub url: String,
+    pub status: u16,
+}
+
+/// The readable part of a body, most telling lines first.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Excerpt {
+    pub text: String,
+    /// What the text is still to be taken from. It never leaves its worker.
+    #[serde(skip)]
+    pub source: Option<Arc<ExcerptSource>>,
+}
+
+/// An unmasked body, with the secrets that only its user knows.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ExcerptSource {
+    pub body: Vec<u8>,
+    pub is_truncated: bool,
+    pub content_type: Option<String>,
+    pub secrets: Vec<String>,
 }
 
 /// The request of a sample.
@@ -120,7 +164,10 @@ impl RequestSample {
             self.request.as_ref().map_or(0, |sent| sent.method.len() + sent.url.len() + of_message(&sent.message));
         let response = self.response.as_ref().map_or(0, |received| of_message(&received.message));
         let texts = self.user_class.iter().chain(&self.error).map(|text| text.len()).sum::<usize>();
-        2 * OVERHEAD_BYTES + self.worker.len() + texts + request + response
+        let redirects = self.redirects.iter().map(|hop| OVERHEAD_BYTES + hop.method.len() + hop.url.len());
+        let source = self.excerpt.source.as_ref().map_or(0, |source| source.body.len() / BODY_WEIGHT_DIVISOR);
+        let reason = redirects.sum::<usize>() + self.excerpt.text.len() + source;
+        2 * OVERHEAD_BYTES + self.worker.len() + texts + request + response + reason
     }
 }
 
@@ -192,6 +239,19 @@ impl Samples {
                 list.iter().for_each(|sample| self.add_slow(key.clone(), Arc::clone(sample)));
             }
             trim(&mut self.slowest, SLOWEST_BYTES_MAX, |list, at| (at, Reverse(list[at].latency_us)));
+        }
+    }
+}
+
+impl Versioned for Samples {
+    fn find_newer(&self, version: u32) -> Option<&'static str> {
+        self.failures.values().chain(self.slowest.values()).flatten().find_map(|sample| sample.find_newer(version))
+    }
+
+    fn downgrade(&mut self, version: u32) {
+        let samples = self.failures.values_mut().chain(self.slowest.values_mut()).flatten();
+        for sample in samples.filter(|sample| sample.find_newer(version).is_some()) {
+            Arc::make_mut(sample).downgrade(version);
         }
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::endpoint::EndpointKey;
+use super::endpoint::{EndpointKey, EndpointKind};
 use super::text::error_text;
 
 /// The identity of a kind of failure.
@@ -69,6 +69,12 @@ impl ErrorKey {
     #[must_use]
     pub fn bounded(endpoint: EndpointKey, text: &str) -> Self {
         Self { endpoint, text: error_text(text) }
+    }
+
+    /// The entry that collects what exceeds `limits::ERRORS_MAX`.
+    #[must_use]
+    pub fn other(kind: EndpointKind) -> Self {
+        Self { endpoint: EndpointKey::other(kind), text: crate::limits::OTHER.into() }
     }
 }
 

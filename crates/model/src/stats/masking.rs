@@ -8,6 +8,7 @@ pub fn mask_measurements(measurements: &mut Measurements, mask: impl Fn(&str) ->
     measurements.script.exits.values_mut().for_each(|reason| *reason = mask(reason).into());
     measurements.omissions.0.values_mut().for_each(|row| row.unsent_reason = mask(&row.unsent_reason).into());
     measurements.response_history.map_landings(&mask);
+    measurements.failure_groups.mask(&mask);
     for (key, count) in std::mem::take(&mut measurements.errors) {
         let key = ErrorKey { text: mask(&key.text).into(), ..key };
         measurements.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);

@@ -9,6 +9,7 @@ use super::client_paths::ClientPaths;
 use super::destinations::Destinations;
 use super::endpoint::{EndpointKey, EndpointKind};
 use super::errors::{ErrorCount, ErrorKey, FailureClass};
+use super::failure_groups::FailureGroups;
 use super::histogram::Histogram;
 use super::metrics::Metrics;
 use super::observed::Observed;
@@ -78,6 +79,8 @@ pub struct Measurements {
     pub user_time: UserTime,
     /// A worker sends it only every few intervals, and a reset keeps it.
     pub response_history: ResponseHistory,
+    /// The failures of `errors` again, by pattern.
+    pub failure_groups: FailureGroups,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde gives a reference")]
@@ -285,6 +288,7 @@ impl Measurements {
         for (key, count) in &other.errors {
             self.merge_error(key, *count);
         }
+        self.failure_groups.merge(&other.failure_groups, |key| find_row(&self.endpoints, key));
         self.merge_exceptions(other);
         for (kind, count) in &other.generator_errors {
             let known = self.generator_errors.entry(Arc::clone(kind)).or_default();
@@ -305,6 +309,12 @@ impl Measurements {
         self.response_kinds.merge(&other.response_kinds);
         self.user_time.merge(&other.user_time);
         self.response_history.merge(&other.response_history);
+    }
+
+    /// Counts failures by their text and by its pattern. Only a merge bounds their number.
+    pub fn add_failures(&mut self, key: ErrorKey, count: ErrorCount) {
+        self.failure_groups.add(key.clone(), count);
+        self.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);
     }
 
     /// Records the worker on which the exceptions occurred.
@@ -332,15 +342,9 @@ impl Measurements {
     }
 
     fn merge_error(&mut self, key: &ErrorKey, mut count: ErrorCount) {
-        let endpoint = if self.endpoints.contains_key(&key.endpoint) {
-            key.endpoint.clone()
-        } else {
-            EndpointKey::other(key.endpoint.kind)
-        };
-        let mut key = ErrorKey { endpoint, text: Arc::clone(&key.text) };
+        let mut key = ErrorKey { endpoint: find_row(&self.endpoints, &key.endpoint), text: Arc::clone(&key.text) };
         if !self.errors.contains_key(&key) && self.errors.len() >= limits::ERRORS_MAX {
-            key.endpoint = EndpointKey::other(key.endpoint.kind);
-            (key.text, count.class) = (limits::OTHER.into(), FailureClass::Unknown);
+            (key, count.class) = (ErrorKey::other(key.endpoint.kind), FailureClass::Unknown);
         }
         self.errors.entry(key).and_modify(|known| known.merge(count)).or_insert(count);
     }
@@ -355,6 +359,11 @@ impl Measurements {
             known.nodes.extend(count.nodes.iter().cloned());
         }
     }
+}
+
+/// The endpoint under which the requests of this one are counted.
+fn find_row(endpoints: &BTreeMap<EndpointKey, EndpointMeasurements>, key: &EndpointKey) -> EndpointKey {
+    if endpoints.contains_key(key) { key.clone() } else { EndpointKey::other(key.kind) }
 }
 
 /// The sum of the requests of some endpoints.

@@ -12,6 +12,7 @@ pub mod delta;
 pub mod destinations;
 pub mod endpoint;
 pub mod errors;
+pub mod failure_groups;
 pub mod heat;
 pub mod histogram;
 pub mod load_report;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::destinations::Destinations;
 use super::endpoint::{EndpointKey, EndpointKind};
 use super::errors::{ErrorCount, ErrorKey, FailureClass};
+use super::failure_groups::GROUPS_MAX;
 use super::measurements::{ExceptionKey, Measurements};
 use super::metrics::builtin::{Builtin, INTERRUPTED, SENT_BEFORE_RESET};
 use super::metrics::{Fixed, MetricId, MetricRecorder, StreamMetric};
@@ -320,7 +321,7 @@ impl Recorder {
         }
         for ((id, text), count) in std::mem::take(&mut self.errors) {
             let endpoint = self.endpoints[id as usize].key.clone();
-            taken.rest.errors.insert(ErrorKey { endpoint, text }, count);
+            taken.rest.add_failures(ErrorKey { endpoint, text }, count);
         }
         taken
     }
@@ -331,14 +332,20 @@ impl Recorder {
     }
 
     fn record_error(&mut self, endpoint: EndpointId, text: &str, class: FailureClass, at_us: u64) {
-        let mut once = ErrorCount { class, ..ErrorCount::at(at_us, 1) };
-        let mut key = (endpoint.0, error_text(text));
-        if !self.errors.contains_key(&key) && self.errors.len() >= limits::ERRORS_MAX {
-            let kind = self.endpoints[endpoint.0 as usize].key.kind;
-            key = (self.endpoint(&EndpointKey::other(kind)).0, limits::OTHER.into());
-            once.class = FailureClass::Unknown;
+        let once = ErrorCount { class, ..ErrorCount::at(at_us, 1) };
+        let key = (endpoint.0, error_text(text));
+        if self.errors.len() < limits::ERRORS_MAX || self.errors.contains_key(&key) {
+            self.errors.entry(key).and_modify(|known| known.merge(once)).or_insert(once);
+            return;
         }
-        self.errors.entry(key).and_modify(|known| known.merge(once)).or_insert(once);
+        let (endpoint, rest) = (self.endpoints[endpoint.index()].key.clone(), &mut self.open.rest);
+        let (other, unknown) = (ErrorKey::other(endpoint.kind), ErrorCount::at(at_us, 1));
+        rest.errors.entry(other).and_modify(|known| known.merge(unknown)).or_insert(unknown);
+        let known = rest.failure_groups.0.len();
+        rest.failure_groups.add(ErrorKey { endpoint, text: key.1 }, once);
+        if rest.failure_groups.0.len() > known.next_multiple_of(2 * GROUPS_MAX) {
+            rest.failure_groups.trim();
+        }
     }
 }
 

@@ -13,6 +13,7 @@ use super::client_paths::ClientPaths;
 use super::destinations::Destinations;
 use super::endpoint::EndpointKey;
 use super::errors::{ErrorCount, ErrorKey};
+use super::failure_groups::FailureGroups;
 use super::histogram::Histogram;
 use super::measurements::{Arrivals, EndpointMeasurements, ExceptionCount, ExceptionKey, Measurements};
 use super::metrics::Metrics;
@@ -95,6 +96,8 @@ pub(super) struct StoredMeasurements<'a> {
     user_time: Cow<'a, UserTime>,
     #[serde(default)]
     response_history: Cow<'a, ResponseHistory>,
+    #[serde(default)]
+    failure_groups: Cow<'a, FailureGroups>,
 }
 
 crate::layout!(StoredMeasurements<'_> {
@@ -106,7 +109,7 @@ crate::layout!(StoredMeasurements<'_> {
 } since 7 {
     omissions, servers, destinations, response_kinds
 } since 8 {
-    user_time, response_history
+    user_time, response_history, failure_groups
 });
 
 /// The schedule lag with the digits that it is recorded with, as the released formats have it. The table keeps each of its
@@ -148,6 +151,7 @@ impl<'a> From<&'a Measurements> for StoredMeasurements<'a> {
             response_kinds: Cow::Borrowed(&measured.response_kinds),
             user_time: Cow::Borrowed(&measured.user_time),
             response_history: Cow::Borrowed(&measured.response_history),
+            failure_groups: Cow::Borrowed(&measured.failure_groups),
         }
     }
 }
@@ -175,6 +179,7 @@ impl From<StoredMeasurements<'_>> for Measurements {
             response_kinds: stored.response_kinds.into_owned(),
             user_time: stored.user_time.into_owned(),
             response_history: stored.response_history.into_owned(),
+            failure_groups: stored.failure_groups.into_owned(),
         };
         stored.schedule_lag.iter().for_each(|lag| measured.add_times(&SCHEDULE_LAG, lag));
         measured
@@ -197,13 +202,17 @@ impl Versioned for Measurements {
         let of_errors = || self.errors.values().find_map(|count| count.find_newer(version));
         let of_queries = || self.observed.0.values().find_map(|results| results.find_newer(version));
         let of_parts = || of_errors().or_else(of_queries).or_else(|| self.script.find_newer(version));
-        StoredMeasurements::from(self).find_newer(version).or_else(of_parts)
+        StoredMeasurements::from(self)
+            .find_newer(version)
+            .or_else(of_parts)
+            .or_else(|| self.samples.find_newer(version))
     }
 
     fn downgrade(&mut self, version: u32) {
         self.errors.values_mut().for_each(|count| count.downgrade(version));
         self.observed.0.values_mut().for_each(|results| Arc::make_mut(results).downgrade(version));
         self.script.downgrade(version);
+        self.samples.downgrade(version);
         let mut stored = StoredMeasurements::from(&*self);
         if stored.find_newer(version).is_some() {
             stored.downgrade(version);
