@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use akrida_http::client::Client;
 use akrida_http::network::Network;
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing};
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method, USER_AGENT};
 use akrida_model::http::connection::{ConnectionRules, HttpClient};
@@ -41,7 +41,7 @@ fn main() {
         body: None,
         timeout: limits::REQUEST_TIMEOUT,
         redirects_max: limits::REDIRECTS_MAX,
-        keep_body: false,
+        body_use: BodyUse::default(),
         authenticator: None,
     });
     let (started, cpu) = (Instant::now(), cpu_ticks());

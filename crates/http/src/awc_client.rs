@@ -124,7 +124,7 @@ impl AwcTransport {
         }
         // Without a length the end of the connection is the end of the body (RFC 9112, section 6.3).
         let ends_with_connection = !headers.contains_key(CONTENT_LENGTH) && !headers.contains_key(TRANSFER_ENCODING);
-        let (mut content, mut content_bytes) = (Content::new(status, exchange.keep_body, None), 0);
+        let (mut content, mut content_bytes) = (Content::new(status, exchange.body_use, None), 0);
         let read = loop {
             match response.next().await {
                 Some(Ok(piece)) => {

@@ -19,7 +19,7 @@ use crate::meter::Meter;
 use crate::network::Network;
 use crate::observe::Watch;
 use crate::redirect::{Hop, next_hop};
-use crate::request::Outgoing;
+use crate::request::{BodyUse, Outgoing};
 use crate::response::Response;
 use crate::retry::may_retry;
 use crate::target::Target;
@@ -195,7 +195,7 @@ impl<T: Transport> Session<T> {
             let Some(mut next) = next else {
                 // Only the last response's body matters: a redirect's body is never read.
                 return match response.body_loss {
-                    Some(loss) if request.keep_body => Err(loss.into()),
+                    Some(loss) if request.body_use == BodyUse::Read => Err(loss.into()),
                     _ => Ok(response),
                 };
             };
@@ -211,6 +211,7 @@ impl<T: Transport> Session<T> {
             if request.target.may_share_secrets(target) && next.withholds_credentials(request) {
                 self.connector.network.note_withheld_credentials();
             }
+            next.previous.clone_from(&last.redirect);
             next.authenticate(request)?;
             *last = LastHop { redirect: Some(Rc::new(next)), cookie: None };
         }
@@ -228,9 +229,8 @@ impl<T: Transport> Session<T> {
         let with_body = redirect.is_none_or(|hop| hop.with_body);
         let with_secrets = request.target.may_share_secrets(target);
         let proxy = self.connector.rules.proxy.as_ref().filter(|_| !target.https() && !self.connector.rules.http2_only);
-        let keep_body = request.keep_body || self.connector.network.observer.is_some();
-        let mut exchange =
-            Exchange { method, target, request, with_body, keep_body, with_secrets, proxy, cookie: None };
+        let body_use = if self.connector.network.observer.is_some() { BodyUse::Read } else { request.body_use };
+        let mut exchange = Exchange { method, target, request, with_body, body_use, with_secrets, proxy, cookie: None };
         *cookie = self.cookies.header(&exchange, redirect);
         exchange.cookie = cookie.as_ref();
         let mut retries = 0;
@@ -263,9 +263,8 @@ impl<T: Transport> Session<T> {
         cookie: &mut Option<HeaderValue>,
     ) -> Result<WebSocket, HttpError> {
         let target = &request.target;
-        let (method, with_body, keep_body, with_secrets, proxy) = (&Method::GET, false, false, true, None);
-        let mut exchange =
-            Exchange { method, target, request, with_body, keep_body, with_secrets, proxy, cookie: None };
+        let (method, with_body, body_use, with_secrets, proxy) = (&Method::GET, false, BodyUse::default(), true, None);
+        let mut exchange = Exchange { method, target, request, with_body, body_use, with_secrets, proxy, cookie: None };
         *cookie = self.cookies.header(&exchange, None);
         exchange.cookie = cookie.as_ref();
         let (socket, headers) = Box::pin(websocket::open(&self.connector, &exchange)).await?;
@@ -303,7 +302,7 @@ mod tests {
             body: None,
             timeout: Duration::from_secs(1),
             redirects_max: 0,
-            keep_body: false,
+            body_use: BodyUse::default(),
             authenticator: None,
         };
         let bytes = std::mem::size_of_val(&client.send(&request));

@@ -187,7 +187,7 @@ mod tests {
     use super::*;
     use crate::Method;
     use crate::lean::header_block::HeaderBlock;
-    use crate::request::Outgoing;
+    use crate::request::{BodyUse, Outgoing};
     use crate::target::Target;
 
     fn set(value: &'static str) -> ResponseHeaders {
@@ -204,7 +204,7 @@ mod tests {
             body: None,
             timeout: Duration::from_secs(1),
             redirects_max: 0,
-            keep_body: false,
+            body_use: BodyUse::default(),
             authenticator: None,
         }
     }
@@ -215,7 +215,7 @@ mod tests {
             target: &request.target,
             request,
             with_body: true,
-            keep_body: false,
+            body_use: BodyUse::default(),
             with_secrets: true,
             proxy: None,
             cookie: None,

@@ -27,7 +27,7 @@ use crate::lean::header_block::HeaderBlock;
 use crate::lean::{self, LeanTransport};
 use crate::limits;
 use crate::meter::Meter;
-use crate::request::expects_body;
+use crate::request::{BodyUse, expects_body};
 use crate::request_body::RequestBody;
 use crate::response::{Response, ResponseHeaders};
 use crate::target::Target;
@@ -151,7 +151,7 @@ async fn send<'a>(
 async fn converse(lease: &Lease, exchange: &Exchange<'_>, meter: &Meter) -> Result<(Response, Upload), HttpError> {
     let (response, upload) = send(lease.requests(), exchange, meter).await?;
     // A server may answer during the upload, and need not read the rest or reset the stream (RFC 9113, section 8.1).
-    let mut download = pin!(receive(response, lease.driver(), exchange.keep_body, meter));
+    let mut download = pin!(receive(response, lease.driver(), exchange.body_use, meter));
     tokio::select! {
         biased;
         () = upload => Ok((download.await?, Upload::Ended)),
@@ -162,12 +162,12 @@ async fn converse(lease: &Lease, exchange: &Exchange<'_>, meter: &Meter) -> Resu
 async fn receive(
     response: ResponseFuture,
     driver: &Weak<Driver>,
-    keep_body: bool,
+    body_use: BodyUse,
     meter: &Meter,
 ) -> Result<Response, HttpError> {
     let (head, body) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
     meter.on_read(1);
-    let mut content = Content::new(head.status.as_u16(), keep_body, None);
+    let mut content = Content::new(head.status.as_u16(), body_use, None);
     let content_bytes = read_body(Body::new(body, driver), &mut content, meter).await?;
     meter.on_read(1);
     let mut response = Response::new(head.status.as_u16(), headers_of(&head), content, content_bytes);

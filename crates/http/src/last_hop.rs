@@ -2,10 +2,13 @@
 
 use std::rc::Rc;
 
+use akrida_model::samples::Redirect;
+
 use crate::lean::request_bytes;
 use crate::redirect::Hop;
-use crate::request::Outgoing;
+use crate::request::{BodyUse, Outgoing};
 use crate::request_body::RequestBody;
+use crate::target::Target;
 use crate::transport::Exchange;
 use crate::{HeaderName, HeaderValue, Method};
 
@@ -32,10 +35,20 @@ impl LastHop {
     /// Its URL, without credentials.
     #[must_use]
     pub fn url(&self, request: &Outgoing) -> String {
-        let target = self.exchange(request).target;
-        let scheme = if target.https() { "https://" } else { "http://" };
-        let path = target.uri().path_and_query().map_or("/", |path| path.as_str());
-        [scheme, &String::from_utf8_lossy(target.host_header().as_bytes()), path].concat()
+        format_url(self.exchange(request).target)
+    }
+
+    /// The hops before it, in order.
+    #[must_use]
+    pub fn list_redirects(&self, request: &Outgoing) -> Vec<Redirect> {
+        let hops = std::iter::successors(self.redirect.as_deref(), |hop| hop.previous.as_deref());
+        let mut redirects = Vec::from_iter(hops.map(|hop| {
+            let before = hop.previous.as_ref();
+            let (method, target) = before.map_or((&request.method, &request.target), |it| (&it.method, &it.target));
+            Redirect { method: method.to_string(), url: format_url(target), status: hop.status }
+        }));
+        redirects.reverse();
+        redirects
     }
 
     /// Its request line and headers, as HTTP/1.1 has them.
@@ -69,10 +82,16 @@ impl LastHop {
             target,
             request,
             with_body,
-            keep_body: false,
+            body_use: BodyUse::default(),
             with_secrets,
             proxy: None,
             cookie: self.cookie.as_ref(),
         }
     }
+}
+
+fn format_url(target: &Target) -> String {
+    let scheme = if target.https() { "https://" } else { "http://" };
+    let path = target.uri().path_and_query().map_or("/", |path| path.as_str());
+    [scheme, &String::from_utf8_lossy(target.host_header().as_bytes()), path].concat()
 }

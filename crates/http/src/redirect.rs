@@ -26,6 +26,10 @@ pub(super) struct Hop {
     pub(super) cookies: Vec<Cookie<'static>>,
     /// The request with the credentials of this hop, if they differ.
     pub(super) request: Option<Outgoing>,
+    /// The status of the response that led here.
+    pub(super) status: u16,
+    /// The hop that got this response, unless it was the request itself.
+    pub(super) previous: Option<Rc<Hop>>,
 }
 
 impl Hop {
@@ -99,6 +103,8 @@ pub(super) fn next_hop(response: &Response, method: &Method, target: &Target) ->
         with_body: keeps,
         cookies: Vec::new(),
         request: None,
+        status: response.status,
+        previous: None,
     }))
 }
 
@@ -117,7 +123,7 @@ mod tests {
         }
         let headers = ResponseHeaders::new(map);
         let (body, body_cut, body_loss, content_bytes) = (Bytes::new(), false, None, 0);
-        let response = Response { status, headers, body, body_cut, body_loss, content_bytes, excerpt: None };
+        let response = Response { status, headers, body, body_cut, body_loss, content_bytes, unread: None };
         next_hop(&response, method, &Target::parse("http://a.test/x/y?q").expect("valid"))
     }
 

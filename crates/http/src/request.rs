@@ -22,8 +22,7 @@ pub struct Outgoing {
     pub timeout: Duration,
     /// Redirects to follow; with 0 a redirect is an ordinary response.
     pub redirects_max: u32,
-    /// Whether the body of the response is kept, up to `limits::BODY_KEPT_BYTES_MAX`, or only counted.
-    pub keep_body: bool,
+    pub body_use: BodyUse,
     /// Without one, the hops of a redirect repeat `Authorization` within the origin.
     pub authenticator: Option<Rc<dyn Authenticator>>,
 }
@@ -34,6 +33,42 @@ pub struct Outgoing {
 pub fn mark_as_derived(mut value: HeaderValue) -> HeaderValue {
     value.set_sensitive(true);
     value
+}
+
+/// What needs the body of a response.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BodyUse {
+    /// The caller reads it. It is kept up to `limits::BODY_KEPT_BYTES_MAX`.
+    Read,
+    /// Only the sample of a failure. It is counted, and its start is kept unless its status is sure to pass.
+    Sample { passing: Passing },
+}
+
+impl Default for BodyUse {
+    fn default() -> Self {
+        Self::Sample { passing: Passing::ALL }
+    }
+}
+
+/// The statuses from 200 to 207 that pass, a bit for each. Redirects count as passing: their bodies say nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Passing(u8);
+
+impl Passing {
+    const ALL: Self = Self(u8::MAX);
+
+    #[must_use]
+    pub fn from_fn(passes: impl Fn(u16) -> bool) -> Self {
+        Self((0..8).filter(|bit| passes(200 + bit)).fold(0, |bits, bit| bits | 1 << bit))
+    }
+
+    #[inline]
+    pub(crate) fn contains(self, status: u16) -> bool {
+        match status {
+            200..=207 => self.0 >> (status - 200) & 1 == 1,
+            other => other < 400,
+        }
+    }
 }
 
 /// Whether a method may be sent again without asking (RFC 9110, section 9.2.2).

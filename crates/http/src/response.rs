@@ -1,7 +1,6 @@
 //! A response that was read to its end.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
 use actix_http::header::{HeaderMap, LOCATION, SET_COOKIE};
 use akrida_model::http::coding::codings_of;
@@ -11,7 +10,7 @@ use percent_encoding::{AsciiSet, percent_encode};
 
 use crate::decompress::decompress;
 use crate::error::{GeneratorFault, HttpError};
-use crate::lean::content::{Content, EXCERPT_BYTES_MAX};
+use crate::lean::content::Content;
 use crate::lean::header_block::HeaderBlock;
 
 /// A complete response.
@@ -27,8 +26,8 @@ pub struct Response {
     pub(super) body_loss: Option<BodyLoss>,
     /// Length of the whole body as it was sent, before any decoding.
     pub content_bytes: u64,
-    /// The start of the body of an error status, as it was sent, if `body` was not wanted.
-    pub(super) excerpt: Option<Arc<Content>>,
+    /// The start of the body as it was sent, if `body` was not wanted and the request may fail.
+    pub(super) unread: Option<Box<Content>>,
 }
 
 /// Why a body was discarded.
@@ -52,8 +51,8 @@ impl Response {
     /// A response with its body as it came.
     #[inline]
     pub(super) fn new(status: u16, headers: ResponseHeaders, content: Content, content_bytes: u64) -> Self {
-        let (content, excerpt) =
-            if content.is_excerpt() { (Content::default(), Some(Arc::new(content))) } else { (content, None) };
+        let (content, unread) =
+            if content.is_for_sample() { (Content::default(), Some(Box::new(content))) } else { (content, None) };
         Self {
             status,
             headers,
@@ -61,27 +60,34 @@ impl Response {
             body_cut: content.cut,
             body_loss: content.is_discarded.then_some(BodyLoss::NoMemory),
             content_bytes,
-            excerpt,
+            unread,
         }
     }
 
-    /// A copy with no more of the body than a sample shows.
+    /// A copy with no more than so many bytes of the body.
     #[must_use]
-    pub fn abridge(&self) -> Self {
-        let body = Bytes::copy_from_slice(&self.body[..self.body.len().min(EXCERPT_BYTES_MAX)]);
+    pub fn abridge(&self, bytes_max: usize) -> Self {
+        let body = Bytes::copy_from_slice(&self.body[..self.body.len().min(bytes_max)]);
+        let unread = self.unread.as_ref().map(|unread| Box::new(unread.abridge(bytes_max)));
         let body_cut = self.body_cut || body.len() < self.body.len();
-        Self { headers: self.headers.clone(), body, body_cut, excerpt: self.excerpt.clone(), ..*self }
+        Self { headers: self.headers.clone(), body, body_cut, unread, ..*self }
+    }
+
+    /// The size of [`Self::known_body`]; `None` if only decoding would tell.
+    #[must_use]
+    pub fn known_bytes(&self) -> Option<usize> {
+        let Some(unread) = &self.unread else { return Some(self.body.len()) };
+        self.headers.header("content-encoding").is_none().then_some(unread.bytes.len())
     }
 
     /// What is known of the decoded body, and whether it goes on after that.
     #[must_use]
     pub fn known_body(&self) -> (Cow<'_, [u8]>, bool) {
-        let Some(excerpt) = &self.excerpt else { return (Cow::Borrowed(&self.body), self.body_cut) };
+        let Some(unread) = &self.unread else { return (Cow::Borrowed(&self.body), self.body_cut) };
         let decoded =
-            codings_of(&self.headers).ok().and_then(|codings| decompress(&codings, &excerpt.bytes, excerpt.cut));
-        decoded.map_or((Cow::Borrowed(&excerpt.bytes), excerpt.cut), |decoded| {
-            (decoded.bytes.into(), decoded.is_truncated)
-        })
+            codings_of(&self.headers).ok().and_then(|codings| decompress(&codings, &unread.bytes, unread.cut));
+        decoded
+            .map_or((Cow::Borrowed(&unread.bytes), unread.cut), |decoded| (decoded.bytes.into(), decoded.is_truncated))
     }
 
     /// Removes the codings that the headers declare. A body that nothing reads is not kept, and so not decoded.

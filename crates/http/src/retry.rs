@@ -58,7 +58,7 @@ mod tests {
     use crate::Method;
     use crate::error::HttpError::{ClosedBeforeResponse, ConnectionReset};
     use crate::last_hop::LastHop;
-    use crate::request::Outgoing;
+    use crate::request::{BodyUse, Outgoing};
     use crate::target::Target;
 
     #[actix_rt::test]
@@ -80,7 +80,7 @@ mod tests {
                 body: None,
                 timeout: Duration::MAX,
                 redirects_max: 0,
-                keep_body: false,
+                body_use: BodyUse::default(),
                 authenticator: None,
             };
             let meter = Meter::default();

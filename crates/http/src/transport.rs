@@ -8,7 +8,7 @@ use crate::error::HttpError;
 use crate::http2::Http2Transport;
 use crate::lean::LeanTransport;
 use crate::redirect::is_sent_on;
-use crate::request::Outgoing;
+use crate::request::{BodyUse, Outgoing};
 use crate::response::Response;
 use crate::target::Target;
 use crate::{HeaderName, HeaderValue, Method};
@@ -23,7 +23,7 @@ pub(crate) struct Exchange<'a> {
     /// Whether the body and the headers that describe it are sent.
     pub(crate) with_body: bool,
     /// Whether the body of the response is kept: for the request, or for an observer.
-    pub(crate) keep_body: bool,
+    pub(crate) body_use: BodyUse,
     /// Whether headers that are meant for the first server alone are sent.
     pub(crate) with_secrets: bool,
     /// The proxy that the request is sent to, which then needs to know the server.

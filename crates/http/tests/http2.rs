@@ -9,7 +9,7 @@ use actix_service::{Service as _, ServiceFactory};
 use actix_tls::accept::rustls_0_23::Acceptor;
 use akrida_http::client::{Client, Outcome};
 use akrida_http::network::Network;
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing};
 use akrida_http::request_body::RequestBody;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
@@ -162,7 +162,7 @@ fn request(url: &str, method: Method, body: Option<usize>) -> Outgoing {
         body: body.map(|length| vec![b'x'; length].into()),
         timeout: Duration::from_secs(20),
         redirects_max: 5,
-        keep_body: true,
+        body_use: BodyUse::Read,
         authenticator: None,
     }
 }

@@ -3,11 +3,14 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use akrida_model::samples::{PPM, RequestSample, Samples, TraceContext};
+use akrida_model::samples::{PPM, Redirect, RequestSample, Samples, TraceContext};
 use akrida_model::stats::errors::ErrorKey;
 use akrida_samples::capture::RunCapture;
-use akrida_samples::exchange::{BodyStart, ExchangeOutline, parse_head, received_response, sent_request};
+use akrida_samples::exchange::{
+    BodyStart, ExchangeOutline, defer_excerpt, parse_head, received_response, sent_request,
+};
 use akrida_samples::request_log::{LogEntry, LogSelection};
+use akrida_text::failure_pattern::collapse;
 use serde::Deserialize;
 use serde_bytes::ByteBuf;
 use serde_json::{Value, json};
@@ -66,6 +69,8 @@ struct Exchange {
     received_body: (ByteBuf, u64),
     /// 0 where there was no such phase.
     phases_us: [u64; 3],
+    /// Method, URL and status of the hops before the last.
+    redirects: Vec<(String, String, u16)>,
 }
 
 impl Captured {
@@ -91,7 +96,8 @@ impl Captured {
         for (request, exchange) in &self.failures {
             let sample = request.to_sample(exchange.as_ref(), now);
             capture.learn_from(&sample);
-            samples.add_failure(request.error_key(), sample);
+            let ErrorKey { endpoint, text } = request.error_key();
+            samples.add_failure(ErrorKey { endpoint, text: collapse(&text).into() }, sample);
         }
         for (request, exchange) in &self.slowest {
             samples.add_slow(key(&request.method, &request.name), request.to_sample(exchange.as_ref(), now));
@@ -113,7 +119,13 @@ impl Request {
     fn to_sample(&self, exchange: Option<&Exchange>, (plan_us, now): (u64, SystemTime)) -> Arc<RequestSample> {
         let body = |(start, bytes): &(ByteBuf, u64)| BodyStart::new(start, *bytes, (start.len() as u64) < *bytes);
         let answered = exchange.filter(|exchange| exchange.status > 0);
+        let excerpt = answered.map(|Exchange { received_head, received_body: (start, bytes), .. }| {
+            defer_excerpt(&parse_head(received_head), start, (start.len() as u64) < *bytes)
+        });
+        let redirects = exchange.iter().flat_map(|exchange| exchange.redirects.iter().cloned());
         Arc::new(RequestSample {
+            redirects: redirects.map(|(method, url, status)| Redirect { method, url, status }).collect(),
+            excerpt: excerpt.unwrap_or_default(),
             ended_us: plan_us.saturating_sub(now.duration_since(self.ended()).unwrap_or_default().as_micros() as u64),
             latency_us: self.latency_ms.map_or(0, us),
             phases_us: exchange.map_or([0; 3], |exchange| exchange.phases_us).map(|us| (us > 0).then_some(us)),

@@ -9,6 +9,7 @@ pub mod form;
 mod html;
 pub mod limits;
 mod matches;
+mod page_text;
 mod related;
 mod sink;
 mod xml;
@@ -97,6 +98,22 @@ impl Markup {
             }
         };
         tree.select(selector)
+    }
+
+    #[must_use]
+    pub fn is_html(&self) -> bool {
+        matches!(self.0, Trees::Html { .. })
+    }
+
+    /// The lines that a person would read, up to about so many bytes: alerts, the title, the main part and the rest. Each
+    /// text passes through `mask`.
+    #[must_use]
+    pub fn list_lines(&self, bytes_max: usize, mask: &dyn Fn(&str) -> String) -> Vec<String> {
+        let tree = match &self.0 {
+            Trees::Html { tree, .. } => tree,
+            Trees::Xml { document, for_css: [exact, _] } => exact.get_or_init(|| xml::copy_for_css(document, false)),
+        };
+        page_text::list_lines(tree, bytes_max, mask)
     }
 
     fn xpath_document(&self) -> &Document {

@@ -1,19 +1,22 @@
 //! What one worker captures in one run. Samples come in as they were on the wire, and leave masked.
 
+use std::cell::Cell;
 use std::fmt;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use akrida_model::hooks::HookValues;
 use akrida_model::ids::RunId;
+use akrida_model::limits::OTHER;
 use akrida_model::samples::{CaptureSettings, PPM, RequestSample, Samples, TraceContext};
 use akrida_model::stats::errors::ErrorKey;
 use akrida_model::stats::masking::mask_measurements;
 use akrida_model::stats::measurements::Measurements;
+use akrida_text::failure_pattern::collapse;
 use akrida_text::secrets::Secrets;
 
 use crate::exchange::cut;
-use crate::limits::NAME_BYTES_MAX;
+use crate::limits::{NAME_BYTES_MAX, READ_BODIES_BYTES_MAX, UNMASKED_BYTES_MAX};
 use crate::mask::{Masker, find_credentials};
 use crate::outbox::Outbox;
 use crate::request_log::{LogEntry, LogSelection, RequestLog, RunLog};
@@ -138,8 +141,9 @@ impl RunCapture {
         // The masker forgets old values, which samples may still hold that wait for the budget.
         let (mut outbox, mut masker) = (lock(&self.outbox), self.run.masker());
         let Samples { failures, slowest, .. } = &mut outbox.pending;
+        let read_bytes = Cell::new(0);
         for sample in failures.values_mut().chain(slowest.values_mut()).flatten() {
-            *sample = Arc::new(masker.mask_sample(sample));
+            *sample = Arc::new(masker.mask_sample(&limit_source(sample, &read_bytes)));
         }
         masker.add_setup_values(values);
     }
@@ -203,18 +207,36 @@ impl RunCapture {
         let (new, mut outbox) = (std::mem::take(&mut *lock(&self.inbox)), lock(&self.outbox));
         outbox.pending.merge(&new);
         let worker = self.run.worker();
-        let mut taken =
-            outbox.take(|sample| RequestSample { worker: Arc::clone(worker), ..self.run.masker().mask_sample(sample) });
-        // Under the same text as in the statistics.
+        let read_bytes = Cell::new(0);
+        let mut taken = outbox.take(|sample| {
+            let sample = limit_source(sample, &read_bytes);
+            RequestSample { worker: Arc::clone(worker), ..self.run.masker().mask_sample(&sample) }
+        });
+        // Under the same pattern as in the statistics: that of the masked text.
         for (key, list) in std::mem::take(&mut taken.failures) {
-            let key = ErrorKey { text: self.mask(&key.text).into(), ..key };
-            list.into_iter().for_each(|sample| taken.add_failure(key.clone(), sample));
+            for sample in list {
+                let text = sample.error.as_deref().filter(|_| &*key.text != OTHER).map_or(OTHER.into(), collapse);
+                taken.add_failure(ErrorKey { text: text.into(), ..key.clone() }, sample);
+            }
         }
         if ends_segment {
             outbox.clear();
         }
         Samples { dropped_log_lines: self.run.take_dropped(), ..taken }
     }
+}
+
+/// The sample with only the start of its body, once too many bytes have been read for excerpts.
+fn limit_source(sample: &RequestSample, read_bytes: &Cell<usize>) -> RequestSample {
+    let mut sample = sample.clone();
+    if let Some(source) = sample.excerpt.source.as_mut().filter(|source| source.body.len() > UNMASKED_BYTES_MAX)
+        && read_bytes.replace(read_bytes.get() + source.body.len()) >= READ_BODIES_BYTES_MAX
+    {
+        let source = Arc::make_mut(source);
+        source.body.truncate(UNMASKED_BYTES_MAX);
+        source.is_truncated = true;
+    }
+    sample
 }
 
 /// What is behind these locks is valid after any panic.

@@ -1,20 +1,28 @@
 //! The request and the response of any protocol, as far as samples and the log show them. Nothing here is masked yet.
 
-use akrida_model::samples::{Message, ReceivedResponse, SentRequest, TraceContext};
+use std::sync::Arc;
+
+use akrida_model::samples::{
+    Excerpt, ExcerptSource, Message, ReceivedResponse, RequestSample, SentRequest, TraceContext,
+};
 
 use crate::limits::{NAME_BYTES_MAX, UNMASKED_BYTES_MAX};
 
 /// A request that is over. Its methods are called only if it is kept or logged.
 pub trait Exchange {
-    /// A copy that is cheap to make: the latest failure is replaced by every further one.
-    fn hold(&self) -> HeldExchange;
+    /// A copy that is cheap to make: the latest failure is replaced by every further one. It has so much of the body of
+    /// its response.
+    fn hold(&self, body_bytes_max: usize) -> HeldExchange;
+
+    /// The most that a copy could have of that body.
+    fn body_bytes_max(&self) -> usize;
 
     /// What the request log shows of it.
     fn outline(&self) -> ExchangeOutline;
 }
 
-/// Renders an exchange that turned out to be kept.
-pub type HeldExchange = Box<dyn FnOnce() -> (SentRequest, Option<ReceivedResponse>)>;
+/// Renders an exchange that turned out to be kept, as a sample without its times and its user.
+pub type HeldExchange = Box<dyn FnOnce() -> RequestSample>;
 
 /// What the request log shows of an exchange.
 #[derive(Clone, Debug, Default)]
@@ -78,6 +86,15 @@ pub fn sent_request(method: &str, url: &str, headers: &[(String, String)], body:
 #[must_use]
 pub fn received_response(status: u16, headers: &[(String, String)], body: &BodyStart) -> ReceivedResponse {
     ReceivedResponse { status, message: body.to_message(head(headers)) }
+}
+
+/// The excerpt of a response, which masking will take from what is known of its body.
+#[must_use]
+pub fn defer_excerpt(headers: &[(String, String)], known: &[u8], is_truncated: bool) -> Excerpt {
+    let content_type = headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
+    let content_type = content_type.map(|(_, value)| value.clone());
+    let source = ExcerptSource { body: known.to_vec(), is_truncated, content_type, secrets: Vec::new() };
+    Excerpt { text: String::new(), source: (!known.is_empty()).then(|| Arc::new(source)) }
 }
 
 /// The headers in the text of an HTTP/1 head, after its first line.

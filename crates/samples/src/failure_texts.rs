@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use akrida_model::samples::RequestSample;
 use akrida_text::secrets::Secrets;
 
 use crate::exchange::Exchange;
@@ -26,12 +25,8 @@ impl FailureTexts {
             return Rc::clone(masked);
         }
         let mut values = of_user();
-        if let Some((request, response)) = exchange.map(|exchange| exchange.hold()()) {
-            values.extend(find_credentials(&RequestSample {
-                request: Some(request),
-                response,
-                ..RequestSample::default()
-            }));
+        if let Some(exchange) = exchange {
+            values.extend(find_credentials(&exchange.hold(UNMASKED_BYTES_MAX)()));
         }
         let masked: Rc<str> = Secrets::from_values(&values).mask(text).into();
         if self.0.len() >= KINDS_MAX {

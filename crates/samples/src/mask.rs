@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use akrida_model::hooks::HookValues;
-use akrida_model::samples::{Message, RequestSample};
+use akrida_model::samples::{ExcerptSource, Message, RequestSample};
 use akrida_text::secret_names::{is_secret_header, is_secret_name};
 use akrida_text::secrets::Secrets;
 use base64::Engine as _;
@@ -11,9 +11,10 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use std::path::PathBuf;
 use url::form_urlencoded;
 
+use crate::excerpt;
 use crate::exchange::{BodyStart, cut, received_response};
 use crate::fields::find_secrets;
-use crate::limits::{HEADER_BYTES_MAX, NAME_BYTES_MAX, TEXT_BYTES_MAX};
+use crate::limits::{HEADER_BYTES_MAX, NAME_BYTES_MAX, REDIRECTS_MAX, TEXT_BYTES_MAX};
 
 const MASK: &str = "***";
 
@@ -93,12 +94,24 @@ impl Masker {
     #[must_use]
     pub fn mask_sample(&self, sample: &RequestSample) -> RequestSample {
         let mut sample = sample.clone();
+        let source = sample.excerpt.source.take().filter(|_| sample.error.is_some());
+        sample.redirects.truncate(if sample.error.is_some() { REDIRECTS_MAX } else { 0 });
         let found = Secrets::from_values(&mask_named(&mut sample));
         sample.error = sample.error.map(|text| self.mask_values(&text).into());
         let mask = |text: &str| self.mask_values(&found.mask(text));
         if let Some(request) = &mut sample.request {
             request.url = cut(&mask(&request.url), TEXT_BYTES_MAX);
         }
+        for hop in &mut sample.redirects {
+            (hop.method, hop.url) = (cut(&hop.method, NAME_BYTES_MAX), cut(&mask(&hop.url), HEADER_BYTES_MAX));
+        }
+        sample.excerpt.text = match source.as_deref() {
+            Some(ExcerptSource { body, is_truncated, content_type, secrets }) => {
+                let own = Secrets::from_values(secrets);
+                excerpt::extract(body, *is_truncated, content_type.as_deref(), &|text| mask(&own.mask(text)))
+            }
+            None => mask(&sample.excerpt.text),
+        };
         messages_of(&mut sample).for_each(|message| mask_and_cut(message, mask));
         sample.user_class = sample.user_class.map(|class| Arc::from(cut(&class, NAME_BYTES_MAX)));
         sample
@@ -114,9 +127,7 @@ impl Masker {
 /// Masks what has the name of a credential, and returns it.
 fn mask_named(sample: &mut RequestSample) -> Vec<String> {
     let mut found = Vec::new();
-    if let Some(request) = &mut sample.request {
-        request.url = mask_fields(&request.url, &mut found);
-    }
+    urls_of(sample).for_each(|url| *url = mask_fields(url, &mut found));
     messages_of(sample).for_each(|message| mask_by_names(message, &mut found));
     found
 }
@@ -153,12 +164,13 @@ pub(crate) fn mask_own(sample: &mut RequestSample, mut values: Vec<String>) {
     values.extend(mask_named(sample));
     let secrets = Secrets::from_values(&values);
     let mask = |text: &str| secrets.mask(text).into_owned();
-    if let Some(request) = &mut sample.request {
-        request.url = mask(&request.url);
-    }
+    urls_of(sample).for_each(|url| *url = mask(url));
     for message in messages_of(sample) {
         message.head = message.headers().map(|(name, value)| format!("{name}: {}\n", mask(value))).collect();
         message.body = mask_body(message, mask);
+    }
+    if let Some(source) = &mut sample.excerpt.source {
+        Arc::make_mut(source).secrets = values;
     }
 }
 
@@ -168,6 +180,11 @@ fn mask_body(message: &Message, mask: impl Fn(&str) -> String) -> String {
     }
     // The ellipsis marks the start of a secret that the cut has split.
     mask(&format!("{}…", message.body)).trim_end_matches('…').to_owned()
+}
+
+fn urls_of(sample: &mut RequestSample) -> impl Iterator<Item = &mut String> {
+    let redirects = sample.redirects.iter_mut().map(|hop| &mut hop.url);
+    redirects.chain(sample.request.as_mut().map(|request| &mut request.url))
 }
 
 fn messages_of(sample: &mut RequestSample) -> impl Iterator<Item = &mut Message> {
@@ -235,7 +252,7 @@ fn mask_secret_header(name: &str, value: &str, found: &mut Vec<String>) -> Optio
     })
 }
 
-fn mask_fields(text: &str, found: &mut Vec<String>) -> String {
+pub(crate) fn mask_fields(text: &str, found: &mut Vec<String>) -> String {
     let (mut masked, mut copied) = (String::new(), 0);
     for secret in find_secrets(text) {
         masked.extend([&text[copied..secret.start], hide(&text[secret.clone()], found)]);

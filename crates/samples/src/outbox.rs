@@ -4,10 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use akrida_model::limits::OTHER;
 use akrida_model::samples::{RequestSample, SENT_BYTES_PER_S, SampleKey, SampleList, Samples};
 use akrida_model::stats::errors::ErrorKey;
 
-use crate::limits::KINDS_MAX;
+use crate::limits::{KINDS_MAX, KINDS_OF_ENDPOINT_MAX};
 
 #[derive(Debug)]
 pub(crate) struct Outbox {
@@ -59,6 +60,7 @@ impl Outbox {
         };
         let mut taken = Samples::default();
         for (key, sample) in take_ranked(&mut self.pending.failures, &mut self.failure_credit, rank, &finish) {
+            let key = self.admit(key);
             if self.last_sent.len() < KINDS_MAX || self.last_sent.contains_key(&key) {
                 self.last_sent.insert(key.clone(), self.deltas);
             }
@@ -69,6 +71,14 @@ impl Outbox {
             taken.add_slow(key, sample);
         }
         taken
+    }
+
+    /// The key, or one that the further kinds of its endpoint share: the run has room for only so many samples.
+    fn admit(&self, key: ErrorKey) -> ErrorKey {
+        let first = ErrorKey { endpoint: key.endpoint.clone(), text: "".into() };
+        let own = self.last_sent.range(first..).take_while(|(known, _)| known.endpoint == key.endpoint);
+        let has_room = own.count() < KINDS_OF_ENDPOINT_MAX || self.last_sent.contains_key(&key);
+        if has_room { key } else { ErrorKey { text: OTHER.into(), ..key } }
     }
 }
 

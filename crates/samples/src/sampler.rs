@@ -5,14 +5,15 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use akrida_model::samples::{FIRST_FAILURES_MAX, RequestSample, SLOWEST_MAX, Samples};
+use akrida_model::samples::{BODY_BYTES_MAX, FIRST_FAILURES_MAX, RequestSample, SLOWEST_MAX, Samples};
 use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::errors::ErrorKey;
 use akrida_model::stats::recorder::Sample;
+use akrida_text::failure_pattern::collapse;
 
 use crate::capture::RunCapture;
 use crate::exchange::{Exchange, HeldExchange, cut};
-use crate::limits::{KINDS_MAX, UNMASKED_BYTES_MAX};
+use crate::limits::{HELD_BODIES_BYTES_MAX, KINDS_MAX, KINDS_OF_ENDPOINT_MAX, UNMASKED_BYTES_MAX};
 use crate::mask::mask_own;
 use crate::request_log::{LogEntry, LogSelection};
 
@@ -42,8 +43,8 @@ pub struct Sampler {
     floors_us: Vec<u64>,
     endpoints: BTreeMap<usize, Endpoint>,
     kinds: usize,
-    /// Stands for all kinds beyond `KINDS_MAX`.
-    further_kinds: Kind,
+    /// The size of the bodies that are held for excerpts.
+    body_bytes: usize,
     resets: u32,
     /// What it holds is from after a warm-up whose last interval is not taken yet.
     is_reset_early: bool,
@@ -53,7 +54,10 @@ pub struct Sampler {
 struct Endpoint {
     /// Slowest first. Those that were drained keep only their latency.
     slowest: Vec<(u64, Option<Box<Held>>)>,
-    kinds: BTreeMap<Arc<str>, Kind>,
+    /// By pattern.
+    kinds: BTreeMap<String, Kind>,
+    /// Stands for all kinds beyond the limits.
+    further_kinds: Kind,
 }
 
 #[derive(Default)]
@@ -67,6 +71,7 @@ struct Held {
     endpoint: EndpointKey,
     sample: RequestSample,
     exchange: Option<HeldExchange>,
+    body_bytes: usize,
     secrets: HeldSecrets,
 }
 
@@ -110,24 +115,32 @@ impl Sampler {
 
     /// Returns the least latency that is among the slowest from now on.
     fn hold(&mut self, seen: &Observation<'_>, error: Option<&Arc<str>>) -> u64 {
-        let Endpoint { slowest, kinds } = self.endpoints.entry(seen.sample.endpoint.index()).or_default();
-        let place = slowest.partition_point(|(latency_us, _)| *latency_us >= seen.sample.latency_us);
-        if place < SLOWEST_MAX {
-            slowest.insert(place, (seen.sample.latency_us, Some(Box::new(Held::new(seen, error)))));
-            slowest.truncate(SLOWEST_MAX);
-        }
-        if let Some(text) = error {
-            if self.kinds < KINDS_MAX && !kinds.contains_key(text) {
+        let Endpoint { slowest, kinds, further_kinds } =
+            self.endpoints.entry(seen.sample.endpoint.index()).or_default();
+        let mut hold = |replaced: Option<&Held>, bytes_max: usize| {
+            self.body_bytes -= replaced.map_or(0, |held| held.body_bytes);
+            let held = Held::new(seen, error, bytes_max.saturating_sub(self.body_bytes));
+            self.body_bytes += held.body_bytes;
+            held
+        };
+        if let Some(pattern) = error.map(|text| collapse(text)) {
+            if self.kinds < KINDS_MAX && kinds.len() < KINDS_OF_ENDPOINT_MAX && !kinds.contains_key(&pattern) {
                 self.kinds += 1;
-                kinds.insert(Arc::clone(text), Kind::default());
+                kinds.insert(pattern.clone(), Kind::default());
             }
-            let kind = kinds.get_mut(text).unwrap_or(&mut self.further_kinds);
+            let kind = kinds.get_mut(&pattern).unwrap_or(further_kinds);
             kind.failures = kind.failures.saturating_add(1);
             if kind.failures <= FIRST_FAILURES_MAX {
-                kind.first.push(Held::new(seen, error));
+                kind.first.push(hold(None, 2 * HELD_BODIES_BYTES_MAX));
             } else {
-                kind.latest = Some(Held::new(seen, error));
+                kind.latest = Some(hold(kind.latest.take().as_ref(), HELD_BODIES_BYTES_MAX));
             }
+        }
+        let place = slowest.partition_point(|(latency_us, _)| *latency_us >= seen.sample.latency_us);
+        if place < SLOWEST_MAX {
+            let replaced = slowest.drain((SLOWEST_MAX - 1).min(slowest.len())..).next().and_then(|(_, held)| held);
+            let held = hold(replaced.as_deref(), HELD_BODIES_BYTES_MAX);
+            slowest.insert(place, (seen.sample.latency_us, Some(Box::new(held))));
         }
         slowest.get(SLOWEST_MAX - 1).map_or(0, |(latency_us, _)| latency_us.saturating_add(1))
     }
@@ -147,8 +160,9 @@ impl Sampler {
         let slowest = self.endpoints.values_mut().flat_map(|endpoint| &mut endpoint.slowest);
         let slowest = slowest.filter_map(|(_, held)| held.take());
         let mut candidates: Vec<_> = slowest.map(|held| Candidate { held, is_slow: true }).collect();
-        let kinds = self.endpoints.values_mut().flat_map(|endpoint| endpoint.kinds.values_mut());
-        for kind in kinds.chain([&mut self.further_kinds]) {
+        self.body_bytes = 0;
+        let endpoints = self.endpoints.values_mut();
+        for kind in endpoints.flat_map(|endpoint| endpoint.kinds.values_mut().chain([&mut endpoint.further_kinds])) {
             let failures = kind.first.drain(..).chain(kind.latest.take());
             candidates.extend(failures.map(|held| Candidate { held: Box::new(held), is_slow: false }));
         }
@@ -178,7 +192,8 @@ impl Candidate {
         if self.is_slow {
             samples.add_slow(endpoint, sample);
         } else {
-            samples.add_failure(ErrorKey { endpoint, text: sample.error.clone().unwrap_or_default() }, sample);
+            let text = collapse(sample.error.as_deref().unwrap_or_default()).into();
+            samples.add_failure(ErrorKey { endpoint, text }, sample);
         }
     }
 }
@@ -190,7 +205,10 @@ impl fmt::Debug for Candidate {
 }
 
 impl Held {
-    fn new(seen: &Observation<'_>, error: Option<&Arc<str>>) -> Self {
+    /// Holds the body of a failure for its excerpt if it has no more than `room_bytes`, and otherwise its start.
+    fn new(seen: &Observation<'_>, error: Option<&Arc<str>>, room_bytes: usize) -> Self {
+        let wanted = seen.exchange.filter(|_| error.is_some()).map(|one| one.body_bytes_max().min(BODY_BYTES_MAX));
+        let body_bytes = wanted.filter(|bytes| *bytes <= room_bytes).unwrap_or(0);
         let Sample { latency_us, ended_us, phases, .. } = *seen.sample;
         let sample = RequestSample {
             ended_us,
@@ -204,14 +222,16 @@ impl Held {
         Self {
             endpoint: seen.endpoint.clone(),
             sample,
-            exchange: seen.exchange.map(Exchange::hold),
+            exchange: seen.exchange.map(|exchange| exchange.hold(body_bytes.max(UNMASKED_BYTES_MAX))),
+            body_bytes,
             secrets: (seen.hold_secrets)(),
         }
     }
 
     fn render(self) -> (EndpointKey, Arc<RequestSample>) {
-        let (request, response) = self.exchange.map(|render| render()).unzip();
-        let mut sample = RequestSample { request, response: response.flatten(), ..self.sample };
+        let RequestSample { request, response, redirects, excerpt, .. } =
+            self.exchange.map(|render| render()).unwrap_or_default();
+        let mut sample = RequestSample { request, response, redirects, excerpt, ..self.sample };
         mask_own(&mut sample, (self.secrets)());
         (self.endpoint, Arc::new(sample))
     }
@@ -318,11 +338,23 @@ mod tests {
     }
 
     #[test]
-    fn failures_whose_texts_all_differ_are_bounded() {
+    fn failures_that_differ_in_an_id_are_one_kind() {
         let mut sampler = sampler(false);
-        (0..3 * KINDS_MAX as u64).for_each(|time| _ = offer(&mut sampler, time, 1, Some(&time.to_string())));
-        let kinds = &sampler.endpoints[&0].kinds;
-        assert_eq!((kinds.len(), sampler.further_kinds.first.len()), (KINDS_MAX, FIRST_FAILURES_MAX));
+        (1..=2_000).for_each(|time| _ = offer(&mut sampler, time, 1, Some(&format!("no order {time}"))));
+        assert_eq!(delta(&mut sampler).0, [1, 2, 3, 2_000]);
+    }
+
+    #[test]
+    fn failures_whose_patterns_all_differ_are_bounded_in_the_whole_run() {
+        let (mut sampler, mut run) = (sampler(false), Samples::default());
+        for time in 1..=150 {
+            offer(&mut sampler, time, 1, Some(&"x".repeat(time as usize)));
+            let mut samples = Samples::default();
+            sampler.take().into_iter().for_each(|candidate| candidate.render(&mut samples));
+            sampler.capture.submit(&samples);
+            run.merge(&sampler.capture.take(false));
+        }
+        assert_eq!((sampler.kinds, run.failures.len()), (KINDS_OF_ENDPOINT_MAX, KINDS_OF_ENDPOINT_MAX + 1));
     }
 
     #[test]

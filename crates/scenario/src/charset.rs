@@ -80,6 +80,13 @@ pub(super) fn find_page_charset(bytes: &[u8], content_type: Option<&str>) -> &'s
         .unwrap_or_else(|| if is_utf8() { UTF_8 } else { WINDOWS_1252 })
 }
 
+/// The text of a body, unless it is binary.
+#[must_use]
+pub fn decode_if_text<'a>(bytes: &'a [u8], content_type: Option<&str>) -> Option<Cow<'a, str>> {
+    let Text { text, fidelity } = decode(bytes, content_type);
+    ((fidelity == Fidelity::Exact || is_text(bytes, content_type)) && !text.contains('\0')).then_some(text)
+}
+
 /// Whether a body is meant as text: by its type, or by its first character if it has none.
 pub(super) fn is_text(bytes: &[u8], content_type: Option<&str>) -> bool {
     let Some(content_type) = content_type else { return matches!(first_character(bytes), Some(b'<' | b'{' | b'[')) };

@@ -8,7 +8,7 @@
 
 pub mod auth;
 pub mod body;
-mod charset;
+pub mod charset;
 pub mod check;
 mod check_text;
 mod class_change;

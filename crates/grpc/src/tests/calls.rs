@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use akrida_http::client::Client;
 use akrida_http::network::Network;
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing};
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
 use akrida_model::ids::UserIndex;
@@ -102,7 +102,7 @@ impl User {
             body: None,
             timeout,
             redirects_max: 0,
-            keep_body: true,
+            body_use: BodyUse::Read,
             authenticator: None,
         };
         let head = Rc::new(RequestHead::new(&request, "/t.S/One").expect("valid"));

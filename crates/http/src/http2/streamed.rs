@@ -13,6 +13,7 @@ use crate::events::{self, is_streamed};
 use crate::http2_pool::Lease;
 use crate::lean::content::Content;
 use crate::meter::Meter;
+use crate::request::BodyUse;
 use crate::response::Response;
 use crate::transport::Exchange;
 
@@ -40,7 +41,7 @@ impl Http2Transport {
         let (response, upload) = send(lease.requests(), exchange, meter).await?;
         let driver = Weak::clone(lease.driver());
         let (mut upload, mut download) =
-            (pin!(upload), pin!(receive_head(response, &driver, exchange.keep_body, meter)));
+            (pin!(upload), pin!(receive_head(response, &driver, exchange.body_use, meter)));
         let ((response, stream), is_uploaded) = tokio::select! {
             biased;
             () = &mut upload => (download.await?, true),
@@ -72,7 +73,7 @@ impl Http2Transport {
 async fn receive_head(
     response: ResponseFuture,
     driver: &Weak<Driver>,
-    keep_body: bool,
+    body_use: BodyUse,
     meter: &Meter,
 ) -> Result<(Response, Option<Body>), HttpError> {
     let (head, stream) = response.await.map_err(|error| failure(&error, meter))?.into_parts();
@@ -81,7 +82,7 @@ async fn receive_head(
     if is_streamed(status) {
         return Ok((Response::new(status, headers, Content::default(), 0), Some(stream)));
     }
-    let mut content = Content::new(status, keep_body, None);
+    let mut content = Content::new(status, body_use, None);
     let content_bytes = read_body(stream, &mut content, meter).await?;
     meter.on_read(1);
     let mut response = Response::new(status, headers, content, content_bytes);

@@ -1,7 +1,10 @@
 //! Keeps the body of a response as it came, and no more than the limit.
 
+use akrida_model::samples::BODY_BYTES_MAX;
+
 use crate::body_budget::{BODY_BUDGET, BodyBudget, Reservation};
 use crate::limits;
+use crate::request::BodyUse;
 
 /// A body that is being read.
 #[derive(Debug, Default)]
@@ -15,20 +18,26 @@ pub(crate) struct Content {
     /// Whether it is wanted, and the process had no memory for it.
     pub(crate) is_discarded: bool,
     reservation: Option<Box<Reservation>>,
+    is_for_sample: bool,
 }
 
 /// Room made for a body of known length before any of it came: a server may promise more than it sends. More than
 /// this comes from the budget.
 const ROOM_BYTES_MAX: u64 = 64 * 1024;
 
-/// What is kept of the body of an error status if nothing reads it: a sample shows it.
-pub(crate) const EXCERPT_BYTES_MAX: usize = 4 * 1024;
+/// What a sample gets of a body that nothing reads, even if the budget for such bodies is used up.
+const SAMPLE_BYTES_MIN: usize = 4 * 1024;
+
+/// However many users receive large error pages at once, they hold no more than this.
+static SAMPLE_BUDGET: BodyBudget = BodyBudget::new(|| 64 * BODY_BYTES_MAX);
 
 impl Content {
     /// An empty body. `expected` is the length of what will come, if that is known.
-    pub(crate) fn new(status: u16, is_wanted: bool, expected: Option<u64>) -> Self {
-        if !is_wanted {
-            return Self { bytes_max: if status >= 400 { EXCERPT_BYTES_MAX } else { 0 }, ..Self::default() };
+    pub(crate) fn new(status: u16, body_use: BodyUse, expected: Option<u64>) -> Self {
+        if let BodyUse::Sample { passing } = body_use {
+            let is_for_sample = !passing.contains(status);
+            let bytes_max = if is_for_sample { expected.unwrap_or(u64::MAX).min(BODY_BYTES_MAX as u64) } else { 0 };
+            return Self { bytes_max: bytes_max as usize, is_for_sample, ..Self::default() };
         }
         let room = expected.unwrap_or(0).min(ROOM_BYTES_MAX);
         Self { bytes_max: limits::BODY_KEPT_BYTES_MAX, bytes: Vec::with_capacity(room as usize), ..Self::default() }
@@ -36,15 +45,40 @@ impl Content {
 
     /// Whether the caller did not request the body, and its start is kept only for a sample.
     #[inline]
-    pub(crate) fn is_excerpt(&self) -> bool {
-        self.bytes_max == EXCERPT_BYTES_MAX
+    pub(crate) fn is_for_sample(&self) -> bool {
+        self.is_for_sample
+    }
+
+    /// A copy of its start, outside of any budget.
+    pub(crate) fn abridge(&self, bytes_max: usize) -> Self {
+        let bytes = self.bytes[..self.bytes.len().min(bytes_max)].to_vec();
+        Self { cut: self.cut || bytes.len() < self.bytes.len(), bytes, reservation: None, ..*self }
     }
 
     /// Takes the next piece.
     pub(crate) fn push(&mut self, piece: &[u8]) {
         if self.bytes_max > 0 {
-            self.keep(piece, &BODY_BUDGET);
+            if self.is_for_sample {
+                self.keep_for_sample(piece, &SAMPLE_BUDGET)
+            } else {
+                self.keep(piece, &BODY_BUDGET)
+            }
         }
+    }
+
+    /// Reserves all at once: bodies that grow side by side would use up the budget before any is complete.
+    #[cold]
+    fn keep_for_sample(&mut self, piece: &[u8], budget: &'static BodyBudget) {
+        if self.reservation.is_none() && (self.bytes.len() + piece.len()).min(self.bytes_max) > SAMPLE_BYTES_MIN {
+            self.reservation = budget.reserve(self.bytes_max).map(Box::new);
+            if self.reservation.is_none() {
+                self.bytes_max = SAMPLE_BYTES_MIN;
+            }
+            self.bytes.reserve_exact(self.bytes_max - self.bytes.len());
+        }
+        let kept = &piece[..piece.len().min(self.bytes_max - self.bytes.len())];
+        self.cut |= kept.len() < piece.len();
+        self.bytes.extend_from_slice(kept);
     }
 
     fn keep(&mut self, piece: &[u8], budget: &'static BodyBudget) {
@@ -72,7 +106,7 @@ mod tests {
     #[test]
     fn no_more_than_the_limit_is_kept() {
         let piece = vec![0; limits::BODY_KEPT_BYTES_MAX / 2];
-        let mut content = Content::new(200, true, Some(u64::MAX));
+        let mut content = Content::new(200, BodyUse::Read, Some(u64::MAX));
         for _ in 0..2 {
             content.push(&piece);
         }
@@ -82,10 +116,21 @@ mod tests {
     }
 
     #[test]
+    fn error_pages_beyond_their_budget_keep_only_their_start() {
+        static BUDGET: BodyBudget = BodyBudget::new(|| 2 * BODY_BYTES_MAX);
+        let mut pages = [(); 3].map(|()| Content::new(500, BodyUse::default(), None));
+        for _ in 0..1_024 {
+            pages.iter_mut().for_each(|page| page.keep_for_sample(&[0; 1024], &BUDGET));
+        }
+        let kept = pages.each_ref().map(|page| (page.bytes.capacity(), page.bytes.len(), page.cut));
+        assert_eq!(kept, [BODY_BYTES_MAX, BODY_BYTES_MAX, SAMPLE_BYTES_MIN].map(|bytes| (bytes, bytes, true)));
+    }
+
+    #[test]
     fn a_long_body_is_discarded_while_others_hold_the_budget() {
         static BUDGET: BodyBudget = BodyBudget::new(|| 2 << 20);
         let read = |kib: usize| {
-            let mut content = Content::new(200, true, None);
+            let mut content = Content::new(200, BodyUse::Read, None);
             (0..kib).for_each(|_| content.keep(&[0; 1024], &BUDGET));
             content
         };

@@ -11,13 +11,14 @@ use super::header_block::HeaderBlock;
 use super::known_heads::KnownHeads;
 use crate::error::{HttpError, ResponseDefect};
 use crate::limits;
+use crate::request::BodyUse;
 use crate::response::{Response, ResponseHeaders};
 
 /// Reads the response to one request.
 pub(super) struct ResponseReader<'k> {
     known_heads: &'k RefCell<KnownHeads>,
     answers_head: bool,
-    keep_body: bool,
+    body_use: BodyUse,
     /// Bytes of a head that is not complete, at most `limits::RESPONSE_HEAD_BYTES_MAX` and one read.
     unfinished: Vec<u8>,
     /// The length that the incomplete head must reach before it is parsed again. A head that arrives byte by byte is
@@ -64,11 +65,11 @@ pub(super) enum Progress {
 
 impl<'k> ResponseReader<'k> {
     /// A reader of the response to a request, which may be one for the head alone.
-    pub(super) fn new(known_heads: &'k RefCell<KnownHeads>, answers_head: bool, keep_body: bool) -> Self {
+    pub(super) fn new(known_heads: &'k RefCell<KnownHeads>, answers_head: bool, body_use: BodyUse) -> Self {
         Self {
             known_heads,
             answers_head,
-            keep_body,
+            body_use,
             unfinished: Vec::new(),
             parse_again_at: 0,
             interim: 0,
@@ -155,7 +156,7 @@ impl<'k> ResponseReader<'k> {
                     bytes = rest;
                 }
                 _ => {
-                    self.body = Some(Body::new(head, block, self.keep_body));
+                    self.body = Some(Body::new(head, block, self.body_use));
                     return self.read_body(rest);
                 }
             }
@@ -206,13 +207,13 @@ impl<'k> ResponseReader<'k> {
 }
 
 impl Body {
-    fn new(head: Head, block: HeaderBlock, keep: bool) -> Self {
+    fn new(head: Head, block: HeaderBlock, body_use: BodyUse) -> Self {
         let (end, expected) = match head.framing {
             Framing::Length(length) => (End::After(length), Some(length)),
             Framing::Chunked => (End::Chunked(Chunked::new()), None),
             Framing::UntilClose => (End::WithConnection, None),
         };
-        Self { head, block, end, content: Content::new(head.status, keep, expected), bytes: 0 }
+        Self { head, block, end, content: Content::new(head.status, body_use, expected), bytes: 0 }
     }
 }
 
@@ -225,7 +226,7 @@ mod tests {
     /// Status, body and length of what a server sends in pieces before it closes.
     fn read(pieces: &[&[u8]]) -> Result<(u16, Vec<u8>, u64), HttpError> {
         let known_heads = RefCell::default();
-        let mut reader = ResponseReader::new(&known_heads, false, true);
+        let mut reader = ResponseReader::new(&known_heads, false, BodyUse::Read);
         let mut complete = false;
         for piece in pieces.iter().filter(|piece| !piece.is_empty()) {
             complete = reader.feed(piece)? != Progress::Partial;

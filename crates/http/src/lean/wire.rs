@@ -18,6 +18,7 @@ use super::request_bytes::write_head;
 use crate::Method;
 use crate::error::HttpError;
 use crate::meter::Meter;
+use crate::request::BodyUse;
 use crate::request_body::RequestBody;
 use crate::response::Response;
 use crate::stream::Stream;
@@ -70,8 +71,8 @@ pub(super) async fn converse(
     scratch: &Scratch,
     meter: &Meter,
 ) -> Result<Received, HttpError> {
-    let (answers_head, keep_body) = (*exchange.method == Method::HEAD, exchange.keep_body);
-    let mut reader = ResponseReader::new(&scratch.known_heads, answers_head, keep_body);
+    let (answers_head, body_use) = (*exchange.method == Method::HEAD, exchange.body_use);
+    let mut reader = ResponseReader::new(&scratch.known_heads, answers_head, body_use);
     let mut writing = Writing::Begins;
     // One future for both: most requests are written in one piece, and it is waited only for the response.
     let reusable = poll_fn(|cx| match writing.poll(stream, cx, exchange, scratch, meter) {
@@ -92,7 +93,7 @@ pub(super) async fn converse(
 /// When it is no valid response, or ends early.
 pub(crate) async fn read_rest(stream: &mut Stream, begun: &[u8]) -> Result<Response, HttpError> {
     let known_heads = RefCell::default();
-    let mut reader = ResponseReader::new(&known_heads, false, true);
+    let mut reader = ResponseReader::new(&known_heads, false, BodyUse::Read);
     let mut progress = reader.feed(begun)?;
     let mut piece = vec![0; COPIED_BODY_BYTES_MAX];
     while progress == Progress::Partial {

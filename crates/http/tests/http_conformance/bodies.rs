@@ -1,6 +1,6 @@
 //! Bodies of responses: how much is kept, and how it is decoded.
 
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing};
 use akrida_http::{Method, limits};
 
 use super::play::{BOTH, OK, client, gets, play, request};
@@ -29,7 +29,12 @@ async fn a_body_is_decoded_if_it_is_kept_and_counted_as_it_came() {
             let script = vec![Step::Request, Step::Send(head.into_bytes()), Step::Send(body), Step::Hold];
             let server = Server::start(vec![script]).await;
             let mut client = client(transport);
-            let outcome = client.send(&Outgoing { keep_body, ..request(server.address, Method::GET) }).await;
+            let outcome = client
+                .send(&Outgoing {
+                    body_use: if keep_body { BodyUse::Read } else { BodyUse::default() },
+                    ..request(server.address, Method::GET)
+                })
+                .await;
             let shape = outcome.result.map(|response| (response.body.len(), response.body_cut, response.content_bytes));
             let expected = match (keep_body, cut_by) {
                 // Decoding stops at the limit, before it meets the missing end.

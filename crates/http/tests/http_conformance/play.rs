@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use akrida_http::client::{Client, Outcome};
 use akrida_http::network::Network;
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing};
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, HttpOptions, Method};
 use akrida_model::http::connection::{ConnectionRules, HttpClient};
@@ -22,7 +22,7 @@ pub(crate) fn request(address: SocketAddr, method: Method) -> Outgoing {
         body: None,
         timeout: Duration::from_secs(20),
         redirects_max: 5,
-        keep_body: true,
+        body_use: BodyUse::Read,
         authenticator: None,
     }
 }

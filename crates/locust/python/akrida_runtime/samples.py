@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
 import logging
 import math
 import random
+import re
 import time
 from typing import Any, Callable, NamedTuple
 
@@ -19,13 +21,17 @@ from .snapshots import Snapshot, take_snapshot, to_text
 
 # The same in Rust.
 FIRST_FAILURES_MAX = SLOWEST_MAX = 3
-KINDS_MAX = 1000
+KINDS_MAX, KINDS_OF_NAME_MAX = 1000, 16
+HELD_BODIES_BYTES_MAX = 4 * 1024 * 1024
 # Names whose slowest requests are kept; the same as the most that a run may have.
 NAMES_MAX = 5000
 # Lines that wait for the next report.
 LINES_MAX = 100_000
 # So many of the largest fit into one message.
 SAMPLES_PER_MESSAGE, LINES_PER_MESSAGE = 50, 100
+
+# A word with a digit, unless it could be a status. The parent finds the exact pattern.
+VARYING_WORD = re.compile(r"\b(?![1-5]\d\d\b)\w*\d\w*")
 
 user_numbers = itertools.count()
 logger = logging.getLogger("akrida")
@@ -70,8 +76,11 @@ class Sampler:
         # The same key. Slowest first; those that were sent keep only their time.
         self.slowest: dict[tuple[Any, Any], list[tuple[float, Candidate | None]]] = {}
         self.unsent_names: set[tuple[Any, Any]] = set()
-        # By kind of failure. None stands for all kinds beyond the limit.
-        self.failures: dict[object, int] = {}
+        # By name and method, and then by pattern. None stands for all patterns beyond the limits.
+        self.failures: dict[object, dict[str | None, int]] = {}
+        self.kinds = 0
+        # The size of the pages in `first`, `latest` and `slowest`.
+        self.page_bytes = 0
         self.latest: dict[object, Candidate] = {}
         self.first: list[Candidate] = []
         # The same for failures of the fast path, which become candidates only if they are still the latest at a flush.
@@ -93,9 +102,9 @@ class Sampler:
 
     def offer_failure(self, method: Any, name: Any, failure: tuple[Any, str], length: int, exchange: Any) -> None:
         """Takes a failure of the fast path that is below the floor of its name."""
-        kind = ((name, method), failure[1])
+        kind = ((name, method), collapse(failure[1]))
         if kind in self.latest and not self.logs_failures:
-            self.repeated[kind] = (time.time(), length, current_user(), exchange)
+            self.repeated[kind] = (time.time(), length, failure[1], current_user(), exchange)
         else:
             self.offer(method, name, exchange.total.took_us / 1000, length, failure[0], exchange, None)
 
@@ -109,28 +118,44 @@ class Sampler:
             text = to_text(StatsError.parse_error(error)) if error else None
             size = min(max(int(length or 0), 0), 2**63)
             request = Request(to_text(key[1]), to_text(key[0]), time.time(), time_ms, size, text, *current_user())
-            candidate = Candidate(request, take_snapshot(source, url, size))
+            candidate = Candidate(request, take_snapshot(source, url, size, bool(error)))
             if is_logged:
                 self.log(candidate)
-            if error and self.keeps_samples:
-                self.hold_failure((key, text), candidate)
+            if text is not None and self.keeps_samples:
+                self.hold_failure(key, collapse(text), candidate)
             if is_slow and slowest is not None and time_ms is not None:
-                slowest.insert(sum(known_ms >= time_ms for known_ms, _ in slowest), (time_ms, candidate))
-                del slowest[SLOWEST_MAX:]
+                replaced = slowest.pop()[1] if len(slowest) == SLOWEST_MAX else None
+                held = self.hold(candidate, replaced, HELD_BODIES_BYTES_MAX)
+                slowest.insert(sum(known_ms >= time_ms for known_ms, _ in slowest), (time_ms, held))
                 self.unsent_names.add(key)
         floor_ms = -1.0 if self.log_share else math.inf if slowest is None else floor_of(slowest)
         if slowest is not None or len(self.floors_ms) < NAMES_MAX:
             self.floors_ms[key] = floor_ms
         return floor_ms
 
-    def hold_failure(self, kind: object, candidate: Candidate) -> None:
-        kind = kind if kind in self.failures or len(self.failures) < KINDS_MAX else None
-        self.failures[kind] = count = self.failures.get(kind, 0) + 1
+    def hold_failure(self, key: object, pattern: str | None, candidate: Candidate) -> None:
+        key = key if key in self.failures or len(self.failures) < KINDS_MAX else None
+        counts = self.failures.setdefault(key, {})
+        if pattern not in counts:
+            has_room = len(counts) < KINDS_OF_NAME_MAX and self.kinds < KINDS_MAX
+            pattern, self.kinds = (pattern if has_room else None), self.kinds + has_room
+        counts[pattern] = count = counts.get(pattern, 0) + 1
         if count <= FIRST_FAILURES_MAX:
-            self.first.append(candidate)
+            self.first.append(self.hold(candidate, None, 2 * HELD_BODIES_BYTES_MAX))
         else:
-            self.latest[kind] = candidate
-            self.repeated.pop(kind, None)
+            self.hold_latest((key, pattern), candidate)
+            self.repeated.pop((key, pattern), None)
+
+    def hold_latest(self, kind: object, candidate: Candidate) -> None:
+        self.latest[kind] = self.hold(candidate, self.latest.get(kind), HELD_BODIES_BYTES_MAX)
+
+    def hold(self, candidate: Candidate, replaced: Candidate | None, bytes_max: int) -> Candidate:
+        """The candidate, with only the start of its page if all pages would exceed `bytes_max`."""
+        self.page_bytes -= count_page_bytes(replaced)
+        if candidate.snapshot and self.page_bytes + count_page_bytes(candidate) > bytes_max:
+            candidate = Candidate(candidate.request, candidate.snapshot.abridge())
+        self.page_bytes += count_page_bytes(candidate)
+        return candidate
 
     def log(self, candidate: Candidate) -> None:
         request, snapshot = candidate
@@ -142,12 +167,10 @@ class Sampler:
     def flush(self, send: Callable[[str, dict[str, Any]], None]) -> None:
         """Sends everything since the last call. Users may run during `send`, so all of it is taken first."""
         while self.repeated:
-            kind, (ended_s, length, user, exchange) = self.repeated.popitem()
+            kind, (ended_s, length, text, user, exchange) = self.repeated.popitem()
             known = self.latest[kind].request
-            request = Request(
-                known.method, known.name, ended_s, exchange.total.took_us / 1000, length, known.error, *user
-            )
-            self.latest[kind] = Candidate(request, take_snapshot(exchange, None, length))
+            request = Request(known.method, known.name, ended_s, exchange.total.took_us / 1000, length, text, *user)
+            self.hold_latest(kind, Candidate(request, take_snapshot(exchange, None, length, True)))
         slow: list[Candidate] = []
         for key in self.unsent_names:
             slow.extend(candidate for _, candidate in self.slowest[key] if candidate)
@@ -157,13 +180,22 @@ class Sampler:
             ("slowest", [render(one) for one in slow], SAMPLES_PER_MESSAGE),
             ("lines", self.lines, LINES_PER_MESSAGE),
         ]
-        dropped, self.dropped_lines = self.dropped_lines, 0
+        dropped, self.dropped_lines, self.page_bytes = self.dropped_lines, 0, 0
         self.first, self.latest, self.lines, self.unsent_names = [], {}, [], set()
         for name, items, count in parts:
             for start in range(0, len(items), count):
                 send(messages.SAMPLES, {name: items[start : start + count]})
         if dropped:
             send(messages.SAMPLES, {"dropped_lines": dropped})
+
+
+@functools.lru_cache(KINDS_MAX)
+def collapse(text: str) -> str:
+    return VARYING_WORD.sub("*", text)
+
+
+def count_page_bytes(candidate: Candidate | None) -> int:
+    return len(candidate.snapshot.received_body[0]) if candidate and candidate.snapshot else 0
 
 
 def floor_of(slowest: list[tuple[float, Candidate | None]]) -> float:

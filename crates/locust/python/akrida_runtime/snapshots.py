@@ -13,6 +13,9 @@ from .debug_exchanges import NEXT_COOKIE, as_text
 
 # `UNMASKED_BYTES_MAX` in Rust is the same.
 BODY_BYTES_MAX = 4096
+# Of the body of a failure, for its excerpt; `BODY_BYTES_MAX` in Rust.
+PAGE_BYTES_MAX = 256 * 1024
+REDIRECTS_MAX = 10
 HEAD_BYTES_MAX = 16384
 NO_BODY = (b"", 0)
 NO_PHASES = (0, 0, 0)
@@ -32,11 +35,19 @@ class Snapshot(NamedTuple):
     received_head: Any
     received_body: tuple[Any, int]
     phases_us: Any
+    # Method, URL and status of the hops before the last.
+    redirects: Any = ()
 
     def render(self) -> tuple[object, ...]:
         sent = (to_text(self.method), to_text(self.url), head_bytes(self.sent_head), self.sent_body)
         phases_us = [int(us or 0) for us in self.phases_us]
-        return (*sent, self.status, head_bytes(self.received_head), self.received_body, phases_us)
+        redirects = [(to_text(method), to_text(url), int(status)) for method, url, status in self.redirects]
+        return (*sent, self.status, head_bytes(self.received_head), self.received_body, phases_us, redirects)
+
+    def abridge(self) -> Snapshot:
+        """With only the start of its page."""
+        page, size = self.received_body
+        return self._replace(received_body=(page[:BODY_BYTES_MAX], size))
 
     def outline(self) -> tuple[object, ...]:
         """URL, status and `traceparent`, for the request log."""
@@ -48,19 +59,22 @@ class Snapshot(NamedTuple):
         return to_text(self.url), self.status or None, to_text(as_text(traceparent)) if traceparent else None
 
 
-def take_snapshot(source: Any, url: Any, length: int) -> Snapshot | None:
+def take_snapshot(source: Any, url: Any, length: int, is_failure: bool) -> Snapshot | None:
     """`source` is an exchange of the fast path, or the `response` of a `request` event. Reads no connection."""
+    page_bytes_max = PAGE_BYTES_MAX if is_failure else BODY_BYTES_MAX
     attributes = getattr(source, "__dict__", {})
     exchange = source if type(source) is Exchange else attributes.get("akrida_exchange")
     if exchange is not None:
         sent = (exchange.form.method, exchange.url, exchange.sent_head, start_of(exchange.body))
-        content = (b"", length) if exchange.content is None else start_of(exchange.content)
+        content = (b"", length) if exchange.content is None else start_of(exchange.content, page_bytes_max)
+        hops = exchange.previous.hops()[:REDIRECTS_MAX] if is_failure and exchange.previous else ()
         return Snapshot(
             *sent,
             exchange.reply.status,
             exchange.reply.head,
             content,
             attributes.get("akrida_phases") or exchange.phases(),
+            [(hop.form.method, hop.url, hop.reply.status) for hop in hops] or list_redirects(source, is_failure),
         )
     if not isinstance(source, (Response, FastResponse, ErrorResponse)):
         return Snapshot("", url, None, NO_BODY, 0, None, NO_BODY, NO_PHASES) if isinstance(url, str) else None
@@ -69,15 +83,25 @@ def take_snapshot(source: Any, url: Any, length: int) -> Snapshot | None:
     head = as_text(getattr(response, "_sent_request", None) or "") or getattr(request, "headers", None)
     body = start_of(getattr(request, "body" if is_requests else "payload", None))
     sent = (getattr(request, "method", ""), getattr(request, "url", url), head, body)
-    content = start_of(getattr(response, "_content" if is_requests else "_cached_content", None))
+    content = start_of(getattr(response, "_content" if is_requests else "_cached_content", None), page_bytes_max)
     received = (int(response.status_code or 0), getattr(response, "headers", None), (content[0], content[1] or length))
-    return Snapshot(*sent, *received, attributes.get("akrida_phases", NO_PHASES))
+    return Snapshot(*sent, *received, attributes.get("akrida_phases", NO_PHASES), list_redirects(source, is_failure))
 
 
-def start_of(body: object) -> tuple[bytes, int]:
+def list_redirects(response: Any, is_failure: bool) -> list[tuple[Any, Any, int]]:
+    """Those that a stock client has followed. Older versions of geventhttpclient keep none."""
+    hops = []
+    if is_failure and isinstance(response, Response):
+        hops = [(hop.request, hop.status_code) for hop in vars(response).get("history", ())]
+    elif is_failure and "akrida_exchange" not in getattr(response, "__dict__", {}):
+        hops = [(hop._request, hop.status_code) for hop in getattr(response, "_history", ())]
+    return [(request.method, request.url, status) for request, status in hops[:REDIRECTS_MAX]]
+
+
+def start_of(body: object, bytes_max: int = BODY_BYTES_MAX) -> tuple[bytes, int]:
     """The start and the size. Nothing of a file, a generator or a stream."""
     data = body.encode(errors="replace") if isinstance(body, str) else body
-    return (bytes(data[:BODY_BYTES_MAX]), len(data)) if isinstance(data, (bytes, bytearray)) else NO_BODY
+    return (bytes(data[:bytes_max]), len(data)) if isinstance(data, (bytes, bytearray)) else NO_BODY
 
 
 def head_bytes(head: Any) -> bytes:

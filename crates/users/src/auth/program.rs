@@ -10,7 +10,7 @@ use std::time::Duration;
 use akrida_auth::aws::Signer;
 use akrida_auth::oauth2::Grant;
 use akrida_http::header_name::{ACCEPT, AUTHORIZATION};
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing};
 use akrida_http::target::Target;
 use akrida_http::{HeaderValue, Method};
 use akrida_model::stats::endpoint::EndpointKey;
@@ -114,7 +114,7 @@ impl TokenProgram {
             body: Some(form.into()),
             timeout: self.timeout,
             redirects_max: 0,
-            keep_body: true,
+            body_use: BodyUse::Read,
             authenticator: None,
         })
     }

@@ -14,7 +14,7 @@ pub use akrida_grpc::protos::{ProtoError, Protos};
 pub use akrida_grpc::status::Code as GrpcCode;
 use akrida_grpc::step::METHOD;
 use akrida_grpc::{MessageDescriptor, MethodDescriptor, encode, json};
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing};
 use akrida_http::{HeaderName, HeaderValue, Method};
 use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::limits;
@@ -168,7 +168,7 @@ impl<'a> GrpcRequest<'a> {
             body: None,
             timeout,
             redirects_max: 0,
-            keep_body: true,
+            body_use: BodyUse::Read,
             authenticator: None,
         };
         if self.user.context.capture.trace_sampled_ppm().is_some() {

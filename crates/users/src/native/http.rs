@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use akrida_http::client::Outcome;
 use akrida_http::header_name::AUTHORIZATION;
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing, Passing};
 use akrida_http::{HeaderName, HeaderValue, Method};
 use akrida_model::stats::recorder::EndpointId;
 use akrida_scenario::limits;
@@ -320,13 +320,18 @@ impl HttpRequest<'_, &mut UserContext> {
             body: self.body.take().map(Into::into),
             timeout: self.timeout,
             redirects_max: self.redirects_max,
-            keep_body: self.keep_body,
+            body_use: self.find_body_use(),
             authenticator: None,
         };
         if self.user.context.capture.trace_sampled_ppm().is_some() {
             add_traceparent(&mut outgoing, &self.user.context.capture);
         }
         Ok(outgoing)
+    }
+
+    fn find_body_use(&self) -> BodyUse {
+        let passes = |status| self.checks.is_empty() && (self.statuses.is_empty() || self.statuses.contains(&status));
+        if self.keep_body { BodyUse::Read } else { BodyUse::Sample { passing: Passing::from_fn(passes) } }
     }
 
     pub(super) fn judge(self, endpoint: EndpointId, request: &Outgoing, outcome: Outcome) -> TaskResult<Response> {

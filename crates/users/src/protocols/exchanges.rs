@@ -11,10 +11,10 @@ use akrida_http::request::Outgoing;
 use akrida_http::request_body::RequestBody;
 use akrida_http::response::Response;
 use akrida_http::{HeaderName, HeaderValue};
-use akrida_model::samples::TraceContext;
+use akrida_model::samples::{RequestSample, TraceContext};
 use akrida_samples::capture::RunCapture;
 use akrida_samples::exchange::{
-    BodyStart, Exchange, ExchangeOutline, HeldExchange, parse_head, received_response, sent_request,
+    BodyStart, Exchange, ExchangeOutline, HeldExchange, defer_excerpt, parse_head, received_response, sent_request,
 };
 use akrida_samples::limits::UNMASKED_BYTES_MAX;
 use bytes::Bytes;
@@ -49,9 +49,9 @@ impl<'a> HttpExchange<'a> {
         Self { request, last_hop: &outcome.last_hop, response: outcome.result.as_ref().ok() }
     }
 
-    /// A copy with no more of the response than a sample shows.
-    pub(crate) fn to_owned(&self) -> OwnedHttpExchange {
-        let response = self.response.map(Response::abridge);
+    /// A copy with no more than so many bytes of the response's body.
+    pub(crate) fn abridge(&self, body_bytes_max: usize) -> OwnedHttpExchange {
+        let response = self.response.map(|response| response.abridge(body_bytes_max));
         OwnedHttpExchange { request: self.request.clone(), last_hop: self.last_hop.clone(), response }
     }
 }
@@ -70,18 +70,31 @@ impl OwnedHttpExchange {
 }
 
 impl Exchange for HttpExchange<'_> {
-    fn hold(&self) -> HeldExchange {
-        let OwnedHttpExchange { request, last_hop, response } = self.to_owned();
+    fn hold(&self, body_bytes_max: usize) -> HeldExchange {
+        let OwnedHttpExchange { request, last_hop, response } = self.abridge(body_bytes_max);
         Box::new(move || {
             let body = last_hop.body(&request).map(copy_start).unwrap_or_default();
             let (url, headers) = (last_hop.url(&request), parse_head(&last_hop.head(&request)));
             let received = response.map(|response| {
                 let (known, is_truncated) = response.known_body();
+                let (headers, start) = (response.headers.all(), &known[..known.len().min(body_bytes_max)]);
                 let body = BodyStart::new(&known, response.content_bytes, is_truncated);
-                received_response(response.status, &response.headers.all(), &body)
+                let excerpt = defer_excerpt(&headers, start, is_truncated || start.len() < known.len());
+                (received_response(response.status, &headers, &body), excerpt)
             });
-            (sent_request(last_hop.method(&request).as_str(), &url, &headers, &body), received)
+            let (response, excerpt) = received.unzip();
+            RequestSample {
+                request: Some(sent_request(last_hop.method(&request).as_str(), &url, &headers, &body)),
+                response,
+                redirects: last_hop.list_redirects(&request),
+                excerpt: excerpt.unwrap_or_default(),
+                ..RequestSample::default()
+            }
         })
+    }
+
+    fn body_bytes_max(&self) -> usize {
+        self.response.map_or(Some(0), Response::known_bytes).unwrap_or(usize::MAX)
     }
 
     fn outline(&self) -> ExchangeOutline {
@@ -114,7 +127,7 @@ impl CallExchange<'_> {
 }
 
 impl Exchange for CallExchange<'_> {
-    fn hold(&self) -> HeldExchange {
+    fn hold(&self, _: usize) -> HeldExchange {
         let (head, metadata, method) = (Rc::clone(&self.outcome.head), self.metadata.clone(), self.method.clone());
         let message = self.outcome.first_message.as_ref().map(|framed| framed.slice(PREFIX_BYTES..));
         let (sent_bytes, received_bytes) = (message.as_ref().map_or(0, Bytes::len) as u64, self.outcome.content_bytes);
@@ -122,15 +135,27 @@ impl Exchange for CallExchange<'_> {
         let (message, reply, code) =
             (message.filter(is_small), self.first_reply.cloned().filter(is_small), self.code());
         Box::new(move || {
-            let body = |descriptor: MessageDescriptor, message: Option<Bytes>, bytes| {
-                let json = message.and_then(|message| json::of_message(&descriptor, &message).ok());
-                BodyStart::new(&json.unwrap_or_default(), bytes, false)
+            let to_json = |descriptor: MessageDescriptor, message: Option<Bytes>| {
+                message.and_then(|message| json::of_message(&descriptor, &message).ok()).unwrap_or_default()
             };
-            let (sent, received) =
-                (body(method.input(), message, sent_bytes), body(method.output(), reply, received_bytes));
-            let response = code.map(|code| received_response(code, &metadata.fields(), &received));
-            (sent_request("POST", &head.url(), &head.fields(), &sent), response)
+            let (sent, received) = (to_json(method.input(), message), to_json(method.output(), reply));
+            let body = BodyStart::new(&received, received_bytes, false);
+            RequestSample {
+                request: Some(sent_request(
+                    "POST",
+                    &head.url(),
+                    &head.fields(),
+                    &BodyStart::new(&sent, sent_bytes, false),
+                )),
+                response: code.map(|code| received_response(code, &metadata.fields(), &body)),
+                excerpt: defer_excerpt(&[], &received, false),
+                ..RequestSample::default()
+            }
         })
+    }
+
+    fn body_bytes_max(&self) -> usize {
+        self.first_reply.map_or(0, |reply| reply.len().min(MESSAGE_BYTES_MAX))
     }
 
     fn outline(&self) -> ExchangeOutline {

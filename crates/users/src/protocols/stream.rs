@@ -12,6 +12,7 @@ use akrida_model::stats::errors::FailureClass;
 use akrida_model::stats::metrics::{Fixed, MetricId, StreamMetric};
 use akrida_model::stats::recorder::{EndpointId, Phases};
 use akrida_model::stats::unanswered::RequestState;
+use akrida_samples::limits::UNMASKED_BYTES_MAX;
 use akrida_scenario::limits::REQUEST_TIMEOUT;
 use serde::de::IgnoredAny;
 
@@ -97,7 +98,7 @@ impl<'u> OpenStream<'u> {
             duration: None,
             idle_timeout: None,
             timeout: request.timeout,
-            exchange: Box::new(HttpExchange::new(request, outcome).to_owned()),
+            exchange: Box::new(HttpExchange::new(request, outcome).abridge(UNMASKED_BYTES_MAX)),
             format,
             reader,
             endpoint,

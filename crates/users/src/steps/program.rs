@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use akrida_http::network::Network;
+use akrida_http::request::BodyUse;
 use akrida_http::target::Target;
 use akrida_model::http::connection::ConnectionRules;
 use akrida_model::stats::endpoint::EndpointKey;
@@ -265,7 +266,7 @@ impl Compiler<'_> {
     pub(crate) fn step(&mut self, step: &Step) -> Action {
         match step {
             Step::Request(request) if self.keeps_pages => {
-                Action::Visit(Box::new(RequestProgram::compile_keeping(self, request, true)))
+                Action::Visit(Box::new(RequestProgram::compile_for(self, request, BodyUse::Read)))
             }
             Step::Submit(submit) => Action::Submit(Box::new(SubmitProgram::compile(self, submit))),
             Step::Request(request) => Action::Request(Box::new(RequestProgram::compile(self, request))),

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing, Passing};
 use akrida_http::request_body::RequestBody;
 use akrida_http::target::Target;
 use akrida_http::{HeaderName, HeaderValue, Method};
@@ -82,7 +82,7 @@ pub(crate) struct RequestTemplate {
     fixed_body: Option<RequestBody>,
     timeout: Duration,
     redirects_max: u32,
-    keep_body: bool,
+    body_use: BodyUse,
 }
 
 impl EndpointSource {
@@ -98,13 +98,13 @@ impl EndpointSource {
 impl RequestProgram {
     /// Compiles a request. One that cannot work is a problem of the compiler and fails whenever it is due.
     pub(crate) fn compile(compiler: &mut Compiler<'_>, request: &Request) -> Self {
-        Self::compile_keeping(compiler, request, needs_body(request))
+        Self::compile_for(compiler, request, find_body_use(request, false))
     }
 
-    /// The same with the choice whether the body of the response is kept.
-    pub(crate) fn compile_keeping(compiler: &mut Compiler<'_>, request: &Request, keep_body: bool) -> Self {
+    /// The same with another use of the body of its response.
+    pub(crate) fn compile_for(compiler: &mut Compiler<'_>, request: &Request, body_use: BodyUse) -> Self {
         let within = |reason: &str| format!("{} {}: {reason}", request.method, url_without_login(request.url.source()));
-        let outgoing = RequestTemplate::compile(compiler, request, keep_body).and_then(|template| {
+        let outgoing = RequestTemplate::compile(compiler, request, body_use).and_then(|template| {
             compiler.targets.extend(template.target.clone());
             if !template.is_fixed() {
                 return Ok(OutgoingSource::Rendered(Box::new(template)));
@@ -139,7 +139,7 @@ impl RequestProgram {
 }
 
 impl RequestTemplate {
-    fn compile(compiler: &Compiler<'_>, request: &Request, keep_body: bool) -> Result<Self, String> {
+    fn compile(compiler: &Compiler<'_>, request: &Request, body_use: BodyUse) -> Result<Self, String> {
         let defaults = compiler.defaults;
         let method = Method::from_bytes(request.method.0.as_bytes()).map_err(|_| "invalid method".to_owned())?;
         let absolute = is_literal(&request.url) && is_absolute(request.url.source());
@@ -160,7 +160,7 @@ impl RequestTemplate {
             fixed_body: None,
             timeout: request.timeout.unwrap_or(defaults.timeout),
             redirects_max: request.redirects_max.unwrap_or(defaults.redirects_max),
-            keep_body,
+            body_use,
         };
         let renderer = Renderer { templates: compiler.templates, variables: &Value::UNDEFINED };
         if is_literal(&template.url) && template.query.iter().all(|(_, value)| is_literal(value)) {
@@ -204,7 +204,7 @@ impl RequestTemplate {
             },
             timeout: self.timeout,
             redirects_max: self.redirects_max,
-            keep_body: self.keep_body,
+            body_use: self.body_use,
             authenticator: None,
         })
     }
@@ -279,9 +279,20 @@ fn wants_unauthorized(check: &Check) -> bool {
     matches!(check, Check::Status(ranges) if ranges.iter().any(|range| (range.low..=range.high).contains(&401)))
 }
 
-/// Whether a check or an extraction reads the body of the response.
-pub(super) fn needs_body(request: &Request) -> bool {
-    request.checks.iter().any(check_needs_body) || request.extracts.iter().any(|extract| extract.from.reads_body())
+/// What needs the body of its response. `keeps_page` if a later `submit` may.
+pub(super) fn find_body_use(request: &Request, keeps_page: bool) -> BodyUse {
+    let is_extracted = request.extracts.iter().any(|extract| extract.from.reads_body());
+    if keeps_page || is_extracted || request.checks.iter().any(check_needs_body) {
+        return BodyUse::Read;
+    }
+    let is_sure_to_pass = |check: &Check, status| match check {
+        Check::Status(ranges) => ranges.iter().any(|range| (range.low..=range.high).contains(&status)),
+        // A body does not say why it was slow.
+        Check::Time(_) => true,
+        _ => false,
+    };
+    let passes = |status| request.extracts.is_empty() && request.checks.iter().all(|one| is_sure_to_pass(one, status));
+    BodyUse::Sample { passing: Passing::from_fn(passes) }
 }
 
 fn check_needs_body(check: &Check) -> bool {

@@ -19,7 +19,7 @@ use super::compiler::Compiler;
 use super::page::Page;
 use super::request_body::{MULTIPART_TYPE, MultipartWriter, with_boundary};
 use super::request_headers::{HeaderTemplate, completed, header_value};
-use super::request_program::{OutgoingSource, RequestProgram, encoded_pairs, needs_body, with_query};
+use super::request_program::{OutgoingSource, RequestProgram, encoded_pairs, find_body_use, with_query};
 
 /// A compiled `submit` step.
 #[derive(Debug)]
@@ -177,7 +177,7 @@ impl FilledForm<'_> {
             body,
             timeout: program.timeout,
             redirects_max: program.redirects_max,
-            keep_body: program.keeps_page || needs_body(&program.step.request),
+            body_use: find_body_use(&program.step.request, program.keeps_page),
             authenticator: None,
         })
     }

@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use super::{Body, Progress, ResponseReader};
 use crate::error::HttpError;
 use crate::lean::content::Content;
+use crate::request::BodyUse;
 use crate::response::{Response, ResponseHeaders};
 
 /// Removes the framing of a body.
@@ -32,7 +33,7 @@ impl BodyReader {
     /// Takes the next bytes of the connection; none mean that it has ended.
     pub(in crate::lean) fn feed(&mut self, bytes: &[u8]) -> Result<Progress, HttpError> {
         let no_heads = RefCell::default();
-        let mut reader = ResponseReader { body: self.0.take(), ..ResponseReader::new(&no_heads, false, true) };
+        let mut reader = ResponseReader { body: self.0.take(), ..ResponseReader::new(&no_heads, false, BodyUse::Read) };
         let progress = match bytes {
             [] => reader.end().map(|()| Progress::Complete { surplus: true }),
             bytes => reader.feed(bytes),

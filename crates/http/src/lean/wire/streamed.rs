@@ -19,6 +19,7 @@ use crate::lean::reader::streamed::BodyReader;
 use crate::lean::reader::{Progress, ResponseReader};
 use crate::lean::{Connection, LeanTransport};
 use crate::network::Network;
+use crate::request::BodyUse;
 use crate::response::Response;
 use crate::transport::Exchange;
 
@@ -52,7 +53,7 @@ impl LeanTransport {
     ) -> Result<(Response, Option<events::OpenBody>), HttpError> {
         let UserConnector { network, meter, .. } = &self.connector;
         let (scratch, stream) = (&network.scratch, &mut connection.stream);
-        let mut reader = ResponseReader::new(&scratch.known_heads, *exchange.method == Method::HEAD, true);
+        let mut reader = ResponseReader::new(&scratch.known_heads, *exchange.method == Method::HEAD, BodyUse::Read);
         let mut writing = Writing::Begins;
         let (is_complete, is_reusable) = poll_fn(|cx| match writing.poll(stream, cx, exchange, scratch, meter) {
             Poll::Ready(Ok(close)) => loop {
