@@ -61,7 +61,7 @@ fn lines_of(Exchange { request, outcome, times }: Exchange, shown: DisplayOption
     };
     let Times { connect_us, tls_us, first_byte_us, total_us } = times;
     let phases = [connect_us, tls_us, first_byte_us, total_us].map(|us| us.map(Duration::from_micros));
-    text::format_event(&Event::Sends(&sent), shown) + &received + &text::phases(phases)
+    text::format_event(&Event::Sends(&sent), shown) + &text::escape_controls(&received) + &text::phases(phases)
 }
 
 #[derive(Debug)]

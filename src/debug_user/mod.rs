@@ -2,10 +2,12 @@
 //!
 //! - [`DebugPrinter`]: an observer that writes each event to standard output as it happens
 //! - `brief`: one line for each request that passes
+//! - `reason`: what the response of a failed request says
 //! - `locust`: the events of a locustfile's user
 
 mod brief;
 mod locust;
+mod reason;
 mod text;
 
 use std::cell::{Cell, RefCell};
@@ -20,6 +22,7 @@ use akrida_scenario::secrets::SecretRules;
 use akrida_users::lifecycle::watched::find_secrets;
 use akrida_users::shared::setup_values::SetupValues;
 use brief::{Brief, Part};
+use reason::LastResponse;
 use text::DisplayOptions;
 
 /// Output of one hook that is kept for printing; the rest is left out.
@@ -41,6 +44,7 @@ pub struct DebugPrinter {
     pending: RefCell<Option<String>>,
     /// Unless all details are shown.
     brief: Option<RefCell<Brief>>,
+    last_response: RefCell<LastResponse>,
 }
 
 impl DebugPrinter {
@@ -108,9 +112,13 @@ impl DebugPrinter {
                 withheld.push_str(if withheld.len() < WITHHELD_BYTES_MAX { text } else { "" });
                 "".into()
             }
-            None => self.masker.borrow().mask_values(&self.setup_values.mask(text)),
+            None => self.mask(text),
         };
         self.write(shown.as_bytes(), failed);
+    }
+
+    fn mask(&self, text: &str) -> String {
+        self.masker.borrow().mask_values(&self.setup_values.mask(text))
     }
 
     /// Writes what the user of a locustfile has done.
@@ -118,8 +126,9 @@ impl DebugPrinter {
         let failed = matches!(event, DebugEvent::Sample { failure: Some(_), .. } | DebugEvent::Exception(_));
         self.masker.borrow_mut().learn(&locust::find_secrets(&event));
         let parts = locust::list_parts(&event);
+        let reason = self.last_response.borrow_mut().follow_locust(&event, &|text| self.mask(text));
         match String::from_utf8(locust::output(event, self.shown)) {
-            Ok(text) => self.write_masked(&self.condense(parts, text), failed),
+            Ok(text) => self.write_masked(&self.condense(parts, text + &reason), failed),
             Err(binary) => self.write(binary.as_bytes(), failed),
         }
     }
@@ -136,7 +145,10 @@ impl DebugPrinter {
     fn lines(&self, event: &Event<'_>) -> String {
         match event {
             Event::Variables(variables) => text::changes(&mut self.variables.borrow_mut(), variables),
-            other => text::format_event(other, self.shown),
+            other => {
+                let reason = self.last_response.borrow_mut().follow(other, &|text| self.mask(text));
+                text::format_event(other, self.shown) + &reason
+            }
         }
     }
 }

@@ -37,6 +37,16 @@ impl Default for DisplayOptions {
 
 /// The lines of an event that needs no memory of the ones before.
 pub(super) fn format_event(event: &Event<'_>, shown: DisplayOptions) -> String {
+    escape_controls(&format_unescaped(event, shown))
+}
+
+/// A server's text could otherwise steer the terminal.
+pub(super) fn escape_controls(text: &str) -> String {
+    let is_escaped = |next: char| next.is_control() && !matches!(next, '\n' | '\t');
+    text.chars().map(|next| if is_escaped(next) { next.escape_default().collect() } else { next.to_string() }).collect()
+}
+
+fn format_unescaped(event: &Event<'_>, shown: DisplayOptions) -> String {
     match event {
         Event::Begins(name) => format!("\n== {name}\n"),
         Event::Sends(sent) => request(sent, shown),

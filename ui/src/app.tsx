@@ -8,6 +8,7 @@ import { useAddressChanges, useFeed, useLook, useTheme } from "./hooks";
 import { type Identity, IdentityContext, signOut } from "./identity";
 import { useUnseen } from "./logs";
 import { currentPage, layoutOf, TITLES, tabOf } from "./page_names";
+import { listCauses } from "./pages/failures";
 import { About } from "./parts/about";
 import { Dialog } from "./parts/dialog";
 import { DisconnectedNotice } from "./parts/disconnected_notice";
@@ -98,7 +99,7 @@ export function App({ feed }: { feed: Feed }) {
           page={page}
           layout={layout}
           counts={{
-            failures: state.run?.errors.length ?? 0,
+            failures: state.run ? listCauses(state.run).length : 0,
             exceptions: state.run?.exceptions.length ?? 0,
             queue: state.queued.length,
             logs: unseen,

@@ -33,6 +33,7 @@ pub mod drill_text;
 pub mod duration_text;
 mod evidence;
 pub mod exceptions;
+mod failure_groups;
 pub mod file;
 pub mod fit;
 mod hooks;

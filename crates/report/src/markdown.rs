@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use akrida_analysis::comparison::Comparison;
-use akrida_results::view::{EndpointView, RunView};
+use akrida_results::view::{EndpointView, FailureGroupView, RunView};
 use akrida_text::numbers::{grouped, ms, percent, rate};
 
 use crate::compare;
@@ -12,8 +12,8 @@ use crate::old_side::list_failures;
 /// The first line. A pipeline finds its earlier comment by it.
 pub const MARKER: &str = "<!-- akrida -->";
 
-/// Of each list and table. A run has eight and its short evidence, so the whole stays below 60 000; GitHub takes 65 536 characters.
-const SECTION_BYTES_MAX: usize = 7_000;
+/// Of each list and table. A run has nine and its short evidence, so the whole stays below 60 000; GitHub takes 65 536 characters.
+const SECTION_BYTES_MAX: usize = 6_200;
 
 const SECTION_LINES_MAX: usize = 25;
 
@@ -39,6 +39,7 @@ pub fn of_run(view: &RunView) -> String {
     let steps = view.search.iter().flat_map(|search| search.steps.iter().enumerate().map(crate::search::describe));
     text += &list_with_code("### Steps\n\n", steps, &written);
     text += &list("### Findings\n\n", view.findings().iter().map(|finding| finding.text.clone()));
+    text += &section("### Failures\n\n", view.failure_groups.iter().map(|group| list_failure_group(group, view)));
     text += &list("### Evidence\n\n", crate::evidence::lines(view));
     text.extend(view.comparison().map(|comparison| format!("#{}{}", conclusion(comparison), changes(comparison))));
     if let Some((old, comparison)) = view.old_side.as_ref().zip(view.comparison()) {
@@ -80,6 +81,12 @@ fn conclusion(comparison: &Comparison) -> String {
 fn changes(comparison: &Comparison) -> String {
     table(compare::titles(comparison), comparison.notable().into_iter().map(compare::cells))
         + &list("", compare::remarks(comparison))
+}
+
+fn list_failure_group(group: &FailureGroupView, view: &RunView) -> String {
+    let reasons = group.reasons.iter().map(|reason| format!("  - Response: {}\n", escape(reason, &[reason])));
+    let described = escape(&crate::failure_groups::describe(group, view), &[&group.total.error]);
+    format!("- {described}\n{}", String::from_iter(reasons))
 }
 
 fn cells(view: &RunView, line: &EndpointView) -> [String; 8] {
@@ -173,5 +180,5 @@ fn is_plain(word: &str, is_first: bool) -> bool {
     let is_number = number.starts_with(|one: char| one.is_ascii_digit())
         && number.chars().all(|one| one.is_ascii_digit() || ".,:".contains(one));
     // At the start, `1.` and `1)` begin a list.
-    is_word || core == "%" || (is_number && (!is_first || core == word))
+    is_word || matches!(core, "%" | "×") || (is_number && (!is_first || core == word))
 }

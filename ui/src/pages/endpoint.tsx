@@ -12,7 +12,7 @@ import { Thresholds } from "../parts/verdict";
 import { type Series, useRunResource } from "../series";
 import { UPGRADE_NEEDED, useIsOutdated } from "../sharing";
 import type { Latencies, Line, Run } from "../types";
-import { FailureTable } from "./failures";
+import { FailureTable, listCauses } from "./failures";
 
 interface Props {
   run: Run;
@@ -35,7 +35,7 @@ export function EndpointPage({ run, method, name, theme }: Props) {
       </>
     );
   }
-  const failures = run.errors.filter(isOwn);
+  const failures = listCauses(run).filter(isOwn);
   const isTransaction = run.groups.includes(line);
   return (
     <div class="endpoint">

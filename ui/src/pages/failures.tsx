@@ -4,9 +4,13 @@ import { Path } from "../parts/path";
 import { type Column, Table } from "../parts/table";
 import type { Failure, Run } from "../types";
 
-const samplesLink = ({ method, name, error }: Failure) => linkTo("samples", { method, name, error });
+/** The failures with one message, or with one cause. */
+type Row = Failure & { examples?: string[]; reasons?: string[] };
 
-const COLUMNS: Column<Failure>[] = [
+const samplesLink = ({ method, name, error, examples }: Row) =>
+  linkTo("samples", { method, name, error: examples?.[0] ?? error });
+
+const COLUMNS: Column<Row>[] = [
   {
     key: "count",
     title: "#\u00a0Failures",
@@ -27,7 +31,16 @@ const COLUMNS: Column<Failure>[] = [
   {
     key: "message",
     title: "Message",
-    show: (row) => <a href={samplesLink(row)}>{row.error || "(no message)"}</a>,
+    show: (row) => (
+      <>
+        <a href={samplesLink(row)}>{row.error || "(no message)"}</a>
+        {row.reasons?.map((reason) => (
+          <p key={reason} class="reason">
+            {reason}
+          </p>
+        ))}
+      </>
+    ),
     sort: (row) => row.error,
     isText: true,
     isWide: true,
@@ -49,20 +62,40 @@ const COLUMNS: Column<Failure>[] = [
   },
 ];
 
+/** The groups of requests, and the failures of transactions, which have none. */
+export function listCauses(run: Run): Row[] {
+  const isOfTransaction = ({ method, name }: Failure) =>
+    run.groups.some((group) => group.method === method && group.name === name);
+  return run.failure_groups === undefined ? run.errors : [...run.failure_groups, ...run.errors.filter(isOfTransaction)];
+}
+
 export function Failures({ run }: { run: Run }) {
+  const causes = listCauses(run);
   return (
     <>
       {run.errors.length > 0 && <p class="muted caption">Select a failure to see its requests and responses.</p>}
-      <FailureTable failures={run.errors} />
+      <FailureTable failures={causes} />
+      {causes.length < run.errors.length && (
+        <details>
+          <summary>By exact message</summary>
+          <FailureTable label="Failures by exact message" failures={run.errors} />
+        </details>
+      )}
     </>
   );
 }
 
+interface TableProps {
+  label?: string;
+  failures: Row[];
+  isOfOneEndpoint?: boolean;
+}
+
 /** Distinct failures; a row opens its samples. */
-export function FailureTable({ failures, isOfOneEndpoint }: { failures: Failure[]; isOfOneEndpoint?: boolean }) {
+export function FailureTable({ label = "Failures", failures, isOfOneEndpoint }: TableProps) {
   return (
     <Table
-      label="Failures"
+      label={label}
       columns={isOfOneEndpoint ? COLUMNS.filter(({ key }) => key !== "method" && key !== "name") : COLUMNS}
       rows={failures}
       rowKey={(row) => `${row.method} ${row.name} ${row.error}`}

@@ -64,6 +64,13 @@ function SampleView({ sample, showsError, startsOpen }: { sample: Sample; showsE
         </span>
       </summary>
       {showsError && error !== null && <p class="bad">{error}</p>}
+      {sample.redirects !== undefined && (
+        <p class="muted">
+          Redirected: {sample.redirects.map(({ method, url, status }) => `${method} ${url} (${status}) → `)}
+          {request?.url}
+        </p>
+      )}
+      {sample.excerpt !== undefined && <p class="reason">{sample.excerpt}</p>}
       <Trace trace={sample.trace} />
       <Facts of={phasesOf(sample)} />
       {request === null && response === null ? (

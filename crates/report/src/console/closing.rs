@@ -26,6 +26,9 @@ const UNANSWERED_SHOWN: usize = 10;
 /// The same for the addresses of servers.
 const ADDRESSES_SHOWN: usize = 10;
 
+/// The same for groups of failures.
+const FAILURE_GROUPS_SHOWN: usize = 10;
+
 const SLOWEST_SHOWN: usize = 3;
 
 pub(super) fn block(view: &RunView, columns: &Columns, layout: Layout) -> String {
@@ -42,10 +45,26 @@ pub(super) fn block(view: &RunView, columns: &Columns, layout: Layout) -> String
         text += &tables::occurrences("Exceptions", "Message", rows, layout);
         text += "\n";
     }
+    text += &layout.wrap(&failure_groups(view), 6);
     text.extend(view.search.as_ref().map(|search| crate::search::to_text(search, layout)));
     text += &layout.wrap(&thresholds(view), 4);
     text.extend(view.comparison().map(|result| comparison(result, view, layout)));
     text + &layout.wrap(&labelled_lines(view), LABEL_WIDTH + 3)
+}
+
+fn failure_groups(view: &RunView) -> String {
+    if view.failure_groups.is_empty() {
+        return String::new();
+    }
+    let mut text = "Failures by cause\n".to_owned();
+    for group in view.failure_groups.iter().take(FAILURE_GROUPS_SHOWN) {
+        text += &format!("  {}\n", printable(&crate::failure_groups::describe(group, view)));
+        text.extend(group.reasons.iter().map(|reason| format!("    response: {}\n", printable(reason))));
+    }
+    if let more @ 1.. = view.failure_groups.len().saturating_sub(FAILURE_GROUPS_SHOWN) {
+        text += &format!("  and {more} more, which --html and --summary-json list\n");
+    }
+    text + "\n"
 }
 
 fn labelled_lines(view: &RunView) -> String {

@@ -1,8 +1,10 @@
 //! The texts that the template of the report shows, ready to print.
 
+use std::collections::BTreeMap;
+
 use akrida_model::stats::client_paths::{ClientPath, ClientPaths, Fallback};
 use akrida_model::stats::histogram::Histogram;
-use akrida_results::view::{EndpointView, ErrorView, ExceptionView, RunView};
+use akrida_results::view::{EndpointView, ErrorView, ExceptionView, FailureGroupView, RunView};
 use akrida_text::numbers::grouped;
 use serde::Serialize;
 
@@ -33,6 +35,7 @@ pub(super) struct Page {
     metric_titles: &'static [&'static str],
     metric_tables: [(&'static str, Vec<Vec<String>>); 2],
     percentile_titles: Vec<&'static str>,
+    failure_groups: Vec<FailureGroupRow>,
     failures: Vec<FailureRow>,
     exceptions: Vec<ExceptionRow>,
     generator_errors: Vec<(String, String)>,
@@ -75,6 +78,15 @@ struct FailureRow {
 }
 
 #[derive(Serialize)]
+struct FailureGroupRow {
+    total: FailureRow,
+    period: String,
+    reasons: Vec<String>,
+    /// The row of `failures` with its first example.
+    example_row: Option<usize>,
+}
+
+#[derive(Serialize)]
 struct ExceptionRow {
     count: String,
     message: String,
@@ -99,6 +111,7 @@ pub(super) fn content(view: &RunView) -> Page {
         metric_tables: [("Metrics", &view.metrics), ("Built-in metrics", &view.builtins)]
             .map(|(title, values)| (title, metrics::rows(values))),
         percentile_titles: IN_HTML.iter().map(|(_, title)| *title).collect(),
+        failure_groups: failure_groups(view),
         failures: view.errors.iter().map(failure).collect(),
         exceptions: view.exceptions.iter().map(exception).collect(),
         generator_errors: view.generator_errors.iter().map(|(kind, n)| (kind.to_string(), grouped(*n))).collect(),
@@ -202,6 +215,18 @@ fn client_path_rows(paths: &ClientPaths) -> Vec<[String; 4]> {
         [grouped(requests), client_paths::share(paths, requests), path.as_str().to_owned(), reason.to_owned()]
     })
     .collect()
+}
+
+fn failure_groups(view: &RunView) -> Vec<FailureGroupRow> {
+    let rows = view.errors.iter().enumerate().map(|(at, row)| ((&row.method, &row.name, &row.error), at));
+    let rows = BTreeMap::from_iter(rows);
+    let groups = view.failure_groups.iter().map(|FailureGroupView { total, examples, reasons }| FailureGroupRow {
+        total: failure(total),
+        period: crate::failure_groups::describe_period(total, view),
+        reasons: reasons.iter().map(ToString::to_string).collect(),
+        example_row: examples.first().and_then(|text| rows.get(&(&total.method, &total.name, text)).copied()),
+    });
+    groups.collect()
 }
 
 fn failure(error: &ErrorView) -> FailureRow {

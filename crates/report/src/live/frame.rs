@@ -312,9 +312,10 @@ fn endpoints(view: &RunView, columns: usize, rows: usize) -> Vec<Line> {
 
 /// The most frequent failures and exceptions. Those of groups come last: they only repeat that a step has failed.
 fn errors(view: &RunView) -> Vec<Line> {
-    let failures = view
-        .errors
-        .iter()
+    // Masters before 0.5.0 give no causes.
+    let causes = view.failure_groups.iter().map(|group| &group.total);
+    let failures = causes
+        .chain(view.errors.iter().filter(|error| view.failure_groups.is_empty() || &*error.method == "GROUP"))
         .map(|e| (&*e.method == "GROUP", e.occurrences, format!("{} {}: {}", e.method, e.name, e.error)));
     let exceptions = view.exceptions.iter().map(|e| (false, e.count, format!("exception: {}", e.message)));
     let mut all: Vec<_> = failures.chain(exceptions).collect();

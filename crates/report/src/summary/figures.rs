@@ -5,7 +5,7 @@ use std::sync::Arc;
 use akrida_model::stats::histogram::Histogram;
 use akrida_model::stats::metrics::builtin::{SENT_BEFORE_RESET, UNSENT};
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
-use akrida_results::view::{EndpointView, ErrorView, ExceptionView, HistoryPoint, RunView};
+use akrida_results::view::{EndpointView, ErrorView, ExceptionView, FailureGroupView, HistoryPoint, RunView};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Number;
@@ -241,6 +241,23 @@ impl Failure {
             first_seen_unix_ms: error.first_seen_unix_ms,
             last_seen_unix_ms: error.last_seen_unix_ms,
         }
+    }
+}
+
+/// The failures of one endpoint that have one cause. Its error has `<*>` where their texts differ.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct FailureGroup {
+    #[serde(flatten)]
+    total: Failure,
+    /// The texts of some of its rows in errors, those with samples first.
+    examples: Vec<Arc<str>>,
+    /// What the server said, from its samples.
+    reasons: Vec<Arc<str>>,
+}
+
+impl FailureGroup {
+    pub(super) fn new(group: &FailureGroupView) -> Self {
+        Self { total: Failure::new(&group.total), examples: group.examples.clone(), reasons: group.reasons.clone() }
     }
 }
 

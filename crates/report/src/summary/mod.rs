@@ -27,7 +27,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use self::figures::{Distribution, Exception, Failure, Line, Metric, Point, Totals};
+use self::figures::{Distribution, Exception, Failure, FailureGroup, Line, Metric, Point, Totals};
 use self::incidents::{Drill, Incidents};
 use self::notices::Notice;
 use self::old_side::OldSide;
@@ -130,6 +130,9 @@ pub(super) struct Overview<'v> {
     groups: Vec<Line>,
     /// Kinds of failures.
     errors: Vec<Failure>,
+    /// The failures of requests by cause, the largest group of each endpoint first; absent without any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    failure_groups: Vec<FailureGroup>,
     /// Errors of the scenario itself, with the workers they occurred on.
     exceptions: Vec<Exception>,
     /// What the generator itself could not do; not among the requests.
@@ -188,6 +191,7 @@ impl<'v> Overview<'v> {
             endpoints: view.endpoints.iter().map(Line::new).collect(),
             groups: view.groups.iter().map(Line::new).collect(),
             errors: view.errors.iter().map(Failure::new).collect(),
+            failure_groups: view.failure_groups.iter().map(FailureGroup::new).collect(),
             exceptions: view.exceptions.iter().map(Exception::new).collect(),
             generator_errors: generator_errors.map(|(kind, count)| GeneratorError { kind, count }).collect(),
             schedule_lag_us: view.schedule_lag.as_ref().map(Distribution::new),

@@ -91,6 +91,21 @@ struct RequestSample {
     /// The last hop of the request.
     request: Option<Request>,
     response: Option<Response>,
+    /// Of a failure: the hops before the last; absent without any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    redirects: Vec<Redirect>,
+    /// Of a failure: the alerts, title and text of a page, JSON with its error fields first, or the start of another text;
+    /// absent without a body.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    excerpt: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Redirect {
+    method: String,
+    url: String,
+    status: u16,
 }
 
 impl RequestSample {
@@ -98,6 +113,7 @@ impl RequestSample {
         let unix_ms = view.run.started_unix_ms.saturating_add(sample.ended_us / 1_000);
         let [connect_us, tls_us, first_byte_us] = sample.phases_us;
         let (request, response) = (sample.request.as_ref(), sample.response.as_ref());
+        let redirects = sample.redirects.iter().cloned();
         Self {
             method: endpoint.method.clone(),
             name: endpoint.name.clone(),
@@ -122,6 +138,12 @@ impl RequestSample {
                 message: Message::new(&sent.message),
             }),
             response: response.map(|got| Response { status: got.status, message: Message::new(&got.message) }),
+            redirects: Vec::from_iter(redirects.map(|samples::Redirect { method, url, status }| Redirect {
+                method,
+                url,
+                status,
+            })),
+            excerpt: Some(sample.excerpt.text.clone()).filter(|text| !text.is_empty()),
         }
     }
 }

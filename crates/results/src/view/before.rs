@@ -48,6 +48,7 @@ impl RunView {
             groups: Vec::new(),
             total: nothing(),
             errors: Vec::new(),
+            failure_groups: Vec::new(),
             exceptions: Vec::new(),
             generator_errors: Vec::new(),
             http_exchanges: 0,

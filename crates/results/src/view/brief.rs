@@ -13,6 +13,7 @@ impl RunView {
             self.endpoints.iter_mut().chain([&mut self.total]).for_each(keep_median);
             (self.groups, self.errors, self.exceptions, self.history) = Default::default();
             self.observed.clear();
+            self.failure_groups.clear();
             (self.heat, self.samples, self.schedule_lag, self.builtins) = Default::default();
         }
         self

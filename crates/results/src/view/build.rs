@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use akrida_model::settings::{REPLAY, SEED};
 use akrida_model::stats::endpoint::EndpointKey;
+use akrida_model::stats::errors::{ErrorCount, ErrorKey};
 use akrida_model::stats::measurements::{EndpointMeasurements, requests_of, total_of};
 use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, INTERRUPTED, ROUNDED_LATENCIES};
 use akrida_model::stats::run::{CurrentWindow, RunStats};
@@ -14,6 +15,7 @@ use akrida_state::run::{Run, RunPhase};
 
 use super::analysis::Analysis;
 use super::breakdown::BreakdownView;
+use super::failures::FailureRows;
 use super::hooks::HooksView;
 use super::master_side::{self, MasterSideView};
 use super::observed::QueryView;
@@ -50,6 +52,8 @@ impl RunView {
         let (until_us, metric_sources) = (run.measured_until_us(), stats.total.sources.metrics.iter());
         let (groups, requests) = endpoints(stats, until_us, &current).partition(|(key, _)| key.is_transaction());
         let views = |lines: Vec<(&EndpointKey, EndpointView)>| lines.into_iter().map(|(_, view)| view).collect();
+        let failures = FailureRows::new(&stats.total);
+        let samples = SamplesView::from_run(run, &failures);
         Self {
             elapsed_s,
             users_per_class: classes.zip(users.into_iter().chain(std::iter::repeat(0))).collect(),
@@ -62,7 +66,8 @@ impl RunView {
                 &stats.total.total(),
                 &total_of(&current.endpoints),
             ),
-            errors: errors(run),
+            errors: failures.0.iter().map(|(key, row)| error(run, key, &row.count)).collect(),
+            failure_groups: failures.group(&samples.kept, |key, count| error(run, key, count)),
             generator_errors: stats.total.generator_errors.iter().map(|(kind, n)| (Arc::clone(kind), *n)).collect(),
             http_exchanges: stats.total.count(&HTTP_EXCHANGES),
             interrupted: stats.total.count(&INTERRUPTED),
@@ -75,7 +80,7 @@ impl RunView {
             servers: stats.total.servers.clone(),
             replay: run.spec().settings.get(REPLAY),
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
-            samples: SamplesView::from_run(run),
+            samples,
             unanswered: stats.total.unanswered.clone(),
             builtins: stats.total.collect_builtins(),
             metric_spans_s: metric_sources
@@ -258,17 +263,15 @@ impl EndpointView {
     }
 }
 
-fn errors(run: &Run) -> Vec<ErrorView> {
-    let view =
-        |(key, count): (&akrida_model::stats::errors::ErrorKey, &akrida_model::stats::errors::ErrorCount)| ErrorView {
-            method: Arc::clone(&key.endpoint.method),
-            name: Arc::clone(&key.endpoint.name),
-            error: Arc::clone(&key.text),
-            occurrences: count.occurrences,
-            first_seen_unix_ms: unix_ms(run, count.first_seen_us),
-            last_seen_unix_ms: unix_ms(run, count.last_seen_us),
-        };
-    run.stats().total.errors.iter().map(view).collect()
+fn error(run: &Run, key: &ErrorKey, count: &ErrorCount) -> ErrorView {
+    ErrorView {
+        method: Arc::clone(&key.endpoint.method),
+        name: Arc::clone(&key.endpoint.name),
+        error: Arc::clone(&key.text),
+        occurrences: count.occurrences,
+        first_seen_unix_ms: unix_ms(run, count.first_seen_us),
+        last_seen_unix_ms: unix_ms(run, count.last_seen_us),
+    }
 }
 
 fn exceptions(stats: &RunStats) -> Vec<ExceptionView> {

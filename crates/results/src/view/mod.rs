@@ -8,6 +8,7 @@ pub mod breakdown;
 mod brief;
 pub mod build;
 mod circumstances;
+mod failures;
 mod history;
 pub mod hooks;
 pub mod inactive_users;
@@ -48,6 +49,7 @@ use akrida_state::gate::Gate;
 use akrida_state::worker::LossReason;
 use serde::{Deserialize, Serialize};
 
+pub use self::failures::FailureGroupView;
 use self::hooks::HooksView;
 use self::master_side::{LostHostView, MasterSideView};
 use self::shortfall::{LoadTotals, Shortfall};
@@ -78,6 +80,9 @@ pub struct RunView {
     pub total: EndpointView,
     /// Failures, sorted by name, method and text.
     pub errors: Vec<ErrorView>,
+    /// The failures of requests by cause; none from masters before 0.5.0.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub failure_groups: Vec<FailureGroupView>,
     /// Exceptions, sorted by message.
     pub exceptions: Vec<ExceptionView>,
     /// What the generator itself could not do, by kind.

@@ -4,6 +4,8 @@ use akrida_model::samples::{CaptureSettings, Samples};
 use akrida_state::run::Run;
 use serde::{Deserialize, Serialize};
 
+use super::failures::FailureRows;
+
 /// The samples of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SamplesView {
@@ -14,8 +16,8 @@ pub struct SamplesView {
 }
 
 impl SamplesView {
-    pub(crate) fn from_run(run: &Run) -> Self {
-        Self { settings: run.spec().capture.clone(), kept: run.stats().total.samples.clone() }
+    pub(super) fn from_run(run: &Run, rows: &FailureRows) -> Self {
+        Self { settings: run.spec().capture.clone(), kept: rows.assign(&run.stats().total.samples) }
     }
 
     /// Whether there is nothing to report.
