@@ -6,6 +6,7 @@ import html
 import http.server
 import itertools
 import json
+import re
 import threading
 
 import pytest
@@ -82,7 +83,6 @@ def assert_explained(summary, output, directory, url):
     samples = {row["name"]: row["samples"][0] for row in summary["samples"]["failures"]}
     for name in ("/rejected", "/compressed", "/expired"):
         assert samples[name]["excerpt"].splitlines()[:2] == [f"{REASON}: {HOSTILE}".replace("\x1b", " "), "Add page"]
-    for name in ("/rejected", "/compressed"):
         assert samples[name]["excerpt"].endswith("You typed ***.\n***")
     assert samples["/expired"]["redirects"] == [
         {"method": "POST", "url": f"{url}/expired", "status": 303},
@@ -90,9 +90,9 @@ def assert_explained(summary, output, directory, url):
     ]
     page, markdown = ((directory / name).read_text() for name in ("report.html", "report.md"))
     assert [text.count(REASON) >= 3 for text in (output, page, markdown)] == [True] * 3
-    assert f"response: redirected to {url}/rejected | {REASON}" in output
+    assert re.search(rf"response at 0:\d\d: redirected to {url}/rejected \| {REASON}", output)
     assert "\x1b" not in output + markdown and "<img" not in page
-    assert f"  - Response: `{REASON}: <img src=x> [a](http://a.test) @ann [2J | Add page" in markdown
+    assert f": `{REASON}: <img src=x> [a](http://a.test) @ann [2J | Add page" in markdown
 
 
 @PLACES
@@ -130,8 +130,8 @@ users:
     summary = place.run(tmp_path, target, scenario, "--csv", "out")
     ids, outage = summary["failure_groups"]
     assert (ids["occurrences"], len(ids["examples"])) == (600, 3) and "no stock, request <*>" in ids["error"]
-    assert ids["reasons"][0].startswith('{"errors": [{"message": "no stock, request 1000"}], "data": [0, 1')
-    assert (outage["name"], outage["occurrences"], outage["reasons"]) == ("/pay", 20, ["The bank is down"])
+    assert ids["reasons"][0]["text"].startswith('{"errors": [{"message": "no stock, request 1000"}], "data": [0, 1')
+    assert (outage["name"], outage["occurrences"], outage["reasons"][0]["text"]) == ("/pay", 20, "The bank is down")
     assert ids["first_seen_unix_ms"] < ids["last_seen_unix_ms"] <= outage["first_seen_unix_ms"]
     rows = list(csv.DictReader((tmp_path / "out_failures.csv").open(encoding="utf-8-sig")))
     counts = sorted(int(row["Occurrences"]) for row in rows)

@@ -9,6 +9,7 @@ use akrida_samples::capture::RunCapture;
 use akrida_samples::exchange::{
     BodyStart, ExchangeOutline, defer_excerpt, parse_head, received_response, sent_request,
 };
+use akrida_samples::mask::find_in_message;
 use akrida_samples::request_log::{LogEntry, LogSelection};
 use akrida_text::failure_pattern::collapse;
 use serde::Deserialize;
@@ -69,8 +70,8 @@ struct Exchange {
     received_body: (ByteBuf, u64),
     /// 0 where there was no such phase.
     phases_us: [u64; 3],
-    /// Method, URL and status of the hops before the last.
-    redirects: Vec<(String, String, u16)>,
+    /// Method, URL, status and request body of the hops before the last.
+    redirects: Vec<(String, String, u16, ByteBuf)>,
 }
 
 impl Captured {
@@ -119,12 +120,13 @@ impl Request {
     fn to_sample(&self, exchange: Option<&Exchange>, (plan_us, now): (u64, SystemTime)) -> Arc<RequestSample> {
         let body = |(start, bytes): &(ByteBuf, u64)| BodyStart::new(start, *bytes, (start.len() as u64) < *bytes);
         let answered = exchange.filter(|exchange| exchange.status > 0);
-        let excerpt = answered.map(|Exchange { received_head, received_body: (start, bytes), .. }| {
-            defer_excerpt(&parse_head(received_head), start, (start.len() as u64) < *bytes)
+        let excerpt = answered.map(|Exchange { received_head, received_body: (start, bytes), redirects, .. }| {
+            let secrets = redirects.first().map(|(.., sent)| find_in_message(&[], sent)).unwrap_or_default();
+            defer_excerpt(&parse_head(received_head), start, (start.len() as u64) < *bytes, secrets)
         });
         let redirects = exchange.iter().flat_map(|exchange| exchange.redirects.iter().cloned());
         Arc::new(RequestSample {
-            redirects: redirects.map(|(method, url, status)| Redirect { method, url, status }).collect(),
+            redirects: redirects.map(|(method, url, status, _)| Redirect { method, url, status }).collect(),
             excerpt: excerpt.unwrap_or_default(),
             ended_us: plan_us.saturating_sub(now.duration_since(self.ended()).unwrap_or_default().as_micros() as u64),
             latency_us: self.latency_ms.map_or(0, us),

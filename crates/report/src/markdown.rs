@@ -7,6 +7,7 @@ use akrida_results::view::{EndpointView, FailureGroupView, RunView};
 use akrida_text::numbers::{grouped, ms, percent, rate};
 
 use crate::compare;
+use crate::failure_groups::{describe, describe_time};
 use crate::old_side::list_failures;
 
 /// The first line. A pipeline finds its earlier comment by it.
@@ -84,8 +85,11 @@ fn changes(comparison: &Comparison) -> String {
 }
 
 fn list_failure_group(group: &FailureGroupView, view: &RunView) -> String {
-    let reasons = group.reasons.iter().map(|reason| format!("  - Response: {}\n", escape(reason, &[reason])));
-    let described = escape(&crate::failure_groups::describe(group, view), &[&group.total.error]);
+    let reasons = group
+        .reasons
+        .iter()
+        .map(|reason| format!("  - Response {}: {}\n", describe_time(reason), escape(&reason.text, &[&reason.text])));
+    let described = escape(&describe(group, view), &[&group.total.error]);
     format!("- {described}\n{}", String::from_iter(reasons))
 }
 

@@ -7,12 +7,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use akrida_model::hooks::HookValues;
 use akrida_model::ids::RunId;
-use akrida_model::limits::OTHER;
 use akrida_model::samples::{CaptureSettings, PPM, RequestSample, Samples, TraceContext};
-use akrida_model::stats::errors::ErrorKey;
 use akrida_model::stats::masking::mask_measurements;
 use akrida_model::stats::measurements::Measurements;
-use akrida_text::failure_pattern::collapse;
 use akrida_text::secrets::Secrets;
 
 use crate::exchange::cut;
@@ -208,17 +205,10 @@ impl RunCapture {
         outbox.pending.merge(&new);
         let worker = self.run.worker();
         let read_bytes = Cell::new(0);
-        let mut taken = outbox.take(|sample| {
+        let taken = outbox.take(|sample| {
             let sample = limit_source(sample, &read_bytes);
             RequestSample { worker: Arc::clone(worker), ..self.run.masker().mask_sample(&sample) }
         });
-        // Under the same pattern as in the statistics: that of the masked text.
-        for (key, list) in std::mem::take(&mut taken.failures) {
-            for sample in list {
-                let text = sample.error.as_deref().filter(|_| &*key.text != OTHER).map_or(OTHER.into(), collapse);
-                taken.add_failure(ErrorKey { text: text.into(), ..key.clone() }, sample);
-            }
-        }
         if ends_segment {
             outbox.clear();
         }

@@ -88,12 +88,13 @@ pub fn received_response(status: u16, headers: &[(String, String)], body: &BodyS
     ReceivedResponse { status, message: body.to_message(head(headers)) }
 }
 
-/// The excerpt of a response, which masking will take from what is known of its body.
+/// The excerpt of a response, which masking will take from what is known of its body. `secrets` are the credentials that a
+/// redirect has dropped from the request.
 #[must_use]
-pub fn defer_excerpt(headers: &[(String, String)], known: &[u8], is_truncated: bool) -> Excerpt {
+pub fn defer_excerpt(headers: &[(String, String)], known: &[u8], is_truncated: bool, secrets: Vec<String>) -> Excerpt {
     let content_type = headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
     let content_type = content_type.map(|(_, value)| value.clone());
-    let source = ExcerptSource { body: known.to_vec(), is_truncated, content_type, secrets: Vec::new() };
+    let source = ExcerptSource { body: known.to_vec(), is_truncated, content_type, secrets };
     Excerpt { text: String::new(), source: (!known.is_empty()).then(|| Arc::new(source)) }
 }
 

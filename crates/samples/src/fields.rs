@@ -46,7 +46,7 @@ fn secret_value(text: &str, name: Range<usize>) -> Option<Range<usize>> {
     // In JSON within JSON, the escape of a line break or of `&` sticks to the name.
     let word =
         if before.ends_with('\\') { text[name.clone()].trim_start_matches("u0026") } else { &text[name.clone()] };
-    let is_secret = || is_secret_name(word) || (is_in_query && word == "key");
+    let is_secret = || is_secret_name(word) || (is_in_query && is_secret_parameter(word, after));
     if is_element(before) && after.starts_with(['>', ' ']) {
         return is_secret().then(|| element_content(text, name.end)).flatten();
     }
@@ -54,6 +54,7 @@ fn secret_value(text: &str, name: Range<usize>) -> Option<Range<usize>> {
         return is_secret().then(|| named_content(text, name.end + 1)).flatten();
     }
     let rest = after.trim_start_matches(['\\', '"', '\'']);
+    let rest = &rest[find_escaped_quote(rest).map_or(0, str::len)..];
     let is_quoted = rest.len() < after.len();
     let rest = if is_quoted { rest.trim_start() } else { rest.trim_start_matches(' ') };
     let separator = rest.chars().next().filter(|separator| matches!(separator, ':' | '=') && is_secret())?;
@@ -67,6 +68,17 @@ fn secret_value(text: &str, name: Range<usize>) -> Option<Range<usize>> {
         return None;
     }
     (!matches!(text[range.clone()].trim_end(), "null" | "true" | "false")).then_some(range)
+}
+
+/// Whether a parameter of a query is secret although its name is an everyday one, as the code of an OAuth redirect is.
+fn is_secret_parameter(name: &str, after: &str) -> bool {
+    let is_long = || after.bytes().take_while(|byte| byte.is_ascii_graphic() && !b"&#\"'<".contains(byte)).count() > 16;
+    name == "key" || (matches!(name, "code" | "ticket") && is_long())
+}
+
+/// The quote with which a text begins, if a page has escaped it.
+fn find_escaped_quote(text: &str) -> Option<&'static str> {
+    ["&quot;", "&#34;", "&#39;", "&#x27;"].into_iter().find(|quote| text.starts_with(quote))
 }
 
 /// Whether the next name is that of an opening XML tag, with or without a prefix.
@@ -91,6 +103,9 @@ fn named_content(text: &str, from: usize) -> Option<Range<usize>> {
 
 /// The value that starts here, without its quotes.
 fn value_at(text: &str, start: usize, separator: char) -> Range<usize> {
+    if let Some(quote) = find_escaped_quote(&text[start..]) {
+        return start + quote.len()..position_of(text, start + quote.len(), quote);
+    }
     let opening = text[start..].trim_start_matches('\\');
     let escapes = text.len() - start - opening.len();
     match opening.chars().next() {

@@ -32,6 +32,9 @@ pub const KINDS_MAX: usize = 1_000;
 /// The same for one endpoint, so that it leaves room for the others.
 pub const KINDS_OF_ENDPOINT_MAX: usize = 16;
 
+/// Different excerpts of one kind that keep samples of their own.
+pub const REASONS_OF_KIND_MAX: usize = 4;
+
 /// Lines that wait for the request log's thread.
 pub const LOG_QUEUE_BYTES_MAX: usize = 64 * 1024 * 1024;
 

@@ -94,9 +94,9 @@ impl Masker {
     #[must_use]
     pub fn mask_sample(&self, sample: &RequestSample) -> RequestSample {
         let mut sample = sample.clone();
+        let found = Secrets::from_values(&mask_named(&mut sample));
         let source = sample.excerpt.source.take().filter(|_| sample.error.is_some());
         sample.redirects.truncate(if sample.error.is_some() { REDIRECTS_MAX } else { 0 });
-        let found = Secrets::from_values(&mask_named(&mut sample));
         sample.error = sample.error.map(|text| self.mask_values(&text).into());
         let mask = |text: &str| self.mask_values(&found.mask(text));
         if let Some(request) = &mut sample.request {
@@ -106,9 +106,8 @@ impl Masker {
             (hop.method, hop.url) = (cut(&hop.method, NAME_BYTES_MAX), cut(&mask(&hop.url), HEADER_BYTES_MAX));
         }
         sample.excerpt.text = match source.as_deref() {
-            Some(ExcerptSource { body, is_truncated, content_type, secrets }) => {
-                let own = Secrets::from_values(secrets);
-                excerpt::extract(body, *is_truncated, content_type.as_deref(), &|text| mask(&own.mask(text)))
+            Some(ExcerptSource { body, is_truncated, content_type, .. }) => {
+                excerpt::extract(body, *is_truncated, content_type.as_deref(), &mask)
             }
             None => mask(&sample.excerpt.text),
         };
@@ -126,7 +125,7 @@ impl Masker {
 
 /// Masks what has the name of a credential, and returns it.
 fn mask_named(sample: &mut RequestSample) -> Vec<String> {
-    let mut found = Vec::new();
+    let mut found = sample.excerpt.source.as_ref().map(|source| source.secrets.clone()).unwrap_or_default();
     urls_of(sample).for_each(|url| *url = mask_fields(url, &mut found));
     messages_of(sample).for_each(|message| mask_by_names(message, &mut found));
     found
@@ -317,6 +316,11 @@ mod tests {
             ("; name=\"passwd\"\r\n\r\na\r\nb\r\n--x", "; name=\"passwd\"\r\n\r\n***\r\n--x"),
             ("<input name=\"token\" value=\"a\">", "<input name=\"token\" value=\"***\">"),
             ("Cookie: a=1; b=2\nAccept: */*", "Cookie: ***\nAccept: */*"),
+            (
+                "<pre>{&quot;pw&quot;: &quot;a b&quot;, &#39;pin&#39;:12</pre>",
+                "<pre>{&quot;pw&quot;: &quot;***&quot;, &#39;pin&#39;:***</pre>",
+            ),
+            ("/cb?code=Qx7bYk2LmN9pR4sT6vW8&state=a /list?code=DE", "/cb?code=***&state=a /list?code=DE"),
             ("the token has expired", "the token has expired"),
         ] {
             assert_eq!(Masker::default().mask_text(text), masked);

@@ -6,15 +6,19 @@ use std::sync::Arc;
 
 use akrida_model::limits::OTHER;
 use akrida_model::samples::{RequestSample, SENT_BYTES_PER_S, SampleKey, SampleList, Samples};
+use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::errors::ErrorKey;
+use akrida_text::failure_pattern::collapse;
 
-use crate::limits::{KINDS_MAX, KINDS_OF_ENDPOINT_MAX};
+use crate::limits::{KINDS_MAX, KINDS_OF_ENDPOINT_MAX, REASONS_OF_KIND_MAX};
 
 #[derive(Debug)]
 pub(crate) struct Outbox {
     pub(crate) pending: Samples,
     /// For each kind of failure, the number of the last delta with a sample of it.
     last_sent: BTreeMap<ErrorKey, u64>,
+    /// For each pattern that was sent, the patterns of its excerpts.
+    reasons: BTreeMap<EndpointKey, BTreeMap<String, Vec<String>>>,
     deltas: u64,
     bytes_per_delta: i64,
     /// Bytes that may be sent. The last sample of a delta may overdraw them, which later deltas pay off.
@@ -28,6 +32,7 @@ impl Outbox {
         Self {
             pending: Samples::default(),
             last_sent: BTreeMap::new(),
+            reasons: BTreeMap::new(),
             deltas: 0,
             bytes_per_delta: (SENT_BYTES_PER_S / workers.max(1)).max(1) as i64,
             failure_credit: 0,
@@ -39,6 +44,7 @@ impl Outbox {
     pub(crate) fn clear(&mut self) {
         self.pending = Samples::default();
         self.last_sent.clear();
+        self.reasons.clear();
     }
 
     /// Gives the next delta its full budget: it is the last.
@@ -60,11 +66,10 @@ impl Outbox {
         };
         let mut taken = Samples::default();
         for (key, sample) in take_ranked(&mut self.pending.failures, &mut self.failure_credit, rank, &finish) {
-            let key = self.admit(key);
             if self.last_sent.len() < KINDS_MAX || self.last_sent.contains_key(&key) {
                 self.last_sent.insert(key.clone(), self.deltas);
             }
-            taken.add_failure(key, sample);
+            taken.add_failure(self.find_key(key.endpoint, &sample), sample);
         }
         let rank = |_: &_, list: &SampleList, at: usize| (at, Reverse(list[at].latency_us));
         for (key, sample) in take_ranked(&mut self.pending.slowest, &mut self.slowest_credit, rank, &finish) {
@@ -73,12 +78,22 @@ impl Outbox {
         taken
     }
 
-    /// The key, or one that the further kinds of its endpoint share: the run has room for only so many samples.
-    fn admit(&self, key: ErrorKey) -> ErrorKey {
-        let first = ErrorKey { endpoint: key.endpoint.clone(), text: "".into() };
-        let own = self.last_sent.range(first..).take_while(|(known, _)| known.endpoint == key.endpoint);
-        let has_room = own.count() < KINDS_OF_ENDPOINT_MAX || self.last_sent.contains_key(&key);
-        if has_room { key } else { ErrorKey { text: OTHER.into(), ..key } }
+    /// The key under which the run keeps a masked sample. A failure whose response says something new gets its own, and
+    /// the further patterns of an endpoint share one, since the run has room for only so many.
+    fn find_key(&mut self, endpoint: EndpointKey, sample: &RequestSample) -> ErrorKey {
+        let (known, pattern) = (self.reasons.entry(endpoint.clone()).or_default(), sample.error.as_deref());
+        let pattern = Some(collapse(pattern.unwrap_or_default()));
+        let pattern = pattern.filter(|pattern| known.len() < KINDS_OF_ENDPOINT_MAX || known.contains_key(pattern));
+        let pattern = pattern.unwrap_or_else(|| OTHER.to_owned());
+        let (reasons, reason) = (known.entry(pattern.clone()).or_default(), collapse(&sample.excerpt.text));
+        if reasons.len() < REASONS_OF_KIND_MAX && !reasons.contains(&reason) {
+            reasons.push(reason.clone());
+        }
+        let text = match reasons.iter().position(|known| *known == reason) {
+            Some(number @ 1..) => format!("{pattern}\n{number}"),
+            _ => pattern,
+        };
+        ErrorKey { endpoint, text: text.into() }
     }
 }
 
@@ -110,7 +125,6 @@ fn take_ranked<K: SampleKey, R: Ord>(
 #[cfg(test)]
 mod tests {
     use akrida_model::samples::DELTA_BYTES_MAX;
-    use akrida_model::stats::endpoint::EndpointKey;
 
     use super::*;
 
@@ -122,7 +136,7 @@ mod tests {
             for name in 0..names {
                 let (key, error) = (EndpointKey::request("GET", &name.to_string()), Some("x".repeat(500).into()));
                 let sample = RequestSample { ended_us: second, latency_us: second, error, ..RequestSample::default() };
-                new.add_failure(ErrorKey::bounded(key.clone(), "boom"), Arc::new(sample.clone()));
+                new.add_failure(ErrorKey::bounded(key.clone(), &"x".repeat(200)), Arc::new(sample.clone()));
                 new.add_slow(key, Arc::new(sample));
             }
             outbox.pending.merge(&new);
@@ -137,6 +151,20 @@ mod tests {
         assert_eq!((sent[0].failures.len(), sent[0].slowest.len()), (1, 1), "the first failure waits for no credit");
         let bytes_per_s = sent[1..].iter().map(Samples::bytes).sum::<usize>() * 10_000 / 300;
         assert!((SENT_BYTES_PER_S..=2 * SENT_BYTES_PER_S).contains(&bytes_per_s), "{bytes_per_s}");
+    }
+
+    #[test]
+    fn a_response_that_says_something_else_for_a_second_stays_in_the_run() {
+        let (mut outbox, mut run) = (Outbox::new(1), Samples::default());
+        for second in 0..20 {
+            let text = if second == 9 { "disk full".to_owned() } else { format!("pool {second} is exhausted") };
+            let mut sample = RequestSample { ended_us: second, error: Some("boom".into()), ..RequestSample::default() };
+            sample.excerpt.text = text;
+            outbox.pending.add_failure(ErrorKey::bounded(EndpointKey::request("GET", "/"), "boom"), sample.into());
+            run.merge(&outbox.take(Clone::clone));
+        }
+        let times = run.failures.values().map(|list| Vec::from_iter(list.iter().map(|sample| sample.ended_us)));
+        assert_eq!(Vec::from_iter(times), [vec![0, 1, 2, 19], vec![9]]);
     }
 
     #[test]

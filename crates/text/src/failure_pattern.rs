@@ -10,7 +10,7 @@ pub const WILDCARD: &str = "<*>";
 /// What follows rarely tells causes apart, and a text that was cut ends anywhere.
 const PATTERN_CHARS_MAX: usize = 200;
 
-/// So many patterns that differ in one word are one.
+/// So many patterns that differ only in their middle, their start or their end are one.
 const VARIANTS_MIN: usize = 8;
 
 /// Words after which a number is a code, and names the cause.
@@ -41,26 +41,42 @@ pub fn collapse(text: &str) -> String {
     cut_text(&pattern, PATTERN_CHARS_MAX)
 }
 
-/// The patterns of one endpoint, with [`WILDCARD`] also for a word in which many of them differ, such as a user's name.
+/// The patterns of one endpoint. Many that begin and end alike become one, with [`WILDCARD`] for the words between, such as
+/// a customer's name.
 pub fn generalize<'p>(patterns: impl Iterator<Item = &'p str> + Clone) -> Vec<String> {
-    let distinct = BTreeSet::from_iter(patterns.clone());
-    let mut variants = BTreeMap::<_, usize>::new();
-    distinct.iter().flat_map(|pattern| list_contexts(pattern)).for_each(|key| *variants.entry(key).or_default() += 1);
-    let generalize = |pattern: &str| {
-        let context = list_contexts(pattern).find(|context| variants[context] >= VARIANTS_MIN);
-        context.map_or_else(|| pattern.to_owned(), |(before, after)| [before, WILDCARD, after].concat())
-    };
-    patterns.map(generalize).collect()
+    let mut general = BTreeMap::new();
+    for (first, last) in [(1, 1), (2, 0), (0, 2)] {
+        let mut alike = BTreeMap::<_, BTreeSet<&str>>::new();
+        for pattern in patterns.clone().filter(|pattern| !general.contains_key(pattern)) {
+            let words = Vec::from_iter(pattern.split(is_separator).filter(|word| !word.is_empty()));
+            let statuses =
+                Vec::from_iter(words.iter().copied().filter(|word| word.len() == 3 && word.parse::<u16>().is_ok()));
+            if words.len() > 2 {
+                let ends = [&words[..first], &words[words.len() - last..]].concat();
+                alike.entry((ends, statuses)).or_default().insert(pattern);
+            }
+        }
+        for variants in alike.into_values().filter(|variants| variants.len() >= VARIANTS_MIN) {
+            let common = join_ends(&variants);
+            general.extend(variants.into_iter().map(|pattern| (pattern, common.clone())));
+        }
+    }
+    patterns.map(|pattern| general.get(pattern).map_or(pattern, |common| common).to_owned()).collect()
 }
 
-/// What is before and after each word that could be a name. A status is none, and neither is a whole text.
-fn list_contexts(pattern: &str) -> impl Iterator<Item = (&str, &str)> {
-    let words = pattern.split(|next: char| !next.is_alphanumeric() && !"-_.".contains(next));
-    let names = words.filter(|word| (1..pattern.len()).contains(&word.len()));
-    names.filter(|word| word.len() != 3 || word.parse::<u16>().is_err()).map(|word| {
-        let start = word.as_ptr().addr() - pattern.as_ptr().addr();
-        (&pattern[..start], &pattern[start + word.len()..])
-    })
+fn is_separator(character: char) -> bool {
+    !character.is_alphanumeric() && !"-_".contains(character)
+}
+
+/// The words with which all of these begin and end.
+fn join_ends(variants: &BTreeSet<&str>) -> String {
+    let one = variants.first().copied().unwrap_or_default();
+    let separators = || one.char_indices().filter(|(_, character)| is_separator(*character));
+    let starts = separators().map(|(at, separator)| &one[..at + separator.len_utf8()]);
+    let start = starts.take_while(|start| variants.iter().all(|all| all.starts_with(start))).last().unwrap_or("");
+    let mut ends = separators().map(|(at, _)| &one[at..]);
+    let end = ends.find(|end| variants.iter().all(|all| all[start.len()..].ends_with(end))).unwrap_or("");
+    [start, WILDCARD, end].concat()
 }
 
 /// Letters and digits, with the marks that join them in ids, addresses, times and decimals.
@@ -143,6 +159,12 @@ mod tests {
         let names = ["ann", "bo", "cy", "dee", "eli", "flo", "gus", "hé"].map(|name| format!("no user '{name}'"));
         assert_eq!(generalize(names.iter().map(|name| &**name)), ["no user '<*>'"; 8]);
         assert_eq!(generalize(names[1..].iter().map(|name| &**name)), names[1..]);
+        let mut texts = Vec::from_iter(
+            names.iter().map(|name| format!("Customer {0} {0}son is locked", name[9..].trim_end_matches('\''))),
+        );
+        texts.push("Customer service is down".to_owned());
+        let general = BTreeSet::from_iter(generalize(texts.iter().map(|text| &**text)));
+        assert_eq!(Vec::from_iter(general), ["Customer <*> is locked", "Customer service is down"]);
         let statuses = Vec::from_iter((400..420).map(|status| format!("status was {status}")));
         assert_eq!(generalize(statuses.iter().map(|status| &**status)), statuses);
     }

@@ -1,11 +1,11 @@
 import { linkTo } from "../address";
-import { count, dateTime } from "../format";
+import { count, dateTime, duration } from "../format";
 import { Path } from "../parts/path";
 import { type Column, Table } from "../parts/table";
 import type { Failure, Run } from "../types";
 
 /** The failures with one message, or with one cause. */
-type Row = Failure & { examples?: string[]; reasons?: string[] };
+type Row = Failure & { examples?: string[]; reasons?: { at_s: number; text: string }[] };
 
 const samplesLink = ({ method, name, error, examples }: Row) =>
   linkTo("samples", { method, name, error: examples?.[0] ?? error });
@@ -34,9 +34,9 @@ const COLUMNS: Column<Row>[] = [
     show: (row) => (
       <>
         <a href={samplesLink(row)}>{row.error || "(no message)"}</a>
-        {row.reasons?.map((reason) => (
-          <p key={reason} class="reason">
-            {reason}
+        {row.reasons?.map(({ at_s, text }) => (
+          <p key={text} class="reason">
+            <span class="muted">at {duration(at_s * 1_000)}:</span> {text}
           </p>
         ))}
       </>

@@ -35,13 +35,16 @@ class Snapshot(NamedTuple):
     received_head: Any
     received_body: tuple[Any, int]
     phases_us: Any
-    # Method, URL and status of the hops before the last.
+    # Method, URL, status and request body of the hops before the last.
     redirects: Any = ()
 
     def render(self) -> tuple[object, ...]:
         sent = (to_text(self.method), to_text(self.url), head_bytes(self.sent_head), self.sent_body)
         phases_us = [int(us or 0) for us in self.phases_us]
-        redirects = [(to_text(method), to_text(url), int(status)) for method, url, status in self.redirects]
+        redirects = [
+            (to_text(method), to_text(url), int(status), start_of(body)[0])
+            for method, url, status, body in self.redirects[:REDIRECTS_MAX]
+        ]
         return (*sent, self.status, head_bytes(self.received_head), self.received_body, phases_us, redirects)
 
     def abridge(self) -> Snapshot:
@@ -67,14 +70,14 @@ def take_snapshot(source: Any, url: Any, length: int, is_failure: bool) -> Snaps
     if exchange is not None:
         sent = (exchange.form.method, exchange.url, exchange.sent_head, start_of(exchange.body))
         content = (b"", length) if exchange.content is None else start_of(exchange.content, page_bytes_max)
-        hops = exchange.previous.hops()[:REDIRECTS_MAX] if is_failure and exchange.previous else ()
+        hops = exchange.previous.hops() if exchange.previous else ()
         return Snapshot(
             *sent,
             exchange.reply.status,
             exchange.reply.head,
             content,
             attributes.get("akrida_phases") or exchange.phases(),
-            [(hop.form.method, hop.url, hop.reply.status) for hop in hops] or list_redirects(source, is_failure),
+            [(hop.form.method, hop.url, hop.reply.status, hop.body) for hop in hops] or list_redirects(source),
         )
     if not isinstance(source, (Response, FastResponse, ErrorResponse)):
         return Snapshot("", url, None, NO_BODY, 0, None, NO_BODY, NO_PHASES) if isinstance(url, str) else None
@@ -85,17 +88,17 @@ def take_snapshot(source: Any, url: Any, length: int, is_failure: bool) -> Snaps
     sent = (getattr(request, "method", ""), getattr(request, "url", url), head, body)
     content = start_of(getattr(response, "_content" if is_requests else "_cached_content", None), page_bytes_max)
     received = (int(response.status_code or 0), getattr(response, "headers", None), (content[0], content[1] or length))
-    return Snapshot(*sent, *received, attributes.get("akrida_phases", NO_PHASES), list_redirects(source, is_failure))
+    return Snapshot(*sent, *received, attributes.get("akrida_phases", NO_PHASES), list_redirects(source))
 
 
-def list_redirects(response: Any, is_failure: bool) -> list[tuple[Any, Any, int]]:
+def list_redirects(response: Any) -> list[tuple[Any, Any, int, Any]]:
     """Those that a stock client has followed. Older versions of geventhttpclient keep none."""
     hops = []
-    if is_failure and isinstance(response, Response):
-        hops = [(hop.request, hop.status_code) for hop in vars(response).get("history", ())]
-    elif is_failure and "akrida_exchange" not in getattr(response, "__dict__", {}):
-        hops = [(hop._request, hop.status_code) for hop in getattr(response, "_history", ())]
-    return [(request.method, request.url, status) for request, status in hops[:REDIRECTS_MAX]]
+    if isinstance(response, Response):
+        hops = [(hop.request, hop.status_code, hop.request.body) for hop in vars(response).get("history", ())]
+    elif "akrida_exchange" not in getattr(response, "__dict__", {}):
+        hops = [(hop._request, hop.status_code, hop._request.payload) for hop in getattr(response, "_history", ())]
+    return [(request.method, request.url, status, body) for request, status, body in hops]
 
 
 def start_of(body: object, bytes_max: int = BODY_BYTES_MAX) -> tuple[bytes, int]:

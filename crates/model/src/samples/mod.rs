@@ -106,7 +106,7 @@ pub struct Excerpt {
     pub source: Option<Arc<ExcerptSource>>,
 }
 
-/// An unmasked body, with the secrets that only its user knows.
+/// An unmasked body, with the secrets that the rest of its sample does not show.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ExcerptSource {
     pub body: Vec<u8>,

@@ -14,7 +14,7 @@ use super::errors::{ErrorCount, ErrorKey};
 pub const GROUPS_MAX: usize = 2_000;
 
 /// The least and the most of that share.
-const GROUPS_OF_ENDPOINT: (usize, usize) = (2, 32);
+const GROUPS_OF_ENDPOINT: (usize, usize) = (2, 256);
 
 /// By endpoint and pattern. The rarest groups of an endpoint are dropped; its count of failures stays exact.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

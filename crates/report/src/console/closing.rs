@@ -11,6 +11,7 @@ use akrida_text::excerpt::summary;
 use akrida_text::numbers::count_of;
 
 use super::{Rates, printable, tables};
+use crate::failure_groups::{describe, describe_time};
 use crate::fit::Layout;
 use crate::percentiles::Columns;
 use crate::{client_paths, compare, drill_text, load_text, loads, validity_text};
@@ -58,8 +59,10 @@ fn failure_groups(view: &RunView) -> String {
     }
     let mut text = "Failures by cause\n".to_owned();
     for group in view.failure_groups.iter().take(FAILURE_GROUPS_SHOWN) {
-        text += &format!("  {}\n", printable(&crate::failure_groups::describe(group, view)));
-        text.extend(group.reasons.iter().map(|reason| format!("    response: {}\n", printable(reason))));
+        text += &format!("  {}\n", printable(&describe(group, view)));
+        for reason in &group.reasons {
+            text += &format!("    response {}: {}\n", describe_time(reason), printable(&reason.text));
+        }
     }
     if let more @ 1.. = view.failure_groups.len().saturating_sub(FAILURE_GROUPS_SHOWN) {
         text += &format!("  and {more} more, which --html and --summary-json list\n");

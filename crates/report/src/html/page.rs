@@ -11,6 +11,7 @@ use serde::Serialize;
 use super::format::{mean_ms, optional_ms, percent, rate};
 use super::metrics;
 use super::phases::{self, Phases};
+use crate::failure_groups::{describe_period, describe_time};
 use crate::percentiles::{IN_HTML, at_us};
 use crate::{client_paths, drill_text, duration_text, load_text, utc};
 
@@ -81,7 +82,8 @@ struct FailureRow {
 struct FailureGroupRow {
     total: FailureRow,
     period: String,
-    reasons: Vec<String>,
+    /// Each with its time.
+    reasons: Vec<(String, String)>,
     /// The row of `failures` with its first example.
     example_row: Option<usize>,
 }
@@ -222,8 +224,8 @@ fn failure_groups(view: &RunView) -> Vec<FailureGroupRow> {
     let rows = BTreeMap::from_iter(rows);
     let groups = view.failure_groups.iter().map(|FailureGroupView { total, examples, reasons }| FailureGroupRow {
         total: failure(total),
-        period: crate::failure_groups::describe_period(total, view),
-        reasons: reasons.iter().map(ToString::to_string).collect(),
+        period: describe_period(total, view),
+        reasons: reasons.iter().map(|reason| (describe_time(reason), reason.text.to_string())).collect(),
         example_row: examples.first().and_then(|text| rows.get(&(&total.method, &total.name, text)).copied()),
     });
     groups.collect()

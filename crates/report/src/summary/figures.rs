@@ -252,12 +252,21 @@ pub(super) struct FailureGroup {
     /// The texts of some of its rows in errors, those with samples first.
     examples: Vec<Arc<str>>,
     /// What the server said, from its samples.
-    reasons: Vec<Arc<str>>,
+    reasons: Vec<FailureReason>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct FailureReason {
+    /// When the first sample with it ended, in seconds since the run began.
+    at_s: u64,
+    text: Arc<str>,
 }
 
 impl FailureGroup {
     pub(super) fn new(group: &FailureGroupView) -> Self {
-        Self { total: Failure::new(&group.total), examples: group.examples.clone(), reasons: group.reasons.clone() }
+        let reasons =
+            group.reasons.iter().map(|one| FailureReason { at_s: one.at_us / 1_000_000, text: one.text.clone() });
+        Self { total: Failure::new(&group.total), examples: group.examples.clone(), reasons: reasons.collect() }
     }
 }
 

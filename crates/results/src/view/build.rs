@@ -53,7 +53,6 @@ impl RunView {
         let (groups, requests) = endpoints(stats, until_us, &current).partition(|(key, _)| key.is_transaction());
         let views = |lines: Vec<(&EndpointKey, EndpointView)>| lines.into_iter().map(|(_, view)| view).collect();
         let failures = FailureRows::new(&stats.total);
-        let samples = SamplesView::from_run(run, &failures);
         Self {
             elapsed_s,
             users_per_class: classes.zip(users.into_iter().chain(std::iter::repeat(0))).collect(),
@@ -67,7 +66,7 @@ impl RunView {
                 &total_of(&current.endpoints),
             ),
             errors: failures.0.iter().map(|(key, row)| error(run, key, &row.count)).collect(),
-            failure_groups: failures.group(&samples.kept, |key, count| error(run, key, count)),
+            failure_groups: failures.group(&stats.total.samples, |key, count| error(run, key, count)),
             generator_errors: stats.total.generator_errors.iter().map(|(kind, n)| (Arc::clone(kind), *n)).collect(),
             http_exchanges: stats.total.count(&HTTP_EXCHANGES),
             interrupted: stats.total.count(&INTERRUPTED),
@@ -80,7 +79,7 @@ impl RunView {
             servers: stats.total.servers.clone(),
             replay: run.spec().settings.get(REPLAY),
             metrics: stats.total.metrics.with_declared(&run.spec().metrics),
-            samples,
+            samples: SamplesView::from_run(run, &failures),
             unanswered: stats.total.unanswered.clone(),
             builtins: stats.total.collect_builtins(),
             metric_spans_s: metric_sources

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::ErrorView;
 
 const EXAMPLES_MAX: usize = 3;
-const REASONS_MAX: usize = 2;
+const REASONS_MAX: usize = 4;
 const REASON_CHARS_MAX: usize = 400;
 
 /// Groups that are given reasons, since every live view repeats them.
@@ -29,8 +29,17 @@ pub struct FailureGroupView {
     pub total: ErrorView,
     /// Texts of some of its rows in [`RunView::errors`](super::RunView::errors), those with samples first.
     pub examples: Vec<Arc<str>>,
-    /// What the server said, each as one line.
-    pub reasons: Vec<Arc<str>>,
+    /// What the server said, oldest first.
+    pub reasons: Vec<ReasonView>,
+}
+
+/// What the response of a sample says.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReasonView {
+    /// The plan time of the first sample that says so.
+    pub at_us: u64,
+    /// One line.
+    pub text: Arc<str>,
 }
 
 /// The rows of the table of failures.
@@ -87,8 +96,8 @@ impl FailureRows {
     }
 
     /// The samples, each under the text of the row that counts it. Workers keep them by pattern.
-    pub(super) fn assign(&self, samples: &Samples) -> Samples {
-        let mut assigned = Samples { failures: BTreeMap::new(), ..samples.clone() };
+    fn sort_samples<'s>(&self, samples: &'s Samples) -> BTreeMap<ErrorKey, Vec<&'s Arc<RequestSample>>> {
+        let mut sorted = BTreeMap::<_, Vec<_>>::new();
         for (key, sample) in samples.failures.iter().flat_map(|(key, list)| list.iter().map(move |one| (key, one))) {
             let exact = sample.error.as_ref().unwrap_or(&key.text);
             let texts = [Arc::clone(exact), collapse(exact).into(), OTHER.into()];
@@ -98,7 +107,16 @@ impl FailureRows {
                 self.0.contains_key(&ErrorKey { endpoint: (*endpoint).clone(), text: Arc::clone(text) })
             };
             let text = Arc::clone(keys.find(has_row).map_or(exact, |(_, text)| text));
-            assigned.add_failure(ErrorKey { endpoint: key.endpoint.clone(), text }, Arc::clone(sample));
+            sorted.entry(ErrorKey { endpoint: key.endpoint.clone(), text }).or_default().push(sample);
+        }
+        sorted
+    }
+
+    /// The first samples of each row, and its latest.
+    pub(super) fn assign(&self, samples: &Samples) -> Samples {
+        let mut assigned = Samples { failures: BTreeMap::new(), ..samples.clone() };
+        for (key, list) in self.sort_samples(samples) {
+            list.into_iter().for_each(|sample| assigned.add_failure(key.clone(), Arc::clone(sample)));
         }
         assigned
     }
@@ -106,7 +124,7 @@ impl FailureRows {
     /// The groups of requests. The largest of each endpoint come first, so that a short list has them all.
     pub(super) fn group(
         &self,
-        assigned: &Samples,
+        samples: &Samples,
         to_view: impl Fn(&ErrorKey, &ErrorCount) -> ErrorView,
     ) -> Vec<FailureGroupView> {
         let rows = Vec::from_iter(self.0.iter().filter(|(key, _)| key.endpoint.kind == EndpointKind::Request));
@@ -121,9 +139,10 @@ impl FailureRows {
             ranked.extend(groups.into_iter().enumerate());
         }
         ranked.sort_by_key(|(rank, group)| (*rank, Reverse(group.count.occurrences)));
+        let samples = self.sort_samples(samples);
         let views = ranked.into_iter().enumerate().map(|(at, (_, Group { key, count, mut rows }))| {
-            rows.sort_by_key(|row| !assigned.failures.contains_key(row));
-            let samples = rows.iter().map_while(|row| assigned.failures.get(row)).flatten();
+            rows.sort_by_key(|row| !samples.contains_key(row));
+            let samples = rows.iter().map_while(|row| samples.get(row)).flatten().copied();
             FailureGroupView {
                 total: to_view(&key, &count),
                 examples: rows.iter().take(EXAMPLES_MAX).map(|row| Arc::clone(&row.text)).collect(),
@@ -151,28 +170,29 @@ impl<'r> Group<'r> {
     }
 }
 
-/// Those that differ in more than their ids. A sample with only the start of its page says the least.
-fn list_reasons<'s>(samples: impl Iterator<Item = &'s Arc<RequestSample>>) -> Vec<Arc<str>> {
+/// The first ones that differ in more than their ids, and the latest. A sample with only the start of its page adds none.
+fn list_reasons<'s>(samples: impl Iterator<Item = &'s Arc<RequestSample>>) -> Vec<ReasonView> {
     let mut samples = Vec::from_iter(samples);
     samples.sort();
-    let mut reasons: Vec<(String, String)> = Vec::new();
-    for reason in samples.into_iter().map(|sample| format_reason(sample)).filter(|reason| !reason.is_empty()) {
-        let pattern = collapse(&reason);
-        if !reasons.iter().any(|(known, _)| known.contains(&pattern)) {
+    let mut reasons: Vec<(String, ReasonView)> = Vec::new();
+    for sample in samples {
+        let text = format_reason(sample);
+        let pattern = collapse(&text);
+        if !text.is_empty() && !reasons.iter().any(|(known, _)| known.contains(&pattern)) {
             reasons.retain(|(known, _)| !pattern.contains(known));
-            reasons.push((pattern, reason));
+            reasons.truncate(REASONS_MAX - 1);
+            reasons.push((pattern, ReasonView { at_us: sample.ended_us, text: text.into() }));
         }
     }
-    // The first, and the latest.
-    reasons.drain((REASONS_MAX - 1).min(reasons.len())..reasons.len().saturating_sub(1).max(reasons.len().min(1)));
-    reasons.into_iter().map(|(_, reason)| reason.into()).collect()
+    reasons.into_iter().map(|(_, reason)| reason).collect()
 }
 
 /// Where a failed request has led, and its excerpt.
 fn format_reason(sample: &RequestSample) -> String {
     let landing = sample.request.as_ref().filter(|_| !sample.redirects.is_empty());
-    let location = sample.response.iter().flat_map(|response| response.message.headers());
-    let location = location.filter(|(name, _)| name.eq_ignore_ascii_case("location")).map(|(_, url)| url).next();
+    let unfollowed = sample.response.iter().filter(|response| (300..400).contains(&response.status));
+    let mut headers = unfollowed.flat_map(|response| response.message.headers());
+    let location = headers.find(|(name, _)| name.eq_ignore_ascii_case("location")).map(|(_, url)| url);
     let redirect = landing.map(|last| &*last.url).or(location).map(|url| format!("redirected to {url:.120}"));
     cut_text(
         &Vec::from_iter(redirect.as_deref().into_iter().chain(sample.excerpt.text.lines())).join(" | "),

@@ -49,7 +49,7 @@ use akrida_state::gate::Gate;
 use akrida_state::worker::LossReason;
 use serde::{Deserialize, Serialize};
 
-pub use self::failures::FailureGroupView;
+pub use self::failures::{FailureGroupView, ReasonView};
 use self::hooks::HooksView;
 use self::master_side::{LostHostView, MasterSideView};
 use self::shortfall::{LoadTotals, Shortfall};

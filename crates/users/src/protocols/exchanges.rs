@@ -17,6 +17,7 @@ use akrida_samples::exchange::{
     BodyStart, Exchange, ExchangeOutline, HeldExchange, defer_excerpt, parse_head, received_response, sent_request,
 };
 use akrida_samples::limits::UNMASKED_BYTES_MAX;
+use akrida_samples::mask::find_in_message;
 use bytes::Bytes;
 
 /// Larger messages of gRPC are not shown: all of one would have to be held and decoded.
@@ -69,6 +70,12 @@ impl OwnedHttpExchange {
     }
 }
 
+/// Those of a request as it was first sent.
+fn find_credentials(request: &Outgoing) -> Vec<String> {
+    let body = request.body.as_ref().map(|body| body.start(UNMASKED_BYTES_MAX)).unwrap_or_default();
+    find_in_message(&parse_head(&LastHop::default().head(request)), &body)
+}
+
 impl Exchange for HttpExchange<'_> {
     fn hold(&self, body_bytes_max: usize) -> HeldExchange {
         let OwnedHttpExchange { request, last_hop, response } = self.abridge(body_bytes_max);
@@ -79,7 +86,8 @@ impl Exchange for HttpExchange<'_> {
                 let (known, is_truncated) = response.known_body();
                 let (headers, start) = (response.headers.all(), &known[..known.len().min(body_bytes_max)]);
                 let body = BodyStart::new(&known, response.content_bytes, is_truncated);
-                let excerpt = defer_excerpt(&headers, start, is_truncated || start.len() < known.len());
+                let secrets = last_hop.is_redirected().then(|| find_credentials(&request)).unwrap_or_default();
+                let excerpt = defer_excerpt(&headers, start, is_truncated || start.len() < known.len(), secrets);
                 (received_response(response.status, &headers, &body), excerpt)
             });
             let (response, excerpt) = received.unzip();
@@ -148,7 +156,7 @@ impl Exchange for CallExchange<'_> {
                     &BodyStart::new(&sent, sent_bytes, false),
                 )),
                 response: code.map(|code| received_response(code, &metadata.fields(), &body)),
-                excerpt: defer_excerpt(&[], &received, false),
+                excerpt: defer_excerpt(&[], &received, false, Vec::new()),
                 ..RequestSample::default()
             }
         })

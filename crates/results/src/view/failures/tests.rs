@@ -32,7 +32,7 @@ fn measure(failures: impl Iterator<Item = (&'static str, String)>, per_delta: u6
 fn list_groups(total: &Measurements) -> Vec<FailureGroupView> {
     let rows = FailureRows::new(total);
     assert_eq!(rows.0.values().map(|row| row.count.occurrences).sum::<u64>(), total.total().failures());
-    rows.group(&rows.assign(&total.samples), |key, count| ErrorView {
+    rows.group(&total.samples, |key, count| ErrorView {
         method: key.endpoint.method.clone(),
         name: key.endpoint.name.clone(),
         error: key.text.clone(),
@@ -101,7 +101,8 @@ fn a_group_has_the_reasons_of_its_samples_and_leads_to_them() {
         total.samples.add_failure(ErrorKey::bounded(EndpointKey::request("POST", "/a"), "request <*>"), sample.into());
     }
     let [group] = &list_groups(&total)[..] else { panic!() };
-    assert_eq!(group.reasons, ["No stock of 7 | Shop".into(), "Database is down".into()]);
+    let reasons = Vec::from_iter(group.reasons.iter().map(|reason| (reason.at_us, &*reason.text)));
+    assert_eq!(reasons, [(4, "No stock of 7 | Shop"), (599, "Database is down")]);
     assert_eq!(group.examples, ["request 3".into(), "request 4".into(), "request 5".into()]);
     let assigned = FailureRows::new(&total).assign(&total.samples);
     assert_eq!(assigned.failures.keys().next_back().map(|key| &*key.text), Some("request <*>"));
