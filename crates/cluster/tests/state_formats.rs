@@ -140,7 +140,9 @@ fn merge_open() -> Command {
         recorder.record_exception("no token", "shop.yml:3");
         recorder.count_generator_error("out of ports");
         let arrivals = Arrivals { due: 10, started: 7, late: 2, dropped: 3 };
-        let measurements = recorder.drain().with_arrivals(arrivals).with(&INTERRUPTED, 1).with(&ROUNDED_LATENCIES, 2);
+        // The release of this sample counted no groups.
+        let measurements = Measurements { failure_groups: Default::default(), ..recorder.drain() };
+        let measurements = measurements.with_arrivals(arrivals).with(&INTERRUPTED, 1).with(&ROUNDED_LATENCIES, 2);
         let to_us = from_us + 1_000_000;
         let interval = Interval {
             old_side: None,

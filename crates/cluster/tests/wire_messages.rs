@@ -133,7 +133,8 @@ impl Draw {
         }
         recorder.record_exception(&self.text, "line 1");
         recorder.count_generator_error("out of ports");
-        recorder.drain()
+        // The release of this sample counted no groups.
+        Measurements { failure_groups: Default::default(), ..recorder.drain() }
     }
 
     fn delta(&self) -> Delta {

@@ -21,6 +21,9 @@ const SECTION_LINES_MAX: usize = 25;
 /// Of a text. Escaped, it still fits a section.
 const TEXT_BYTES_MAX: usize = 600;
 
+/// What a longer text keeps of its end, which has the code of a notice or the time of a failure.
+const TEXT_END_BYTES: usize = 60;
+
 /// Verdict, findings, comparison, thresholds and the main statistics.
 #[must_use]
 pub fn of_run(view: &RunView) -> String {
@@ -146,9 +149,10 @@ fn section(head: &str, lines: impl Iterator<Item = String>) -> String {
 
 /// Words that could be markup become code. Backslashes would not do: forges find mentions and links in the rendered text.
 fn escape(text: &str, code: &[&str]) -> String {
-    let cut = Some(text.ceil_char_boundary(TEXT_BYTES_MAX))
-        .filter(|end| *end < text.len())
-        .map(|end| format!("{}…", &text[..end]));
+    let cut = (text.len() > TEXT_BYTES_MAX).then(|| {
+        let (start, end) = (TEXT_BYTES_MAX - TEXT_END_BYTES, text.len() - TEXT_END_BYTES);
+        format!("{}…{}", &text[..text.floor_char_boundary(start)], &text[text.ceil_char_boundary(end)..])
+    });
     let text = cut.as_deref().unwrap_or(text).replace(char::is_control, " ");
     let spans = code.iter().flat_map(|code| text.match_indices(code)).map(|(at, code)| at..at + code.len());
     let spans = Vec::from_iter(spans);

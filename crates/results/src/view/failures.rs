@@ -13,8 +13,6 @@ use akrida_text::excerpt::cut_text;
 use akrida_text::failure_pattern::{collapse, generalize};
 use serde::{Deserialize, Serialize};
 
-use super::ErrorView;
-
 const EXAMPLES_MAX: usize = 3;
 const REASONS_MAX: usize = 4;
 const REASON_CHARS_MAX: usize = 400;
@@ -22,12 +20,28 @@ const REASON_CHARS_MAX: usize = 400;
 /// Groups that are given reasons, since every live view repeats them.
 const EXPLAINED_GROUPS_MAX: usize = 50;
 
+/// A kind of failure.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ErrorView {
+    pub method: Arc<str>,
+    /// The endpoint's name.
+    pub name: Arc<str>,
+    /// What went wrong.
+    pub error: Arc<str>,
+    /// How often.
+    pub occurrences: u64,
+    /// First time, milliseconds since the Unix epoch.
+    pub first_seen_unix_ms: u64,
+    /// Last time.
+    pub last_seen_unix_ms: u64,
+}
+
 /// The failures of one endpoint that have one cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailureGroupView {
     /// Its text has `<*>` where those of its failures differ.
     pub total: ErrorView,
-    /// Texts of some of its rows in [`RunView::errors`](super::RunView::errors), those with samples first.
+    /// Texts of some of its rows in `errors`, those with samples first.
     pub examples: Vec<Arc<str>>,
     /// What the server said, oldest first.
     pub reasons: Vec<ReasonView>,

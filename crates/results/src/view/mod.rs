@@ -49,7 +49,7 @@ use akrida_state::gate::Gate;
 use akrida_state::worker::LossReason;
 use serde::{Deserialize, Serialize};
 
-pub use self::failures::{FailureGroupView, ReasonView};
+pub use self::failures::{ErrorView, FailureGroupView, ReasonView};
 use self::hooks::HooksView;
 use self::master_side::{LostHostView, MasterSideView};
 use self::shortfall::{LoadTotals, Shortfall};
@@ -414,22 +414,6 @@ impl EndpointView {
     pub fn mean_content_bytes(&self) -> f64 {
         if self.requests == 0 { 0.0 } else { self.content_bytes as f64 / self.requests as f64 }
     }
-}
-
-/// A kind of failure.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ErrorView {
-    pub method: Arc<str>,
-    /// The endpoint's name.
-    pub name: Arc<str>,
-    /// What went wrong.
-    pub error: Arc<str>,
-    /// How often.
-    pub occurrences: u64,
-    /// First time, milliseconds since the Unix epoch.
-    pub first_seen_unix_ms: u64,
-    /// Last time.
-    pub last_seen_unix_ms: u64,
 }
 
 /// A kind of exception.

@@ -86,7 +86,7 @@ impl Exchange for HttpExchange<'_> {
                 let (known, is_truncated) = response.known_body();
                 let (headers, start) = (response.headers.all(), &known[..known.len().min(body_bytes_max)]);
                 let body = BodyStart::new(&known, response.content_bytes, is_truncated);
-                let secrets = last_hop.is_redirected().then(|| find_credentials(&request)).unwrap_or_default();
+                let secrets = if last_hop.is_redirected() { find_credentials(&request) } else { Vec::new() };
                 let excerpt = defer_excerpt(&headers, start, is_truncated || start.len() < known.len(), secrets);
                 (received_response(response.status, &headers, &body), excerpt)
             });
