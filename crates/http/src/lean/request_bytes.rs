@@ -22,10 +22,9 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
     out.extend_from_slice(path.as_bytes());
     out.extend_from_slice(b" HTTP/1.1\r\n");
     // First, as RFC 9110 asks in section 7.2.
-    match exchange.headers().find(|(name, _)| *name == HOST) {
-        Some((name, value)) => write_header(out, name.as_str(), value.as_bytes()),
-        None => write_header(out, "Host", host),
-    }
+    let host_start = out.len();
+    write_header(out, "Host", host);
+    let mut default_host = Some(host_start..out.len());
     let mut close = false;
     let mut jar = exchange.cookie.filter(|cookies| !cookies.is_empty());
     for (name, value) in exchange.headers() {
@@ -37,7 +36,11 @@ pub(crate) fn write_head(out: &mut Vec<u8>, exchange: &Exchange<'_>) -> bool {
             if let Some(cookies) = jar.take() {
                 write_header(out, name.as_str(), cookies.as_bytes());
             }
-        } else if *name != HOST && *name != CONTENT_LENGTH && *name != TRANSFER_ENCODING {
+        } else if *name == HOST {
+            if let Some(line) = default_host.take() {
+                out.splice(line, [name.as_str().as_bytes(), b": ", value, b"\r\n"].concat());
+            }
+        } else if *name != CONTENT_LENGTH && *name != TRANSFER_ENCODING {
             write_header(out, name.as_str(), value);
         }
     }

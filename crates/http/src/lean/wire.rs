@@ -151,7 +151,7 @@ impl Writing {
     ) -> Poll<Result<bool, HttpError>> {
         if let Self::Begins = self {
             let (close, rest) = begin_request(stream, cx, exchange, scratch, meter)?;
-            *self = Self::Waits { rest: rest.map(Box::new), close };
+            *self = Self::Waits { rest, close };
         }
         if let Self::Waits { rest, close } = self {
             let close = *close;
@@ -174,7 +174,7 @@ fn begin_request(
     exchange: &Exchange<'_>,
     scratch: &Scratch,
     meter: &Meter,
-) -> Result<(bool, Option<Unsent>), HttpError> {
+) -> Result<(bool, Option<Box<Unsent>>), HttpError> {
     let mut output = scratch.output.borrow_mut();
     output.clear();
     let close = write_head(&mut output, exchange);
@@ -189,11 +189,11 @@ fn begin_request(
     };
     let all = output.len() + body.map_or(0, Bytes::len);
     let rest = (written < all || !later.is_empty()).then(|| {
-        let mut rest = Unsent {
+        let mut rest = Box::new(Unsent {
             head: Bytes::copy_from_slice(&output),
             body: body.cloned().unwrap_or_default(),
             later: later.iter().rev().cloned().collect(),
-        };
+        });
         rest.advance(written);
         rest
     });
