@@ -27,6 +27,7 @@ STREAMS = 10_000
 STREAM_SCENARIOS = {"server-sent events": "streams.yml", "gRPC": "grpc-streams.yml"}
 KB_PER_STREAM_MAX = 20.0
 RAMP_MIB_MAX = 250.0
+FAILING_USERS = 500
 TLS_USERS = 15_000
 TLS_KIB_PER_USER_MAX = 25.0
 CONNECT_TIME_MAX_S = 60.0
@@ -44,8 +45,8 @@ def run(options: argparse.Namespace) -> int:
         few, many = (idle_rss_bytes(akrida, nginx, users) for users in (FEW_USERS, IDLE_USERS))
         peak = ramp_peak_bytes(akrida, nginx)
         streams = [stream_goal(akrida, Path(folder), kind) for kind in STREAM_SCENARIOS]
-        tls = tls_goal(akrida, nginx)
-    return show_goals("Resident memory", [*goals(few, many, peak), *streams, tls])
+        tls, failing = tls_goal(akrida, nginx), failing_goal(akrida, nginx)
+    return show_goals("Resident memory", [*goals(few, many, peak), *streams, tls, failing])
 
 
 def goals(few_bytes: int, many_bytes: int, peak_bytes: int) -> list[Goal]:
@@ -67,6 +68,16 @@ def tls_goal(akrida: Path, nginx: Nginx) -> Goal:
     per_user_kib = (many_bytes - few_bytes) / (TLS_USERS - FEW_USERS) / 1024
     return Goal(f"each of {TLS_USERS} idle users over TLS ({many_bytes / 1024**2:.1f} MiB with all)",
                 f"{per_user_kib:.2f} KiB", f"≤ {TLS_KIB_PER_USER_MAX:g} KiB", per_user_kib <= TLS_KIB_PER_USER_MAX)
+
+
+def failing_goal(akrida: Path, nginx: Nginx) -> Goal:
+    """The greatest resident memory while every request fails with a large page, whose excerpts are taken."""
+    with started(akrida, "failing.yml", nginx, FAILING_USERS) as process:
+        time.sleep(RAMP_S)
+        await_connections(nginx, FAILING_USERS, process)
+        peak_mib = process.peak_rss_bytes() / 1024**2
+    return Goal(f"peak while {FAILING_USERS} users get error pages of 1 MB",
+                f"{peak_mib:.0f} MiB", f"≤ {RAMP_MIB_MAX:g} MiB", peak_mib <= RAMP_MIB_MAX)
 
 
 def idle_rss_bytes(akrida: Path, nginx: Nginx, users: int, page: str = "small") -> int:

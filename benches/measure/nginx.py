@@ -20,6 +20,9 @@ from measure.process import BenchError, Process
 BIG_BYTES = 10_240
 LARGE_BYTES = 100_000
 HUGE_BYTES = 1_000_000
+ROW = "<tr><td><a href=/order>An order</a></td></tr>\n"
+ERROR_PAGE = """<title>Error</title><p class=error>No stock, request <!--# echo var="request_id" -->
+<table><!--# include virtual="/rows" -->"""
 JSON_FILE = BENCHES / "realistic.json"
 # nginx reserves memory for each connection that it may have, and some systems allow a thousand million files.
 FILES_MAX = 65_536
@@ -57,6 +60,9 @@ http {{
         location = /redirect {{ return 302 /; }}
         location = /chain {{ return 302 /redirect; }}
         location = /broken {{ return 500 "broken"; }}
+        location = /failing {{ error_page 503 /error.html; return 503; }}
+        location = /rows {{ root {root}; }}
+        location = /error.html {{ root {root}; default_type text/html; ssi on; }}
         client_max_body_size 0;
     }}
     server {{
@@ -115,6 +121,8 @@ class Nginx:
         (folder / "big").write_bytes(b"x" * BIG_BYTES)
         (folder / "large").write_bytes(b"x" * LARGE_BYTES)
         (folder / "huge").write_bytes(b"x" * HUGE_BYTES)
+        (folder / "error.html").write_text(ERROR_PAGE)
+        (folder / "rows").write_text(ROW * (HUGE_BYTES // len(ROW)))
         make_certificate(folder)
         (folder / "nginx.conf").write_text(self._configuration())
         command = ["nginx", "-p", str(folder), "-c", str(folder / "nginx.conf"), "-e", str(self._error_log)]
