@@ -34,6 +34,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             "/expired": (303, {"Location": "/sso?token=hush"}, b""),
             "/sso": (302, {"Location": "/rejected"}, b""),
             "/graphql": (200, {"Content-Type": "application/json"}, json.dumps(errors).encode()),
+            "/quote": (401, {}, f"cannot verify {self.headers['Authorization']}".encode()),
             "/pay": (503, {}, b"The bank is down"),
         }[self.path.split("?")[0]]
         head = "".join(f"{name}: {value}\r\n" for name, value in {**headers, "Content-Length": len(body)}.items())
@@ -137,3 +138,21 @@ users:
     counts = sorted(int(row["Occurrences"]) for row in rows)
     assert (counts[:499], counts[-2], sum(counts)) == ([1] * 499, 20, 620)
     assert "20 \N{MULTIPLICATION SIGN} POST /pay: status was 503 (" in place.output
+
+
+def test_a_token_that_a_failure_quotes_is_masked_although_the_failure_is_no_sample(tmp_path, target, process):
+    locustfile = """
+from locust import HttpUser, task
+
+class Member(HttpUser):
+    @task
+    def visit(self):
+        for number in range(30):
+            headers = {"Authorization": f"Bearer hush-{number:04}-token"}
+            with self.client.get("/quote", headers=headers, catch_response=True) as response:
+                response.failure(response.text)
+        self.environment.runner.quit()
+"""
+    summary = process.run(tmp_path, target, locustfile, "-u", "1")
+    assert [(row["error"], row["occurrences"]) for row in summary["errors"]] == [("cannot verify Bearer ***", 30)]
+    assert "hush-" not in process.output + json.dumps(summary)

@@ -35,6 +35,8 @@ pub(crate) fn settings(capture: &RunCapture) -> Value {
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
 pub struct Captured {
+    /// The first failure with each text. They are no samples, and only show which credentials that text quotes.
+    quoting: Vec<(Request, Option<Exchange>)>,
     failures: Vec<(Request, Option<Exchange>)>,
     slowest: Vec<(Request, Option<Exchange>)>,
     lines: Vec<Line>,
@@ -92,6 +94,9 @@ impl Captured {
                 user_class: request.user_class.map(Arc::from),
                 exchange: ExchangeOutline { url, status, trace: traceparent.as_deref().and_then(TraceContext::parse) },
             });
+        }
+        for (request, exchange) in &self.quoting {
+            capture.learn_from(&request.to_sample(exchange.as_ref(), now));
         }
         let mut samples = Samples::default();
         for (request, exchange) in &self.failures {

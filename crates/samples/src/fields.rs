@@ -53,6 +53,9 @@ fn secret_value(text: &str, name: Range<usize>) -> Option<Range<usize>> {
     if before.ends_with("name=\"") && after.starts_with('"') {
         return is_secret().then(|| named_content(text, name.end + 1)).flatten();
     }
+    if before.ends_with(" name=") || before.ends_with(" name='") {
+        return is_secret().then(|| input_value(text, name.end)).flatten();
+    }
     let rest = after.trim_start_matches(['\\', '"', '\'']);
     let rest = &rest[find_escaped_quote(rest).map_or(0, str::len)..];
     let is_quoted = rest.len() < after.len();
@@ -97,8 +100,16 @@ fn named_content(text: &str, from: usize) -> Option<Range<usize>> {
         let start = from + text[from..].find("\r\n\r\n")? + 4;
         return Some(start..position_of(text, start, "\r\n--"));
     }
-    let start = from + text[from..position_of(text, from, ">")].find("value=\"")? + "value=\"".len();
-    Some(start..position_of(text, start, "\""))
+    input_value(text, from)
+}
+
+/// The attribute `value` in the rest of a tag, with any quotes or none.
+fn input_value(text: &str, from: usize) -> Option<Range<usize>> {
+    let start = from + text[from..position_of(text, from, ">")].find("value=")? + "value=".len();
+    Some(match text[start..].chars().next()? {
+        quote @ ('"' | '\'') => start + 1..end_of(text, start + 1, |end| end == quote),
+        _ => start..end_of(text, start, |end| end.is_whitespace() || end == '>'),
+    })
 }
 
 /// The value that starts here, without its quotes.

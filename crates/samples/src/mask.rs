@@ -321,6 +321,10 @@ mod tests {
                 "<pre>{&quot;pw&quot;: &quot;***&quot;, &#39;pin&#39;:***</pre>",
             ),
             ("/cb?code=Qx7bYk2LmN9pR4sT6vW8&state=a /list?code=DE", "/cb?code=***&state=a /list?code=DE"),
+            (
+                "<input name=pin value=1><input name='pw' value='a b'>",
+                "<input name=pin value=***><input name='pw' value='***'>",
+            ),
             ("the token has expired", "the token has expired"),
         ] {
             assert_eq!(Masker::default().mask_text(text), masked);

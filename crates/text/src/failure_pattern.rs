@@ -57,11 +57,37 @@ pub fn generalize<'p>(patterns: impl Iterator<Item = &'p str> + Clone) -> Vec<St
             }
         }
         for variants in alike.into_values().filter(|variants| variants.len() >= VARIANTS_MIN) {
-            let common = join_ends(&variants);
+            let common = align(variants.iter().copied()).unwrap_or_else(|| join_ends(&variants));
             general.extend(variants.into_iter().map(|pattern| (pattern, common.clone())));
         }
     }
     patterns.map(|pattern| general.get(pattern).map_or(pattern, |common| common).to_owned()).collect()
+}
+
+/// What texts have in common, with [`WILDCARD`] for each word in which they differ; `None` unless only words differ.
+pub fn align<'t>(mut texts: impl Iterator<Item = &'t str>) -> Option<String> {
+    let mut common = split_words(texts.next()?);
+    for words in texts.map(split_words) {
+        if !words.iter().map(|(gap, _)| gap).eq(common.iter().map(|(gap, _)| gap)) {
+            return None;
+        }
+        common.iter_mut().zip(words).filter(|(known, new)| **known != *new).for_each(|(known, _)| known.1 = WILDCARD);
+    }
+    Some(common.into_iter().flat_map(<[&str; 2]>::from).collect())
+}
+
+/// Each word or wildcard, after what precedes it. The last word is empty.
+fn split_words(mut text: &str) -> Vec<(&str, &str)> {
+    let mut words = Vec::new();
+    let is_start =
+        |rest: &str| rest.starts_with(|next: char| next.is_ascii_alphanumeric()) || rest.starts_with(WILDCARD);
+    while let Some((start, _)) = text.char_indices().find(|(at, _)| is_start(&text[*at..])) {
+        let word = if text[start..].starts_with(WILDCARD) { WILDCARD } else { take_word(&text[start..]) };
+        words.push((&text[..start], word));
+        text = &text[start + word.len()..];
+    }
+    words.push((text, ""));
+    words
 }
 
 fn is_separator(character: char) -> bool {
@@ -167,6 +193,13 @@ mod tests {
         assert_eq!(Vec::from_iter(general), ["Customer <*> is locked", "Customer service is down"]);
         let statuses = Vec::from_iter((400..420).map(|status| format!("status was {status}")));
         assert_eq!(generalize(statuses.iter().map(|status| &**status)), statuses);
+    }
+
+    #[test]
+    fn aligned_texts_keep_every_word_that_they_share() {
+        let texts = ["at :8080/t/issue2, not issue1", "at :8080/t/issue3, not issue1", "at :8080/t/<*>, not issue1"];
+        assert_eq!(align(texts.into_iter()).as_deref(), Some("at :8080/t/<*>, not issue1"));
+        assert_eq!(align(["no user a", "no user a b"].into_iter()), None);
     }
 
     proptest! {

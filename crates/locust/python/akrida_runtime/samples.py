@@ -82,6 +82,9 @@ class Sampler:
         # The size of the pages in `first`, `latest` and `slowest`.
         self.page_bytes = 0
         self.latest: dict[object, Candidate] = {}
+        # The first failure with each text, which may quote credentials that the parent must learn from its request.
+        self.texts: set[str] = set()
+        self.quoting: list[Candidate] = []
         self.first: list[Candidate] = []
         # The same for failures of the fast path, which become candidates only if they are still the latest at a flush.
         self.repeated: dict[Any, tuple[Any, ...]] = {}
@@ -103,7 +106,7 @@ class Sampler:
     def offer_failure(self, method: Any, name: Any, failure: tuple[Any, str], length: int, exchange: Any) -> None:
         """Takes a failure of the fast path that is below the floor of its name."""
         kind = ((name, method), collapse(failure[1]))
-        if kind in self.latest and not self.logs_failures:
+        if kind in self.latest and failure[1] in self.texts and not self.logs_failures:
             self.repeated[kind] = (time.time(), length, failure[1], current_user(), exchange)
         else:
             self.offer(method, name, exchange.total.took_us / 1000, length, failure[0], exchange, None)
@@ -123,6 +126,7 @@ class Sampler:
                 self.log(candidate)
             if text is not None and self.keeps_samples:
                 self.hold_failure(key, collapse(text), candidate)
+                self.hold_quoting(text, candidate)
             if is_slow and slowest is not None and time_ms is not None:
                 replaced = slowest.pop()[1] if len(slowest) == SLOWEST_MAX else None
                 held = self.hold(candidate, replaced, HELD_BODIES_BYTES_MAX)
@@ -145,6 +149,13 @@ class Sampler:
         else:
             self.hold_latest((key, pattern), candidate)
             self.repeated.pop((key, pattern), None)
+
+    def hold_quoting(self, text: str, candidate: Candidate) -> None:
+        if text not in self.texts and len(self.quoting) < KINDS_MAX:
+            if len(self.texts) >= KINDS_MAX:
+                self.texts.clear()
+            self.texts.add(text)
+            self.quoting.append(Candidate(candidate.request, candidate.snapshot and candidate.snapshot.abridge()))
 
     def hold_latest(self, kind: object, candidate: Candidate) -> None:
         self.latest[kind] = self.hold(candidate, self.latest.get(kind), HELD_BODIES_BYTES_MAX)
@@ -176,12 +187,14 @@ class Sampler:
             slow.extend(candidate for _, candidate in self.slowest[key] if candidate)
             self.slowest[key] = [(time_ms, None) for time_ms, _ in self.slowest[key]]
         parts: list[tuple[str, list[Any], int]] = [
+            ("quoting", [render(one) for one in self.quoting], SAMPLES_PER_MESSAGE),
             ("failures", [render(one) for one in (*self.first, *self.latest.values())], SAMPLES_PER_MESSAGE),
             ("slowest", [render(one) for one in slow], SAMPLES_PER_MESSAGE),
             ("lines", self.lines, LINES_PER_MESSAGE),
         ]
         dropped, self.dropped_lines, self.page_bytes = self.dropped_lines, 0, 0
         self.first, self.latest, self.lines, self.unsent_names = [], {}, [], set()
+        self.quoting = []
         for name, items, count in parts:
             for start in range(0, len(items), count):
                 send(messages.SAMPLES, {name: items[start : start + count]})

@@ -204,7 +204,7 @@ fn check_unnamed(total: &Measurements) -> Option<Check> {
 fn check_withheld(total: &Measurements) -> Option<Check> {
     let withheld = Some(total.count(&CREDENTIALS_WITHHELD)).filter(|count| *count > 0)?;
     let text = format!(
-        "a redirect or a form led {} to another origin, without the scenario's credentials and its headers `Cookie` and `Host`",
+        "a redirect or a form led {} to another origin, without the scenario's `Authorization`, `Cookie` and `Host`",
         count_of(withheld, "request")
     );
     Some(Check::new(Code::CredentialsWithheld, Status::Note, text).with_counts(0, withheld))

@@ -10,7 +10,7 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::errors::{ErrorCount, ErrorKey};
 use akrida_model::stats::measurements::Measurements;
 use akrida_text::excerpt::cut_text;
-use akrida_text::failure_pattern::{collapse, generalize};
+use akrida_text::failure_pattern::{align, collapse, generalize};
 use serde::{Deserialize, Serialize};
 
 const EXAMPLES_MAX: usize = 3;
@@ -177,9 +177,7 @@ impl<'r> Group<'r> {
     fn new(pattern: String, rows: &[(&'r ErrorKey, &Row)]) -> Self {
         let (mut key, mut count) = (rows[0].0.clone(), rows[0].1.count);
         rows[1..].iter().for_each(|(_, row)| count.merge(row.count));
-        if rows.len() > 1 {
-            key.text = pattern.into();
-        }
+        key.text = align(rows.iter().map(|(key, _)| &*key.text)).unwrap_or(pattern).into();
         Self { key, count, rows: rows.iter().map(|(key, _)| *key).collect() }
     }
 }
