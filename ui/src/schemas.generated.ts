@@ -910,6 +910,12 @@ export type RequestSample = {
     "body_bytes": number;
     "body_truncated": boolean;
   } | null;
+  "redirects"?: Array<{
+    "method": string;
+    "url": string;
+    "status": number;
+  }>;
+  "excerpt"?: string;
 };
 
 export type ObservedQuery = {
@@ -1077,6 +1083,19 @@ export type RunSummary = {
     "occurrences": number;
     "first_seen_unix_ms": number;
     "last_seen_unix_ms": number;
+  }>;
+  "failure_groups"?: Array<{
+    "method": string;
+    "name": string;
+    "error": string;
+    "occurrences": number;
+    "first_seen_unix_ms": number;
+    "last_seen_unix_ms": number;
+    "examples": Array<string>;
+    "reasons": Array<{
+      "at_s": number;
+      "text": string;
+    }>;
   }>;
   "exceptions": Array<{
     "count": number;
