@@ -105,13 +105,16 @@ struct Goal<'a> {
 }
 
 impl Goal<'_> {
-    /// The default button, then the name and the value of each that the request has.
+    /// The name and the value of each button that the request has, then the default. A name also tells the form from
+    /// others that the page may get later. One with a digit comes last, since that may be an id.
     fn list_buttons<'p>(&self, form: &Form<'p>) -> impl Iterator<Item = Option<&'p str>> + use<'p> {
         let is_sent = |(name, value): &(&str, &str)| {
             self.sent.parts.iter().any(|part| part.name == *name && part.content == value.as_bytes())
         };
         let keys = form.buttons().filter(is_sent).flat_map(|(name, value)| [name, value]).filter(|key| !key.is_empty());
-        [None].into_iter().chain(Vec::from_iter(keys.take(BUTTONS_MAX).map(Some)))
+        let (numbered, plain): (Vec<_>, Vec<_>) =
+            keys.take(BUTTONS_MAX).partition(|key| key.contains(char::is_numeric));
+        plain.into_iter().map(Some).chain([None]).chain(numbered.into_iter().map(Some))
     }
 
     /// What must be entered, if anything gives the request.

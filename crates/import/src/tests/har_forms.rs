@@ -141,3 +141,13 @@ fn the_note_on_an_upload_without_a_body_gives_the_step_to_write() {
     assert_eq!(steps[1]["post"], "/");
     assert!(notes.contains("`submit: form#up` and `fields: { \"photo\": { file: NAME } }`"), "{notes}");
 }
+
+#[test]
+fn a_button_with_a_name_is_kept_although_it_is_the_default() {
+    let step = |name: &str| {
+        let html = format!("<form method=post><input name=email><button name={name}></button></form>");
+        step_after(&html, send("/a/", &format!("email=a&{name}=")))
+    };
+    assert_eq!(step("add"), json!({ "submit": "form", "fields": { "email": "a" }, "button": "add" }));
+    assert_eq!(step("save_19"), json!({ "submit": "form", "fields": { "email": "a" } }));
+}
