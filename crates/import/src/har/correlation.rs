@@ -97,8 +97,8 @@ pub(super) struct Correlation {
 }
 
 impl Correlation {
-    /// Remembers the values of a response.
-    pub(super) fn learn(&mut self, entry: &Recorded<'_>, producer: Producer) {
+    /// Remembers the values of a response. `label` names the request that a scenario sends to get it.
+    pub(super) fn learn(&mut self, entry: &Recorded<'_>, producer: Producer, label: String) {
         let body = entry.response_text().unwrap_or_default();
         for (value, place) in tokens::find(entry, &body) {
             // A short id is often sent before for another reason, such as a page's number.
@@ -118,7 +118,7 @@ impl Correlation {
                 }
             }
         }
-        self.responses.push(Response { producer, label: entry.label(), body });
+        self.responses.push(Response { producer, label, body });
     }
 
     /// The values that notes have named as sent as recorded, since the last call.
@@ -129,6 +129,20 @@ impl Correlation {
     /// The variable that a value is extracted into.
     pub(super) fn find_variable(&self, value: &str) -> Option<&str> {
         Some(&self.variables.get(value)?.name)
+    }
+
+    /// Whether the visit has created the thing of this word and number.
+    pub(super) fn is_created(&self, (word, number): (&str, &str)) -> bool {
+        self.created.contains_key(&(to_noun(word), number.to_owned()))
+    }
+
+    /// Extracts where the redirect of a step leads, without its origin and first slash. Returns the variable.
+    pub(super) fn extract_location(&mut self, step: usize) -> Option<String> {
+        let from = json!({ "header": "location", "regex": r"^(?:\w+://[^/?#]+)?/([^#]*)" });
+        // Only the next step reads it, so all redirects share one variable.
+        let variable = "redirected_to".to_owned();
+        let extraction = Extraction { step, variable: variable.clone(), from, cookie_filters: None };
+        (self.extractions.len() < EXTRACTIONS_MAX).then(|| self.extractions.push(extraction)).map(|()| variable)
     }
 
     /// The note on a value that a response had, and that a field sends as it was recorded.
@@ -169,14 +183,26 @@ impl Correlation {
             let variable = self.variables.get(value).filter(|variable| variable.step < step)?;
             Some(format!("{{{{ {} }}}}", variable.name))
         };
-        let mut end = 0;
-        let segments = path.split('/').map(|segment| {
-            end += segment.len() + 1;
-            known(&to_id_key(&path[..end - 1]))
+        let segments = path.split('/').zip(ids::list_starts(path)).map(|(segment, start)| {
+            let id = ids::find_at_end(start);
+            id.and_then(|id| Some(segment.strip_suffix(&id.number)?.to_owned() + &known(&id.key)?))
                 .or_else(|| known(segment))
                 .unwrap_or_else(|| replace_words(segment, known))
         });
-        known(path).unwrap_or_else(|| segments.collect::<Vec<_>>().join("/")) + &replace_words(behind, known)
+        let fields = behind.split('&').map(|field| {
+            let id = field.split_once('=').and_then(|(name, number)| {
+                let key = self.find_created(name.trim_start_matches('?'), number, path)?;
+                Some(format!("{}={}", literal(name), known(key)?))
+            });
+            id.unwrap_or_else(|| replace_words(field, known))
+        });
+        known(path).unwrap_or_else(|| Vec::from_iter(segments).join("/")) + &Vec::from_iter(fields).join("&")
+    }
+
+    /// The key of the created id that a number stands for in a field of a request to this path.
+    fn find_created(&self, field: &str, number: &str, path: &str) -> Option<&str> {
+        let mut nouns = ids::list_nouns(field, path).into_iter();
+        nouns.find_map(|noun| self.created.get(&(noun, number.to_owned()))).map(|key| &**key)
     }
 
     /// The variable for a value, or else for the created id that it stands for at this place.
@@ -192,15 +218,15 @@ impl Correlation {
         }
         let in_path = split_id_key(value);
         let is_open = !self.variables.contains_key(value) && !self.sources.contains_key(value);
-        let ids = match &in_path {
+        let created = match &in_path {
             // A path that was sent before the id was created names something else.
-            Some((noun, number)) if is_open && !self.constants.contains(value) => vec![(noun.clone(), *number)],
-            None if is_number(value) => {
-                ids::list_nouns(usage.name, usage.path).into_iter().map(|noun| (noun, value)).collect()
+            Some((noun, number)) if is_open && !self.constants.contains(value) => {
+                self.created.get(&(noun.clone(), (*number).to_owned())).cloned()
             }
-            _ => Vec::new(),
+            None if is_number(value) => (self.find_created(usage.name, value, usage.path).map(str::to_owned))
+                .or_else(|| self.learn_parameter(usage, value, notes)),
+            _ => None,
         };
-        let created = ids.into_iter().find_map(|(noun, number)| self.created.get(&(noun, number.to_owned())).cloned());
         if let Some(key) = created.filter(|key| key != value || !is_id_name(usage.name)) {
             let variable = self.find_or_extract(usage, "id", &key, notes)?;
             self.variables.extend(in_path.map(|_| (value.to_owned(), variable.clone())));
@@ -213,14 +239,25 @@ impl Correlation {
                 .get(number)
                 .is_some_and(|all| number.len() >= tokens::ID_BYTES_MIN && all.iter().any(is_id_source))
         {
-            self.learn_link(usage, value, notes);
+            self.learn_link(usage, from_id_key(value)?, value, notes);
         }
         self.find_or_extract(usage, usage.name, value, notes)
     }
 
-    /// Makes a link in one of the visit's own responses the source of the number that ends a path.
-    fn learn_link(&mut self, usage: Usage<'_>, key: &str, notes: &mut Notes) {
-        let Some(path) = from_id_key(key) else { return };
+    /// The key of an id in a parameter, if one of the visit's own responses links to the address with it.
+    fn learn_parameter(&mut self, usage: Usage<'_>, number: &str, notes: &mut Notes) -> Option<String> {
+        let id = ids::find_in_field(usage.name, number, usage.path).filter(|_| ids::holds_id(usage.name))?;
+        let address = format!("{}?{}={number}", usage.path, usage.name);
+        let is_known = self.sources.get(number).is_some_and(|all| all.iter().any(is_id_source));
+        // An address that was sent before any link had it names something that the visit has not created.
+        if !is_known && self.constants.insert(to_id_key(&address)) {
+            self.learn_link(usage, &address, &id.key, notes);
+        }
+        self.find_created(usage.name, number, usage.path).map(str::to_owned)
+    }
+
+    /// Makes a link in one of the visit's own responses the source of the number that ends an address.
+    fn learn_link(&mut self, usage: Usage<'_>, path: &str, key: &str, notes: &mut Notes) {
         let recent = self.responses.iter().enumerate().skip(self.responses.len().saturating_sub(LINK_SOURCES_MAX));
         let mut own = recent.filter(|(_, response)| matches!(response.producer, Producer::Step { is_own: true, .. }));
         let Some((index, link)) =
@@ -334,10 +371,15 @@ fn split_id_key(key: &str) -> Option<(String, &str)> {
     Some((to_noun(segments.next()?), number))
 }
 
-/// Names a value that is not extracted. Only a short number is shown, since any other may be a secret.
+/// Names a value that is not extracted.
 pub(super) fn describe_constant(field: &str, value: &str) -> String {
+    format!("{} is sent as recorded", describe_value(field, value))
+}
+
+/// Only a short number is shown, since any other value may be a secret.
+pub(super) fn describe_value(field: &str, value: &str) -> String {
     let is_shown = is_number(value) && value.len() <= 10 && !is_secret_name(field);
-    format!("{} in `{}` is sent as recorded", if is_shown { value } else { "a value" }, on_one_line(field))
+    format!("{} in `{}`", if is_shown { value } else { "a value" }, on_one_line(field))
 }
 
 /// The location of a value in `extract` syntax, if it is unambiguous.

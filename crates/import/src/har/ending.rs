@@ -7,6 +7,7 @@ use url::Url;
 
 use super::correlation::Correlation;
 use super::entry::Recorded;
+use super::ids;
 use super::request::Context;
 use super::tokens::is_number;
 
@@ -36,7 +37,7 @@ pub(super) fn add_checks(context: &mut Context<'_>, last: &Recorded<'_>, request
         request.status.get_or_insert(json!(["2xx", 304]));
         return;
     }
-    let path = to_url_check(last.url.path(), context.correlation);
+    let path = to_url_check(last.url.path(), entry, context.correlation);
     let query = list_stable_parameters(&last.url, context.correlation).join("&");
     if entry.location().is_some_and(|location| location.contains("#/")) {
         context.notes.add(entry.at, "`url` cannot check the page after `#`: add a check of a later response");
@@ -46,19 +47,30 @@ pub(super) fn add_checks(context: &mut Context<'_>, last: &Recorded<'_>, request
     // As in `/?login_error=1`.
     excluded.extend(last.url.query().is_none().then(|| "?".to_owned()));
     note_ambiguity(context, &last.url);
+    // `issue*` also fits `issue`, where a rejected form may be.
+    let regex = path.split('/').any(is_numbered).then(|| format!("{}([?#]|$)", to_regexes(&path).join("/")));
     let url = if query.is_empty() { path } else { format!("{path}?{query}") };
-    let check = match &excluded[..] {
-        [] => url.into(),
-        [one] => json!({ "equals": url, "not_contains": one }),
-        _ => json!({ "equals": url, "not_contains": excluded }),
-    };
+    let mut check = json!({ "equals": url });
+    match &excluded[..] {
+        [] if regex.is_none() => check = url.into(),
+        [] => {}
+        [one] => check["not_contains"] = json!(one),
+        _ => check["not_contains"] = json!(excluded),
+    }
+    regex.into_iter().for_each(|regex| check["regex"] = regex.into());
     request.checks.insert("url".to_owned(), check);
+}
+
+/// Whether a write leads back to its own address. A rejected form is there too, so only the redirect tells them apart.
+pub(super) fn is_round_trip(entry: &Recorded<'_>, last: &Recorded<'_>, correlation: &Correlation) -> bool {
+    let [start, end] = [entry, last].map(|hop| to_url_check(hop.url.path(), entry, correlation));
+    entry.is_write() && !last.is_write() && start == end
 }
 
 /// Notes a check of where a request leads that a rejected one may pass too.
 fn note_ambiguity(context: &mut Context<'_>, end: &Url) {
-    let (entry, path) = (context.entry, to_url_check(end.path(), context.correlation));
-    let is_ambiguous = path.contains('*') || entry.url.path() == end.path();
+    let (entry, path) = (context.entry, to_url_check(end.path(), context.entry, context.correlation));
+    let is_ambiguous = path.split('/').any(|segment| segment == "*") || entry.url.path() == end.path();
     if is_ambiguous && list_stable_parameters(end, context.correlation).is_empty() {
         context.notes.add(entry.at, format!("a rejected request may end at `{path}` too: add a check of the body"));
     }
@@ -66,7 +78,7 @@ fn note_ambiguity(context: &mut Context<'_>, end: &Url) {
 
 /// The path of a request, unless it may differ between visits.
 pub(super) fn find_fixed_path(entry: &Recorded<'_>, correlation: &Correlation) -> Option<String> {
-    Some(to_url_check(entry.url.path(), correlation)).filter(|path| path == entry.url.path())
+    Some(to_url_check(entry.url.path(), entry, correlation)).filter(|path| path == entry.url.path())
 }
 
 fn fits(path: &str, pattern: &str) -> bool {
@@ -74,8 +86,8 @@ fn fits(path: &str, pattern: &str) -> bool {
     path.len() == pattern.len() && path.iter().zip(pattern).all(|(segment, wanted)| wanted == "*" || *segment == wanted)
 }
 
-/// A path with wildcards for the segments that may differ between visits, or be secrets.
-pub(super) fn to_url_check(path: &str, correlation: &Correlation) -> String {
+/// A path with wildcards for the segments that may differ between visits, or be secrets. `entry` has led to it.
+pub(super) fn to_url_check(path: &str, entry: &Recorded<'_>, correlation: &Correlation) -> String {
     let varies = |segment: &str| {
         // Such as `v2` and `step3`.
         let word = segment.trim_end_matches(|one: char| one.is_ascii_digit());
@@ -85,12 +97,30 @@ pub(super) fn to_url_check(path: &str, correlation: &Correlation) -> String {
             || segment.len() > WORD_BYTES_MAX
             || correlation.find_variable(segment).is_some()
     };
-    let pattern = |segment| match segment {
-        _ if is_number(segment) => "[number]",
-        _ if varies(segment) => "*",
-        _ => segment,
+    let is_id =
+        |joined: &(&str, &str)| ids::is_numbered_noun(*joined, entry.url.path()) || correlation.is_created(*joined);
+    let pattern = |segment: &str| match ids::split_joined(segment).filter(is_id) {
+        Some((word, _)) if word.len() <= WORD_BYTES_MAX => format!("{word}*"),
+        _ if is_number(segment) => "[number]".to_owned(),
+        _ if varies(segment) => "*".to_owned(),
+        _ => segment.to_owned(),
     };
     Vec::from_iter(path.split('/').map(pattern)).join("/")
+}
+
+/// Whether a segment of a check stands for a word with a number.
+fn is_numbered(segment: &str) -> bool {
+    segment.len() > 1 && segment.ends_with('*')
+}
+
+/// A pattern for each segment of a check.
+fn to_regexes(check: &str) -> Vec<String> {
+    Vec::from_iter(check.split('/').map(|segment| match segment {
+        "[number]" => r"\d+".to_owned(),
+        "*" => "[^/?#]+".to_owned(),
+        _ if is_numbered(segment) => segment.replace('*', r"\d+"),
+        _ => regex::escape(segment),
+    }))
 }
 
 /// The parameters that are plain words, as in `?page=home`. Some sites tell their pages apart by nothing else.
@@ -114,12 +144,8 @@ fn list_stable_parameters(url: &Url, correlation: &Correlation) -> Vec<String> {
 fn to_location_pattern(entry: &Recorded<'_>, correlation: &Correlation) -> Option<String> {
     let (_, url) = entry.redirect()?;
     let written = entry.location()?;
-    let check = to_url_check(url.path(), correlation);
-    let segments = Vec::from_iter(check.split('/').map(|segment| match segment {
-        "[number]" => r"\d+".to_owned(),
-        "*" => "[^/?#]+".to_owned(),
-        _ => regex::escape(segment),
-    }));
+    let check = to_url_check(url.path(), entry, correlation);
+    let segments = to_regexes(&check);
     let parameters = Vec::from_iter(list_stable_parameters(&url, correlation).iter().map(|pair| regex::escape(pair)));
     let end = match url.query() {
         None => "(#|$)".to_owned(),

@@ -132,6 +132,10 @@ impl<'n> Recorded<'n> {
         self.response_headers().find(|(name, _)| name.eq_ignore_ascii_case("location")).map(|(_, value)| value)
     }
 
+    pub(super) fn is_write(&self) -> bool {
+        ["POST", "PUT", "PATCH", "DELETE"].contains(&&*self.method)
+    }
+
     pub(super) fn is_redirect(&self) -> bool {
         matches!(self.status, 301..=303 | 307 | 308)
     }

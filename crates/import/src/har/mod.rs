@@ -11,6 +11,7 @@ mod form;
 mod headers;
 mod ids;
 mod multipart;
+mod new_objects;
 mod request;
 mod select;
 mod stale_ids;
@@ -26,6 +27,7 @@ use akrida_draft::note::Notes;
 use akrida_model::limits::WAIT_MAX;
 use correlation::Producer;
 use entry::Recorded;
+use new_objects::NewObjects;
 use request::Translator;
 use select::Selection;
 use stale_ids::StaleIds;
@@ -55,6 +57,9 @@ pub(crate) const IRRELEVANT: &[&str] = &[
 
 /// Shorter pauses are the browser's own.
 const PAUSE_MIN: Duration = Duration::from_millis(500);
+
+/// The message of the step that stands before a write to something that the recorded visit may have created.
+const RECORDED_ID: &str = "the next request would change an object of the recording: see the comment on this step";
 
 /// Makes a scenario of a recording.
 ///
@@ -114,11 +119,12 @@ impl Recording<'_> {
         let mut translator = Translator::new(&self.server, self.options.secrets);
         let (mut steps, mut stale_ids) = (Vec::new(), StaleIds::default());
         let mut is_done = vec![false; self.entries.len()];
+        let (mut new_objects, mut locations) = (NewObjects::default(), BTreeMap::new());
         let mut quiet_since = None;
         for (index, entry) in self.entries.iter().enumerate() {
             if self.selections[index].excluded.is_some() {
                 if !entry.is_static() {
-                    translator.correlation.learn(entry, Producer::LeftOut);
+                    translator.correlation.learn(entry, Producer::LeftOut, entry.label());
                 }
                 continue;
             }
@@ -126,26 +132,38 @@ impl Recording<'_> {
                 continue;
             }
             let chain = select::chain(index, &self.entries, &self.selections);
-            let chain = chain.filter(|chain| !chain.iter().any(|hop| self.unfollowed.contains(hop)));
+            let end = chain.as_ref().and_then(|chain| chain.last()).map(|end| &self.entries[*end]);
+            let is_round_trip = end.is_some_and(|end| ending::is_round_trip(entry, end, &translator.correlation));
+            let chain = chain.filter(|chain| !is_round_trip && !chain.iter().any(|hop| self.unfollowed.contains(hop)));
             let chain = chain.unwrap_or_else(|| vec![index]);
             let last = &self.entries[chain[chain.len() - 1]];
             if let Some(pause) = entry.pause_after(quiet_since).filter(|pause| *pause >= PAUSE_MIN) {
                 steps.push(Step::new(Action::Wait(seconds(pause.min(WAIT_MAX)))));
             }
-            let request = translator.translate(entry, last, notes);
-            stale_ids.check(entry, &request, &mut translator.correlation, notes);
+            let request = translator.translate(entry, last, locations.remove(&index), notes);
+            let doubts = new_objects.check(entry, &request);
+            stale_ids.check(entry, &request, &mut translator.correlation, !doubts.is_empty(), notes);
+            doubts.iter().for_each(|doubt| notes.add(entry.at, doubt));
             notes.name_step(entry.at, &request::label(&request));
+            if !doubts.is_empty() {
+                steps.push(Step { comments: notes.take(), action: Action::Fail(RECORDED_ID.to_owned()) });
+            }
+            if let Some(next) = self.find_target(index).filter(|_| is_round_trip) {
+                locations.extend(translator.correlation.extract_location(steps.len()).map(|variable| (next, variable)));
+            }
             // What a write answers, and the page of something that the visit has created, may link to more of that.
             let is_own = entry.method != "GET" || request.url.contains("{{");
-            translator.correlation.learn(last, Producer::Step { index: steps.len(), is_own });
+            translator.correlation.learn(last, Producer::Step { index: steps.len(), is_own }, entry.label());
             for pair in chain.windows(2) {
-                translator.correlation.learn(&self.entries[pair[0]], Producer::Redirect(pair[0]));
+                let hop = &self.entries[pair[0]];
+                translator.correlation.learn(hop, Producer::Redirect(pair[0]), hop.label());
                 self.entries[pair[1]].node.skip();
                 is_done[pair[1]] = true;
             }
             for hop in chain.iter().map(|hop| &self.entries[*hop]) {
                 translator.cookies.keep(hop);
                 stale_ids.learn(hop);
+                new_objects.learn(hop);
             }
             steps.push(Step { comments: notes.take(), action: Action::Request(Box::new(request)) });
             quiet_since = quiet_since.max(last.ended());
@@ -158,6 +176,13 @@ impl Recording<'_> {
             steps.insert(0, Step::new(Action::ClearCookies));
         }
         (steps, unfollowed)
+    }
+
+    /// The GET that followed an entry's redirect, if `Location` has its whole path.
+    fn find_target(&self, index: usize) -> Option<usize> {
+        let (entry, next) = (&self.entries[index], self.selections[index].next?);
+        let (_, path, _) = request::split_address(entry.location()?, &entry.server())?;
+        (path.starts_with('/') && !path.starts_with("//") && self.entries[next].method == "GET").then_some(next)
     }
 }
 

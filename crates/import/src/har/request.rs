@@ -15,8 +15,7 @@ use super::correlation::{Correlation, Usage};
 use super::entry::{Recorded, pairs};
 use super::form::{LastPage, Match};
 use super::headers::{self, Cookies};
-use super::tokens::{is_number, to_id_key};
-use super::{body, ending};
+use super::{body, ending, ids};
 use crate::node::Node;
 
 /// Longer ones are no names of operations.
@@ -70,8 +69,15 @@ impl<'a> Translator<'a> {
         }
     }
 
-    /// The request for an entry. `last` is where following its redirects ends, or the entry itself.
-    pub(super) fn translate(&mut self, entry: &Recorded<'_>, last: &Recorded<'_>, notes: &mut Notes) -> Request {
+    /// The request for an entry. `last` is where following its redirects ends, or the entry itself. `location` is
+    /// the variable that has its address, if the step before has extracted that from a redirect.
+    pub(super) fn translate(
+        &mut self,
+        entry: &Recorded<'_>,
+        last: &Recorded<'_>,
+        location: Option<String>,
+        notes: &mut Notes,
+    ) -> Request {
         let form = self.find_form(entry);
         let Self { server, with_secrets, binary_bytes_left, fixed_paths, correlation, cookies, page } = self;
         fixed_paths.extend(ending::find_fixed_path(entry, correlation));
@@ -80,11 +86,15 @@ impl<'a> Translator<'a> {
         let mut request = Request { at: Some(entry.at), method: entry.method.clone(), ..Request::default() };
         let origin = if entry.server() == *server { String::new() } else { entry.server() };
         if let Some((sent, found)) = form {
-            let path = ending::to_url_check(entry.url.path(), context.correlation);
+            let path = ending::to_url_check(entry.url.path(), entry, context.correlation);
             request.url = origin + &literal(&path);
             // An action with an id would make a line of the statistics for each.
             request.name = (path != entry.url.path()).then(|| request.url.clone());
             request.body = body::translate_form(&mut context, sent, found);
+            entry.request.field("queryString").into_iter().for_each(Node::skip);
+        } else if let Some(location) = location {
+            request.name = Some(literal(&ending::to_url_check(entry.url.path(), entry, context.correlation)));
+            request.url = format!("{origin}/{{{{ {location} }}}}");
             entry.request.field("queryString").into_iter().for_each(Node::skip);
         } else {
             // The hash in the name of a script is the same for all users.
@@ -164,16 +174,18 @@ impl<'a> Context<'a> {
     }
 
     fn path_template(&mut self, path: &str) -> String {
-        let mut end = 0;
-        let segments = path.split('/').map(|segment| {
-            end += segment.len() + 1;
+        let segments = path.split('/').zip(ids::list_starts(path)).map(|(segment, start)| {
             // A number is recognised by the path that leads to it, however short it is.
             let usage = Usage { path: "", ..self.usage("id", "") };
-            let created =
-                is_number(segment).then(|| self.correlation.whole(usage, &to_id_key(&path[..end - 1]), self.notes));
+            let created = ids::find_at_end(start).and_then(|id| {
+                Some(
+                    segment.strip_suffix(&id.number)?.to_owned()
+                        + &self.correlation.whole(usage, &id.key, self.notes)?,
+                )
+            });
             let decoded = percent_decode_str(segment).decode_utf8().ok().filter(|decoded| decoded != segment);
             let encoded = Usage { filter: " | urlencode", ..usage };
-            (created.flatten())
+            created
                 .or_else(|| self.correlation.whole(encoded, &decoded?, self.notes))
                 .unwrap_or_else(|| self.correlation.template(usage, segment, self.notes))
         });

@@ -11,7 +11,8 @@ use super::entry::Recorded;
 use super::tokens::{ID_BYTES_MIN, is_id_name, is_number};
 
 /// Names of ids, beside those that end in `id`. The empty one is that of a whole body.
-const OTHER_NAMES: [&str; 10] = ["", "code", "guid", "key", "number", "pk", "ref", "reference", "slug", "uuid"];
+pub(super) const OTHER_NAMES: [&str; 10] =
+    ["", "code", "guid", "key", "number", "pk", "ref", "reference", "slug", "uuid"];
 
 #[derive(Default)]
 pub(super) struct StaleIds {
@@ -46,12 +47,13 @@ impl StaleIds {
         self.created.extend(ids.map(|id| (id, entry.label())));
     }
 
-    /// Takes a request as it is translated, with variables for what is extracted.
+    /// Takes a request as it is translated, with variables for what is extracted. `is_stopped`: it has a stronger note.
     pub(super) fn check(
         &mut self,
         entry: &Recorded<'_>,
         request: &Request,
         correlation: &mut Correlation,
+        is_stopped: bool,
         notes: &mut Notes,
     ) {
         let mut listed = correlation.take_listed();
@@ -80,7 +82,13 @@ impl StaleIds {
         let mut noted = BTreeSet::new();
         for (place, number) in in_path.chain(in_fields.filter(|(_, number)| is_number(number))) {
             let is_new = self.numbers.insert((place.clone(), number.to_owned()));
-            if is_new && self.has_written && number != "0" && !listed.contains(number) && noted.insert(place.clone()) {
+            if is_new
+                && self.has_written
+                && !is_stopped
+                && number != "0"
+                && !listed.contains(number)
+                && noted.insert(place.clone())
+            {
                 let advice = "if this visit has created it, `extract` it";
                 notes.add(entry.at, format!("{}: {advice}", describe_constant(&place, number)));
             }
@@ -89,8 +97,10 @@ impl StaleIds {
 }
 
 /// The texts that a request sends, each with the name of its field.
-fn list_fields(request: &Request) -> Vec<(&str, String)> {
-    let mut fields = vec![("url", strip_origin(&request.url).to_owned())];
+pub(super) fn list_fields(request: &Request) -> Vec<(&str, String)> {
+    let (url, query) = request.url.split_once('?').unwrap_or((&request.url, ""));
+    let mut fields = vec![("url", strip_origin(url).to_owned())];
+    fields.extend(split_fields(query, "url"));
     fields.extend(request.query.iter().map(|(name, value)| (&**name, value.clone())));
     match &request.body {
         Body::Json(value) => fields.extend(list_scalars("json", value)),
@@ -98,19 +108,28 @@ fn list_fields(request: &Request) -> Vec<(&str, String)> {
         Body::Multipart(parts) | Body::Submit(Submit { fields: parts, .. }) => {
             fields.extend(parts.iter().map(|part| (&*part.name, part.content.clone())))
         }
-        Body::Text(text) => fields.push(("body", text.clone())),
+        Body::Text(text) => fields.extend(split_fields(text, "body")),
         Body::None | Body::Bytes(_) => {}
     }
     fields
 }
 
+/// The fields of a query or form as it is written. What is no field gets the name `whole`.
+fn split_fields<'t>(text: &'t str, whole: &'t str) -> impl Iterator<Item = (&'t str, String)> {
+    let is_name = |name: &str| name.chars().all(|one| is_id_character(one) || "%.@[]".contains(one));
+    text.split('&').map(move |field| {
+        let (name, value) = field.split_once('=').filter(|(name, _)| is_name(name)).unwrap_or((whole, field));
+        (name.trim_end_matches("%5B%5D"), value.to_owned())
+    })
+}
+
 /// The numbers in a host and its port are no ids.
-fn strip_origin(url: &str) -> &str {
+pub(super) fn strip_origin(url: &str) -> &str {
     url.split_once("://").map_or(url, |(_, rest)| rest.split_once('/').unwrap_or_default().1)
 }
 
 /// The values in JSON, each with its key. A key is a value too, since objects may be keyed by ids.
-fn list_scalars<'v>(name: &'v str, value: &'v Value) -> Vec<(&'v str, String)> {
+pub(super) fn list_scalars<'v>(name: &'v str, value: &'v Value) -> Vec<(&'v str, String)> {
     match value {
         Value::Array(items) => items.iter().flat_map(|item| list_scalars(name, item)).collect(),
         Value::Object(members) => {
@@ -126,7 +145,7 @@ fn is_id_character(character: char) -> bool {
     character.is_ascii_alphanumeric() || "-_".contains(character)
 }
 
-fn is_id(word: &str) -> bool {
+pub(super) fn is_id(word: &str) -> bool {
     (word.len() >= ID_BYTES_MIN || is_number(word))
         && word.chars().all(is_id_character)
         && word.contains(|one: char| one.is_ascii_digit() || one == '-')

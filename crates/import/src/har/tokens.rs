@@ -8,6 +8,7 @@ use regex::Regex;
 use serde_json::{Value, json};
 
 use super::entry::Recorded;
+use super::ids;
 use super::value_path::member;
 
 /// Shorter words are in responses by chance, unless their name shows what they are.
@@ -104,7 +105,7 @@ pub(super) fn find(entry: &Recorded<'_>, body: &str) -> Vec<(String, ValueLocati
 fn in_location(entry: &Recorded<'_>, location: &str) -> Vec<(String, ValueLocation)> {
     let Ok(url) = entry.url.join(location) else { return Vec::new() };
     let has_digit = |text: &str| text.contains(|one: char| one.is_ascii_digit());
-    let parameters = url.query_pairs().filter(|(_, value)| has_digit(value));
+    let parameters = url.query_pairs().filter(|(name, value)| has_digit(value) && !is_echo(entry, name, value));
     let parameters = parameters.map(|(key, value)| (value.into_owned(), ValueLocation::Field(key.into_owned())));
     let slug = url.path().trim_end_matches('/').rsplit_once('/').filter(|(directory, slug)| {
         let is_new =
@@ -112,6 +113,12 @@ fn in_location(entry: &Recorded<'_>, location: &str) -> Vec<(String, ValueLocati
         is_new && !is_number(slug) && (has_digit(slug) || slug.contains('-'))
     });
     parameters.chain(slug.map(|(_, slug)| (slug.to_owned(), ValueLocation::Field("id".to_owned())))).collect()
+}
+
+/// Whether the request has this parameter itself, or in an address to return to.
+fn is_echo(entry: &Recorded<'_>, name: &str, value: &str) -> bool {
+    let sent = percent_decode_str(entry.url.query().unwrap_or_default()).decode_utf8_lossy();
+    sent.split(['?', '&']).any(|pair| pair.split_once('=') == Some((name, value)))
 }
 
 /// What a response to a POST says of the thing that it has created: its path, or a number that continues the request's.
@@ -132,22 +139,26 @@ fn in_created(entry: &Recorded<'_>, body: &Value, found: &mut Vec<(String, Value
     }
 }
 
-/// The last number in a URL of a header or of the body, under the path that ends with it. Elsewhere it is only listed.
+/// The last id in the path of a URL of a header or of the body, and those in a header's query. Away from their nouns,
+/// they are only listed.
 fn in_created_path(entry: &Recorded<'_>, url: &str, header: Option<&str>) -> Vec<(String, ValueLocation)> {
-    let Some(url) = entry.url.join(url).ok().filter(|_| url.starts_with('/') || url.starts_with("http")) else {
-        return Vec::new();
+    let is_address = header.is_some() || url.starts_with('/') || url.starts_with("http");
+    let Some(url) = entry.url.join(url).ok().filter(|_| is_address) else { return Vec::new() };
+    let requested = entry.url.path();
+    let is_id = |start: &&str| {
+        let joined = start.rsplit('/').next().and_then(ids::split_joined);
+        joined.is_none_or(|joined| ids::is_numbered_noun(joined, requested))
     };
-    let segments = Vec::from_iter(url.path().split('/'));
-    let Some(at) = segments.iter().rposition(|segment| is_number(segment)) else { return Vec::new() };
-    let path = segments[..=at].join("/");
-    // The request has named it itself, as when it comments on a ticket.
-    if format!("{}/", entry.url.path()).starts_with(&format!("{path}/")) {
-        return Vec::new();
-    }
-    let regex = format!(r"{}\\?/(\d+)", regex::escape(segments[at - 1]));
-    let from = header.map_or_else(|| json!({ "regex": regex }), |name| json!({ "header": name, "regex": regex }));
-    let listed = (segments[at].to_owned(), ValueLocation::Field("id".to_owned()));
-    vec![(to_id_key(&path), ValueLocation::Id(from, false)), listed]
+    // The request may have named it itself, as when it comments on a ticket.
+    let in_path = ids::list_starts(url.path()).filter(is_id).filter_map(ids::find_at_end).last();
+    let in_path = in_path.filter(|id| ids::list_in_path(requested).all(|own| own.key != id.key));
+    let in_query = ids::list_in_query(&url).filter(|(name, id)| header.is_some() && !is_echo(entry, name, &id.number));
+    let listed = in_path.as_ref().map(|id| (id.number.clone(), ValueLocation::Field("id".to_owned())));
+    let found = in_path.into_iter().chain(in_query.map(|(_, id)| id)).map(|ids::Id { key, regex, .. }| {
+        let from = header.map_or_else(|| json!({ "regex": regex }), |name| json!({ "header": name, "regex": regex }));
+        (key, ValueLocation::Id(from, false))
+    });
+    found.chain(listed).collect()
 }
 
 /// What the id at the end of a path is known by. The whole path may be a value too, with another source.
@@ -197,17 +208,27 @@ fn may_be_id(text: &str) -> bool {
     text.len() >= ID_BYTES_MIN && text.contains(|one: char| one.is_ascii_digit())
 }
 
-/// The values of `<input>` and `<meta>`, which may have character references, and their attributes in any order.
-fn in_form_fields(html: &str, found: &mut Vec<(String, ValueLocation)>) {
-    static TAG: LazyLock<Regex> = LazyLock::new(|| Regex::new("<(?i-u:(input|meta))[^<>]*>").expect("valid"));
+static TAG: LazyLock<Regex> = LazyLock::new(|| Regex::new("<(?i-u:(input|meta))[^<>]*>").expect("valid"));
+
+/// An attribute of a tag, which may have character references.
+fn find_attribute(tag: &str, wanted: &str) -> Option<String> {
     static ATTRIBUTE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"([A-Za-z-]+)=(?:"([^"]*)"|'([^']*)'|([^ \n>]*))"#).expect("valid"));
+    let groups = ATTRIBUTE.captures_iter(tag).find(|groups| groups[1].eq_ignore_ascii_case(wanted))?;
+    Some(decode_references(groups.iter().skip(2).flatten().next()?.as_str()))
+}
+
+/// The names and values of the inputs of a page.
+pub(super) fn list_inputs(html: &str) -> impl Iterator<Item = (String, String)> {
+    let tags = TAG.find_iter(html).map(|tag| tag.as_str());
+    tags.filter_map(|tag| Some((find_attribute(tag, "name")?, find_attribute(tag, "value")?)))
+}
+
+/// The values of `<input>` and `<meta>`, with their attributes in any order.
+fn in_form_fields(html: &str, found: &mut Vec<(String, ValueLocation)>) {
     let (mut counts, mut ids) = (BTreeMap::<String, usize>::new(), Vec::new());
     for tag in TAG.captures_iter(html) {
-        let attribute = |wanted: &str| {
-            let groups = ATTRIBUTE.captures_iter(&tag[0]).find(|groups| groups[1].eq_ignore_ascii_case(wanted))?;
-            Some(decode_references(groups.iter().skip(2).flatten().next()?.as_str()))
-        };
+        let attribute = |wanted: &str| find_attribute(&tag[0], wanted);
         let element = tag[1].to_lowercase();
         let key = if element == "meta" { "content" } else { "value" };
         let (Some(name), Some(value)) = (attribute("name"), attribute(key)) else { continue };

@@ -143,6 +143,30 @@ fn the_note_on_an_upload_without_a_body_gives_the_step_to_write() {
 }
 
 #[test]
+fn a_form_that_leads_to_its_own_address_must_be_redirected() {
+    let html = "<form method=post><input name=a></form>";
+    let save = |location: &str| {
+        let mut save = redirect("POST /notes/c9jsrp", 302, location);
+        save["request"] = send("/notes/c9jsrp", "a=1")["request"].take();
+        let (form, saved) = (page("/notes/c9jsrp", html), page("/notes/c9jsrp?saved", html));
+        translate(&[form, save, saved, send("/notes/c9jsrp?saved", "a=2")]).0
+    };
+    let steps = save("http://a.test/notes/c9jsrp?saved#top");
+    assert_eq!((&steps[1]["redirects"], &steps[1]["check"]["status"]), (&json!(false), &json!("3xx")));
+    let regex = steps[1]["extract"]["redirected_to"]["regex"].as_str().expect("a pattern");
+    let regex = regex::Regex::new(regex).expect("valid");
+    for location in ["https://b.test:8443/notes/x1?saved#top", "/notes/x1?saved"] {
+        assert_eq!(&regex.captures(location).expect("a path")[1], "notes/x1?saved");
+    }
+    assert_eq!(
+        [&steps[2]["get"], &steps[2]["name"], &steps[3]["submit"]],
+        ["/{{ redirected_to }}", "/notes/*", "form"]
+    );
+    let steps = save("?saved");
+    assert_eq!([&steps[1]["check"]["status"], &steps[2]["get"]], ["3xx", "/notes/c9jsrp?saved"]);
+}
+
+#[test]
 fn a_button_with_a_name_is_kept_although_it_is_the_default() {
     let step = |name: &str| {
         let html = format!("<form method=post><input name=email><button name={name}></button></form>");

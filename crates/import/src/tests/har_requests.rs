@@ -214,8 +214,8 @@ fn a_short_value_that_comes_back_under_its_name_is_listed() {
 }
 
 #[test]
-fn the_ids_in_the_address_to_which_a_post_leads_are_listed() {
-    let (_, notes) = translate(&[
+fn the_ids_in_the_address_to_which_a_post_leads_are_followed_or_listed() {
+    let (steps, notes) = translate(&[
         redirect("POST /checkout", 302, "/thanks?order=1234"),
         entry("GET /thanks?order=1234", json!({})),
         post("application/x-www-form-urlencoded", "order=1234"),
@@ -226,7 +226,8 @@ fn the_ids_in_the_address_to_which_a_post_leads_are_listed() {
         entry("GET /thread", json!({})),
         post("application/x-www-form-urlencoded", "comment=11"),
     ]);
-    for source in ["POST /checkout", "POST /posts", "POST /comments"] {
+    assert_eq!(steps[2]["form"], json!({ "order": "{{ order }}" }));
+    for source in ["POST /posts", "POST /comments"] {
         assert!(notes.contains(&format!("is sent as recorded, but came in the response to {source}")), "{notes}");
     }
 }
@@ -293,7 +294,7 @@ fn a_page_that_only_its_query_or_fragment_names_is_checked_or_listed() {
     let home = "/index.php?page=home&at=1773475200&token=abcdef";
     let (steps, _) = translate(&[redirect("POST /login", 302, home), entry(&format!("GET {home}"), json!({}))]);
     assert_eq!(steps[0]["check"], json!({ "url": "/index.php?page=home" }));
-    let (steps, _) = translate(&[redirect("POST /a.php?page=login", 302, "/a.php"), entry("GET /a.php", json!({}))]);
+    let (steps, _) = translate(&[redirect("GET /a.php?page=login", 302, "/a.php"), entry("GET /a.php", json!({}))]);
     assert_eq!(steps[0]["check"], json!({ "url": { "equals": "/a.php", "not_contains": "?" } }));
     let (steps, _) = translate(&[redirect("POST /a.php", 302, "?at=1&page=view&id=7&tab=new")]);
     let pattern = steps[0]["check"]["header"]["Location"]["regex"].as_str().expect("a pattern");
