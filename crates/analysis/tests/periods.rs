@@ -3,6 +3,8 @@
 #[path = "synthetic/traffic.rs"]
 mod traffic;
 
+use std::cell::Cell;
+
 use akrida_analysis::findings::{Circumstances, Finding, FindingKind};
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
@@ -96,12 +98,76 @@ fn a_period_of_some_requests_shows_in_the_tail() {
 }
 
 #[test]
+fn a_period_of_half_the_requests_has_its_whole_time() {
+    let traffic = Traffic { seconds: 35, per_s: 12.0, noise: traffic::Noise::LogNormal(0.15), ..Traffic::default() };
+    for seed in 0..40 {
+        let run = traffic.record(seed, |endpoint, at_s| {
+            slow_if(endpoint == 0 && (14.0..26.0).contains(&at_s) && (at_s * 1e3).fract() < 0.5, 18.0)
+        });
+        // The first slow requests end at about 14.9 s, and the last at 26.9 s. Both are to be found within 2 s.
+        let found = run.find(&too_slow());
+        assert!(
+            matches!(found[..], [Finding { from_s: Some(14..=16), to_s: Some(25..=28), .. }]),
+            "{seed}: {found:#?}"
+        );
+    }
+}
+
+#[test]
+fn a_brief_period_of_all_requests_stands_out_from_a_long_one_of_some() {
+    let found = find(&Traffic { per_s: 50.0, endpoints: 1, ..Traffic::default() }, |_, at_s| match at_s {
+        30.0..35.0 => Answer::Slower(30.0),
+        _ => slow_if((20.0..50.0).contains(&at_s) && (at_s * 1e3).fract() < 0.2, 5.0),
+    });
+    assert!(found.len() == 2 && found[0].text.contains("the median was"), "{found:#?}");
+    assert!(matches!((found[0].from_s, found[0].to_s), (Some(30 | 31), Some(36..=38))), "{found:#?}");
+    assert!(matches!((found[1].from_s, found[1].to_s), (Some(20), Some(50 | 51))), "{found:#?}");
+}
+
+#[test]
+fn a_few_milliseconds_more_are_a_finding_only_if_a_threshold_was_missed() {
+    let run =
+        Traffic::default().record(1, |_, at_s| Answer::Slower(if (20.0..30.0).contains(&at_s) { 0.2 } else { 0.04 }));
+    assert_eq!(run.find(&Circumstances::default()), []);
+    let found = run.find(&too_slow());
+    assert!(matches!(found[..], [Finding { from_s: Some(20), to_s: Some(30), .. }]), "{found:#?}");
+}
+
+#[test]
+fn quick_failures_are_no_part_of_a_slow_period() {
+    let find_slow = |answer: fn(f64) -> Answer| {
+        let found = Traffic { endpoints: 1, ..Traffic::default() }.record(1, |_, at_s| answer(at_s)).find(&too_slow());
+        let mut slow = Vec::from_iter(found.into_iter().filter(|one| one.kind == FindingKind::Drift));
+        slow.sort_by_key(|one| one.from_s);
+        Vec::from_iter(slow.into_iter().map(|one| [one.from_s.unwrap(), one.to_s.unwrap()]))
+    };
+    // On a busy machine, a refusal takes longer than the usual answer.
+    let before = find_slow(|at_s| match at_s {
+        ..9.0 => Answer::Slower(0.15),
+        9.0..20.0 => Answer::FailsAfter(if at_s < 13.0 { 0.005 } else { 0.001 }),
+        _ => Answer::Slower(0.03),
+    });
+    assert_eq!(before, [[0, 9]]);
+    let around = find_slow(|at_s| match at_s {
+        20.0..30.0 => Answer::Fails("status was 502"),
+        _ => Answer::Slower(if (10.0..40.0).contains(&at_s) { 1.0 } else { 0.2 }),
+    });
+    assert_eq!(around, [[10, 20], [30, 40]]);
+    let rarely_up =
+        find_slow(|at_s| if (30.0..33.0).contains(&at_s) { Answer::Slower(1.0) } else { Answer::Fails("reset") });
+    assert_eq!(rarely_up, [[0; 2]; 0]);
+    let timeouts =
+        find_slow(|at_s| if (20.0..30.0).contains(&at_s) { Answer::FailsAfter(1.0) } else { Answer::Slower(1.0) });
+    assert_eq!(timeouts, [[21, 31]]);
+}
+
+#[test]
 fn endpoints_with_few_requests_show_a_period_together() {
     let traffic = Traffic { endpoints: 80, per_s: 0.2, ..Traffic::default() };
     for answer in [Answer::Slower(4.0), Answer::Fails("status was 503")] {
         let found = find(&traffic, |_, at_s| if (30.0..38.0).contains(&at_s) { answer } else { Answer::Slower(1.0) });
         assert!(found.len() == 1 && found[0].text.contains("other endpoints"), "{found:#?}");
-        assert!(found[0].from_s == Some(30) && matches!(found[0].to_s, Some(38 | 39)), "{found:#?}");
+        assert!(found[0].from_s == Some(30) && matches!(found[0].to_s, Some(37..=39)), "{found:#?}");
     }
 }
 
@@ -168,7 +234,7 @@ fn an_endpoint_that_always_fails_and_an_outage_of_another_do_not_hide_each_other
         (1, 40.0..45.0) => Answer::Fails("status was 503"),
         _ => Answer::Slower(1.0),
     });
-    assert_eq!(headlines(&found), ["GET /b failed from 0:40 to 0:45", "GET /a failed throughout the run"]);
+    assert_eq!(headlines(&found), ["GET /b failed from 0:40 to 0:44", "GET /a failed throughout the run"]);
     assert!(
         found[0].text.contains("(100.0 %), all \"status was 503\"") && found[1].text.contains("all \"status was 404\"")
     );
@@ -181,9 +247,28 @@ fn an_outage_has_its_own_message_beside_the_usual_failures() {
         (0, _) if (at_s * 1e3).fract() < 0.2 => Answer::Fails("status was 409"),
         _ => Answer::Slower(1.0),
     });
-    assert_eq!(headlines(&found), ["GET /a failed from 0:20 to 0:50", "GET /a failed throughout the run"]);
+    assert_eq!(headlines(&found), ["GET /a failed from 0:20 to 0:49", "GET /a failed throughout the run"]);
     assert!(found[0].text.contains("mostly \"no row ") && !found[0].text.contains("567"), "{found:#?}");
     assert!(found[1].text.contains("all \"status was 409\""), "{found:#?}");
+}
+
+#[test]
+fn a_failing_period_has_the_seconds_of_its_first_and_last_failure() {
+    let find_with = |strays_s: [f64; 2]| {
+        let pending = Cell::new(&strays_s[..]);
+        find(&Traffic { endpoints: 1, ..Traffic::default() }, |_, at_s| match pending.get() {
+            [next_s, later @ ..] if at_s >= *next_s => {
+                pending.set(later);
+                Answer::Fails("status was 503")
+            }
+            _ if (25.0..32.0).contains(&at_s) => Answer::Fails("status was 503"),
+            _ => Answer::Slower(1.0),
+        })
+    };
+    let near = find_with([22.0, 34.0]);
+    assert_eq!(headlines(&near), ["GET /a failed from 0:22 to 0:34"]);
+    assert_eq!((near[0].from_s, near[0].to_s), (Some(22), Some(34)));
+    assert_eq!(headlines(&find_with([2.0, 55.0])), ["GET /a failed from 0:25 to 0:31"]);
 }
 
 #[test]
@@ -191,7 +276,7 @@ fn failures_have_exact_times_in_a_long_run() {
     let found = find(&Traffic { seconds: 3_600, endpoints: 1, ..Traffic::default() }, |_, at_s| {
         if (1_000.0..1_005.0).contains(&at_s) { Answer::Fails("refused") } else { Answer::Slower(1.0) }
     });
-    assert_eq!(headlines(&found), ["GET /a failed from 16:40 to 16:45"]);
+    assert_eq!(headlines(&found), ["GET /a failed from 16:40 to 16:44"]);
 }
 
 #[test]

@@ -50,6 +50,8 @@ pub(crate) enum Answer {
     Slower(f64),
     /// Within a millisecond.
     Fails(&'static str),
+    /// After so many seconds.
+    FailsAfter(f64),
     /// In this second of the run.
     At(f64),
     Unsent,
@@ -135,6 +137,7 @@ impl Traffic {
                 let (latency_s, failure) = match answer(endpoint, at_s) {
                     Answer::Slower(factor) => (0.05 * factor * level * self.noise.draw(random), by_chance),
                     Answer::Fails(text) => (0.001, Some(text)),
+                    Answer::FailsAfter(latency_s) => (latency_s, Some("status was 502")),
                     Answer::At(second) => (second - at_s, None),
                     Answer::Unsent => continue,
                 };

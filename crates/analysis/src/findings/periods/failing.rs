@@ -22,6 +22,12 @@ const RISE_MIN: f64 = 0.3;
 const ENDPOINT_RATIO_MIN: f64 = 0.1;
 const TOTAL_RATIO_MIN: f64 = 0.01;
 
+/// How far from a brief period the first and the last failure may be, and still belong to it.
+const REACH_MIN_US: u64 = 3_000_000;
+
+/// A failure may be counted in the point after or before its own time, by so much.
+const SKEW_MAX_US: u64 = 1_000_000;
+
 /// The requests that ended in a point.
 #[derive(Clone, Debug)]
 struct Trials {
@@ -90,14 +96,9 @@ fn find_rises(run: &RunSeries<'_>, series: &[Trials], tested: usize) -> Vec<Rise
         cautious.map(|counts| (counts.failures as f64 + 1.0) / (counts.requests as f64 + 1.0)).fold(1.0, f64::min);
     let (high, low): (Vec<_>, Vec<_>) = segments.iter().partition(|segment| has_risen(segment.mean, lowest));
     let usual: Counts = low.iter().map(|segment| count(&segment.points)).sum();
-    let is_high = |at: usize| series.get(at).is_some_and(|one| has_risen(one.counts.fail_ratio(), usual.fail_ratio()));
     let load = |trials: &Trials| run.load_at(trials.during_us.start);
     let usual_load = low.iter().flat_map(|segment| &series[segment.points.clone()]).map(load).fold(0.0, f64::max);
-    // The points in which failures begin and end have only a few.
-    let widened = high.iter().map(|segment| {
-        let Range { start, end } = segment.points;
-        start - usize::from(start > 0 && is_high(start - 1))..end + usize::from(is_high(end))
-    });
+    let widened = high.iter().map(|segment| widen(series, segment.points.clone(), usual.fail_ratio()));
     let significant = join(widened).into_iter().filter(|points| {
         let own = count(points);
         let common = [own, usual].into_iter().sum::<Counts>().fail_ratio();
@@ -113,6 +114,24 @@ fn find_rises(run: &RunSeries<'_>, series: &[Trials], tested: usize) -> Vec<Rise
         }
     });
     rises.collect()
+}
+
+/// Failures begin and end with a few, which the segment beside them takes in. They belong to the period as far as they
+/// adjoin it, and so do the very first and last of a series if they are near.
+fn widen(series: &[Trials], points: Range<usize>, usual: f64) -> Range<usize> {
+    let is_high = |one: &&Trials| has_risen(one.counts.fail_ratio(), usual);
+    let start = points.start - series[..points.start].iter().rev().take_while(is_high).count();
+    let end = points.end + series[points.end..].iter().take_while(is_high).count();
+    let during_us = series[start].during_us.start..series[end - 1].during_us.end;
+    let reach_us = (length_us(&during_us) / 4).max(REACH_MIN_US);
+    let is_near = |at: &usize| {
+        let own_us = &series[*at].during_us;
+        during_us.start.saturating_sub(own_us.end).max(own_us.start.saturating_sub(during_us.end)) <= reach_us
+    };
+    let has_failures = |one: &Trials| one.counts.failures > 0;
+    let first = series.iter().position(has_failures).filter(is_near);
+    let last = series.iter().rposition(has_failures).filter(is_near);
+    first.map_or(start, |at| at.min(start))..last.map_or(end, |at| end.max(at + 1))
 }
 
 /// The part of an endpoint in one of some rises, if it has any.
@@ -155,9 +174,11 @@ fn narrow(messages: &[Message<'_>], points: &[Point], during_us: &Range<u64>) ->
     let Some(first) = spans.next() else { return during_us.clone() };
     let last = spans.next_back().unwrap_or(first);
     let starts_us = messages.iter().map(|message| message.seen_us.start);
-    let from_us = starts_us.filter(|us| (first.from_us..first.to_us).contains(us)).min().unwrap_or(first.from_us);
+    let near_start = first.from_us.saturating_sub(SKEW_MAX_US)..first.to_us;
+    let from_us = starts_us.filter(|us| near_start.contains(us)).min().unwrap_or(first.from_us);
     let ends_us = messages.iter().map(|message| message.seen_us.end);
-    from_us..ends_us.filter(|us| last.from_us.max(from_us) < *us && *us <= last.to_us).max().unwrap_or(last.to_us)
+    let near_end = last.from_us.max(from_us) + 1..=last.to_us.saturating_add(SKEW_MAX_US);
+    from_us..ends_us.filter(|us| near_end.contains(us)).max().unwrap_or(last.to_us)
 }
 
 /// The failures that are in none of the periods, from the first to the last, if they are many or `is_any_too_many`.

@@ -1,6 +1,6 @@
 //! An endpoint's latency over time, with the evidence that each point holds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use akrida_model::stats::breakdown::{Counts, PERCENTILES, Point};
@@ -29,6 +29,10 @@ pub(super) struct Observation {
     /// Standard errors by which the percentile's rank among all requests of the endpoint is higher than expected.
     pub(super) score: f64,
     pub(super) load: f64,
+    /// The share of its requests that failed.
+    pub(super) fail_ratio: f64,
+    /// Whether quick failures were left out just before it.
+    pub(super) follows_failures: bool,
 }
 
 /// All latencies of an endpoint.
@@ -108,6 +112,8 @@ pub(super) fn observe(run: &RunSeries<'_>, windows: &[Window], all: &Distributio
             longest_us: counts.max_us as f64,
             score: deviance(requests + 1.0, expected, share).max(0.0).sqrt().copysign(expected - share),
             load: run.load_at(during_us.start),
+            fail_ratio: counts.fail_ratio(),
+            follows_failures: false,
         })
     });
     observations.collect()
@@ -156,6 +162,8 @@ pub(super) fn observe_stalls(
             // The likelihood ratio of a Poisson count of zero.
             score: (2.0 * requests).sqrt(),
             load: run.load_at(gap.start),
+            fail_ratio: 0.0,
+            follows_failures: false,
             during_us: gap,
         })
     });
@@ -165,6 +173,15 @@ pub(super) fn observe_stalls(
 /// A silence lies within a window, so their middles give the order.
 pub(super) fn sort(series: &mut [Observation]) {
     series.sort_by_key(|one| one.during_us.start.midpoint(one.during_us.end));
+}
+
+/// Notes where a series lacks points because they had quick failures. `dropped_us` has their starts.
+pub(super) fn mark_gaps(series: &mut [Observation], dropped_us: &BTreeSet<u64>) {
+    let mut previous_us = 0;
+    for one in series {
+        one.follows_failures = dropped_us.range(previous_us..).next().is_some_and(|us| *us < one.during_us.start);
+        previous_us = one.during_us.end;
+    }
 }
 
 /// The medians of several endpoints as one series. Each counts relative to its own median, so the mix has no effect.

@@ -9,7 +9,6 @@ use super::segmentation::{Model, Segment, Weighted, divide, evidence_min, join};
 use super::series::{is_no_lower, length_us};
 use crate::baseline::{mean, median};
 use crate::distributions::square;
-use crate::findings::DIFFERENCE_MIN_US;
 
 /// How much slower a period must be. It needs the higher factor if it or the usual time is brief, or if fewer than
 /// `SLOWEST_MIN` requests of a point reach its percentile.
@@ -45,6 +44,15 @@ pub(super) struct Levels<'s> {
     series: &'s [Observation],
     segments: Vec<Segment>,
     evidence_min: f64,
+    standard: Standard,
+}
+
+/// What a run demands of its slow periods.
+#[derive(Clone, Copy)]
+pub(super) struct Standard {
+    /// The number of all its series.
+    pub(super) tested: usize,
+    pub(super) difference_min_us: f64,
 }
 
 /// Points that are slower than others.
@@ -65,17 +73,18 @@ pub(super) enum Reference {
     Later,
 }
 
-pub(super) fn is_slower(us: f64, usual_us: f64) -> bool {
-    exceeds(us, usual_us, FACTOR_MIN)
-}
+impl Standard {
+    pub(super) fn is_slower(self, us: f64, usual_us: f64) -> bool {
+        self.exceeds(us, usual_us, FACTOR_MIN)
+    }
 
-fn exceeds(us: f64, usual_us: f64, factor: f64) -> bool {
-    us >= (factor * usual_us).max(usual_us + DIFFERENCE_MIN_US)
+    fn exceeds(self, us: f64, usual_us: f64, factor: f64) -> bool {
+        us >= (factor * usual_us).max(usual_us + self.difference_min_us)
+    }
 }
 
 impl<'s> Levels<'s> {
-    /// `tested` is the number of all series of the run.
-    pub(super) fn new(series: &'s [Observation], tested: usize) -> Self {
+    pub(super) fn new(series: &'s [Observation], standard: Standard) -> Self {
         // Differences of neighbours show the noise, whatever the levels. The median of a squared normal value is 0.455.
         let changes = || series.windows(2).map(|pair| (pair[1].log_us - pair[0].log_us, pair));
         let trend = median(changes().map(|(change, _)| change));
@@ -86,7 +95,7 @@ impl<'s> Levels<'s> {
             .iter()
             .map(|one| Weighted { value: one.log_us, weight: 1.0 / (variance / one.requests + square(LOG_ERROR_MIN)) });
         let segments = divide(&Vec::from_iter(weighted), Model::Level);
-        Self { series, segments, evidence_min: evidence_min(tested, series.len()) }
+        Self { series, segments, evidence_min: evidence_min(standard.tested, series.len()), standard }
     }
 
     pub(super) fn during_us(&self, points: &Range<usize>) -> Range<u64> {
@@ -108,9 +117,10 @@ impl<'s> Levels<'s> {
         let levels = Vec::from_iter(self.segments.iter().flat_map(|one| one.points.clone().map(|_| one.mean)));
         let slow = self.segments.iter().filter(|segment| {
             let others = Vec::from_iter(self.list_references(&segment.points, reference).iter().map(|at| levels[*at]));
-            find_baseline(others).is_some_and(|baseline| is_slower(exp(segment.mean), exp(baseline)))
+            find_baseline(others).is_some_and(|baseline| self.standard.is_slower(exp(segment.mean), exp(baseline)))
         });
-        let candidates = join(slow.map(|segment| segment.points.clone()));
+        let joined = join(slow.map(|segment| segment.points.clone()));
+        let candidates = Vec::from_iter(joined.into_iter().flat_map(|points| self.split_at_failures(points)));
         let rises = candidates.iter().filter_map(|points| {
             let mut usual = self.list_references(points, reference);
             usual.retain(|at| candidates.iter().all(|other| !other.contains(at)));
@@ -125,6 +135,14 @@ impl<'s> Levels<'s> {
         rises.collect()
     }
 
+    /// A time of quick failures was not slow, whatever came before and after it.
+    fn split_at_failures(&self, points: Range<usize>) -> impl Iterator<Item = Range<usize>> {
+        self.series[points.clone()].chunk_by(|_, next| !next.follows_failures).scan(points.start, |end, part| {
+            *end += part.len();
+            Some(*end - part.len()..*end)
+        })
+    }
+
     /// Whether some points are slower than the usual ones by enough, for long enough, and not by chance.
     fn confirm(&self, points: &Range<usize>, usual: &[&Observation]) -> Option<Rise> {
         let (own, own_us) = (Vec::from_iter(&self.series[points.clone()]), length_us(&self.during_us(points)));
@@ -136,7 +154,8 @@ impl<'s> Levels<'s> {
         let is_exact = own_us.min(usual_us) >= BRIEF_US && median(usual.iter().map(|one| one.slowest)) >= SLOWEST_MIN;
         // A few usual points may be a dip of a level that wanders, and then only the others show that it does.
         let own_wander = if own.len() > usual.len() { measure_wander(&own, level).min(OWN_WANDER_MAX) } else { 0.0 };
-        let is_large = exceeds(exp(level), exp(usual_level), if is_exact { FACTOR_MIN } else { ROUGH_FACTOR_MIN })
+        let factor = if is_exact { FACTOR_MIN } else { ROUGH_FACTOR_MIN };
+        let is_large = self.standard.exceeds(exp(level), exp(usual_level), factor)
             && level - usual_level >= WANDER_MIN * measure_wander(usual, usual_level).max(own_wander);
         // Ranks cannot tell far from near, which matters when requests are few.
         let limit = log(2.0 * usual.iter().map(|one| one.longest_us).fold(1.0, f64::max));
@@ -187,13 +206,15 @@ impl<'s> Levels<'s> {
             && 3 * steps[1..].iter().map(|step| step.points.len()).sum::<usize>() >= self.series.len();
         let (level_us, usual_us) = (exp(last.mean), exp(first.mean));
         let (earlier, later) = self.series[points.clone()].split_at(points.len() / 2);
-        (is_gradual && exceeds(level_us, usual_us, DRIFT_FACTOR_MIN) && self.ranks_higher(later.iter(), earlier.iter()))
-            .then_some(Rise { points, level_us, usual_us })
+        (is_gradual
+            && self.standard.exceeds(level_us, usual_us, DRIFT_FACTOR_MIN)
+            && self.ranks_higher(later.iter(), earlier.iter()))
+        .then_some(Rise { points, level_us, usual_us })
     }
 }
 
 /// The lower quartile of some levels, or the level at which they begin. A slow period may be most of a run.
-fn find_baseline(mut levels: Vec<f64>) -> Option<f64> {
+pub(super) fn find_baseline(mut levels: Vec<f64>) -> Option<f64> {
     let first = levels.get(..=USUAL_POINTS_MIN)?.iter().copied().fold(f64::MIN, f64::max);
     levels.sort_by(f64::total_cmp);
     Some(levels[levels.len() / 4].min(first))

@@ -74,12 +74,14 @@ pub(super) fn divide(series: &[Weighted], model: Model) -> Vec<Segment> {
     segments
 }
 
-/// Joins ascending ranges that touch, or have only a brief gap between them.
+/// Joins ascending ranges that overlap, touch, or have only a brief gap between them.
 pub(super) fn join(ranges: impl Iterator<Item = Range<usize>>) -> Vec<Range<usize>> {
     let mut joined: Vec<Range<usize>> = Vec::new();
     for range in ranges {
         match joined.last_mut() {
-            Some(last) if range.start <= last.end + (last.len().min(range.len()) / 4).max(1) => last.end = range.end,
+            Some(last) if range.start <= last.end + (last.len().min(range.len()) / 4).max(1) => {
+                *last = last.start.min(range.start)..last.end.max(range.end);
+            }
             _ => joined.push(range),
         }
     }

@@ -26,7 +26,11 @@ pub(super) fn describe(group: &Group<'_>, run: &RunSeries<'_>, generator: &Gener
     let (first, mut seen) = (&group.periods[0], BTreeSet::new());
     let endpoints = Vec::from_iter(group.periods.iter().map(|period| period.endpoint).filter(|key| seen.insert(*key)));
     let (during_us, names) = (find_during_us(group), list_names(&endpoints));
-    let when = describe_time(&during_us, &run.measured_us);
+    // Failures are instants, and have the second in which they occur, here as in the lists of failures.
+    let is_failing = matches!(first.symptom, Symptom::Failing { .. });
+    let to_s = if is_failing { during_us.end.saturating_sub(1) / SECOND_US } else { during_us.end.div_ceil(SECOND_US) };
+    let from_s = during_us.start / SECOND_US;
+    let when = describe_time(&during_us, [from_s, to_s], &run.measured_us);
     let (kind, evidence, verb, amount, delay) = match first.symptom {
         Symptom::Failing { .. } => {
             let amount = describe_failures(group) + &describe_message(group, &during_us);
@@ -61,8 +65,8 @@ pub(super) fn describe(group: &Group<'_>, run: &RunSeries<'_>, generator: &Gener
     let listed = endpoints.iter().take(ENDPOINTS_LISTED);
     Finding {
         headline: Some(headline),
-        from_s: Some(during_us.start / SECOND_US),
-        to_s: Some(during_us.end.div_ceil(SECOND_US)),
+        from_s: Some(from_s),
+        to_s: Some(to_s),
         endpoints: listed
             .map(|key| AffectedEndpoint { method: key.method.to_string(), name: key.name.to_string() })
             .collect(),
@@ -93,12 +97,11 @@ fn list_names(endpoints: &[&EndpointKey]) -> String {
     if names.is_empty() { last } else { format!("{} and {last}", names.join(", ")) }
 }
 
-fn describe_time(during_us: &Range<u64>, measured_us: &Range<u64>) -> String {
-    let (from_s, to_s) = (during_us.start / SECOND_US, during_us.end.div_ceil(SECOND_US));
+fn describe_time(during_us: &Range<u64>, [from_s, to_s]: [u64; 2], measured_us: &Range<u64>) -> String {
     let margin_us = (length_us(during_us) / 20).max(SECOND_US);
     let is_from_start = during_us.start < measured_us.start.saturating_add(margin_us);
     match (is_from_start, during_us.end.saturating_add(margin_us) > measured_us.end) {
-        _ if to_s <= from_s + 1 => format!("at {}", clock(from_s)),
+        _ if during_us.end <= (from_s + 1) * SECOND_US => format!("at {}", clock(from_s)),
         (true, true) => "throughout the run".to_owned(),
         (false, true) => format!("from {} to the end", clock(from_s)),
         (_, false) => format!("from {} to {}", clock(from_s), clock(to_s)),
