@@ -14,9 +14,10 @@ use crate::caveats::{
 };
 use crate::estimates::{Estimate, Estimates, Figure, Subject, SubjectKind, is_named};
 use crate::figure_change::{FigureChange, Outcome};
-use crate::findings::{self, Finding};
+use crate::finding::Finding;
 use crate::intervals::Estimator;
 use crate::mix::{describe_changed_mix, describe_lower_rate};
+use crate::regression_findings;
 use crate::warm_up::{describe_shift, has_finished_early};
 
 /// Maximum number of compared statistics that a run's result keeps.
@@ -309,7 +310,7 @@ impl Comparison {
         self.regressed = self.result == Outcome::Regressed;
         let looks_worse = self.figures.iter().any(|one| one.looks_worse);
         self.is_suspect = self.regressed || looks_worse || !self.caveats.is_empty();
-        self.findings = findings::explain(self, base, new);
+        self.findings = regression_findings::explain(self, base, new);
     }
 
     /// The regression that is most likely a cause of the others.

@@ -55,6 +55,10 @@ impl Generator {
         let invalid = if self.is_invalid { ", and the run is INVALID" } else { "" };
         match (timed.is_empty(), untimed.is_empty()) {
             (false, _) => Some(format!("The generator was not healthy then{invalid}: {}.", timed.join("; "))),
+            // Lateness explains a slow period, and hardly the failures that a server reports.
+            (true, false) if delay.is_none() => {
+                Some(format!("The generator was not healthy at some time{invalid}: {}.", untimed.join("; ")))
+            }
             (true, false) => Some(format!("The generator may be the cause{invalid}: {}.", untimed.join("; "))),
             (true, true) => self.is_invalid.then(|| "The run is INVALID.".to_owned()),
         }
@@ -88,7 +92,10 @@ mod tests {
             describe(Some(15_000_000..19_000_000), false).unwrap(),
             "The generator was not healthy then: it broke."
         );
-        assert_eq!(describe(None, true).unwrap(), "The generator may be the cause, and the run is INVALID: it broke.");
+        assert_eq!(
+            describe(None, true).unwrap(),
+            "The generator was not healthy at some time, and the run is INVALID: it broke."
+        );
     }
 
     #[test]

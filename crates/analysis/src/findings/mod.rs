@@ -8,60 +8,13 @@ mod workers;
 use akrida_model::stats::breakdown::{Counts, Span};
 use akrida_model::stats::run::RunStats;
 use akrida_text::numbers::grouped;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
-use crate::comparison::Comparison;
-use crate::estimates::{Estimates, Figure, SubjectKind};
+pub use crate::finding::{AffectedEndpoint, Evidence, Finding, FindingKind};
+use crate::finding::{DIFFERENCE_MIN_US, format_us};
 use crate::measured::MeasuredRun;
 pub use generator::{Generator, Incident};
 
 const FINDINGS_MAX: usize = 5;
-
-/// A smaller difference in latency is no finding.
-const DIFFERENCE_MIN_US: f64 = 2_000.0;
-
-const PHASES: [&str; 4] = ["connecting", "the TLS handshake", "waiting for the first byte", "receiving the response"];
-
-/// A statement that the data supports.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Finding {
-    /// The category of the finding, for programs.
-    pub kind: FindingKind,
-    /// The finding in words.
-    pub text: String,
-    /// The chart or table that shows it.
-    pub evidence: Evidence,
-    /// The request, transaction, metric or worker that it is about.
-    pub subject: Option<String>,
-    /// The endpoints and the time of a slow or failing period, in a few words.
-    #[serde(default)]
-    pub headline: Option<String>,
-    /// The start of that period, in seconds since the start of the run.
-    #[serde(default)]
-    pub from_s: Option<u64>,
-    /// Its end.
-    #[serde(default)]
-    pub to_s: Option<u64>,
-    /// Up to 20 of its endpoints, the most affected first.
-    #[serde(default)]
-    pub endpoints: Vec<AffectedEndpoint>,
-}
-
-/// An endpoint that was slow or failing.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct AffectedEndpoint {
-    pub method: String,
-    pub name: String,
-}
-
-impl Finding {
-    /// One that is about no period.
-    #[must_use]
-    pub fn new(kind: FindingKind, text: String, evidence: Evidence, subject: Option<String>) -> Self {
-        Self { kind, text, evidence, subject, headline: None, from_s: None, to_s: None, endpoints: Vec::new() }
-    }
-}
 
 /// What findings need to know about a run, beyond its measurements.
 #[derive(Clone, Debug, Default)]
@@ -75,31 +28,6 @@ pub struct Circumstances {
     /// Whether its failures were more than allowed. Even a few then count.
     pub has_too_many_failures: bool,
     pub generator: Generator,
-}
-
-/// A kind of finding.
-// Clients of earlier releases reject a run that has any other.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum FindingKind {
-    Regression,
-    Errors,
-    Saturation,
-    Phase,
-    Worker,
-    Drift,
-}
-
-/// A part of the report.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Evidence {
-    Throughput,
-    Latency,
-    Failures,
-    Phases,
-    Workers,
-    Comparison,
 }
 
 /// A point of a series, after the warm-up.
@@ -160,39 +88,6 @@ fn find_slow_connections(run: &MeasuredRun<'_>) -> Option<Finding> {
     );
     (setup_us >= DIFFERENCE_MIN_US && setup_us > all_us / 2.0)
         .then(|| Finding::new(FindingKind::Phase, text, Evidence::Phases, None))
-}
-
-/// The findings of a comparison.
-pub(crate) fn explain(comparison: &Comparison, base: &Estimates, new: &Estimates) -> Vec<Finding> {
-    let Some(worst) = comparison.find_worst() else { return Vec::new() };
-    let largest = Finding::new(
-        FindingKind::Regression,
-        format!("The largest regression is in {}.", worst.describe()),
-        Evidence::Comparison,
-        (worst.kind != SubjectKind::Aggregate).then(|| worst.endpoint.clone()),
-    );
-    let named = [base.by_name(), new.by_name()];
-    let mut slower = comparison.notable().into_iter().filter(|one| one.regression && one.figure.is_time(one.kind));
-    let phase = slower.find_map(|figure| {
-        let [before, now] = named.each_ref().map(|side| side.get(&(figure.kind, &*figure.endpoint))?.phases_us);
-        let added_us: Vec<_> = before?.into_iter().zip(now?).map(|(before, now)| now - before).collect();
-        let all_us: f64 = added_us.iter().sum();
-        let (phase, us) = PHASES.into_iter().zip(added_us).max_by(|one, other| one.1.total_cmp(&other.1))?;
-        let subject = (figure.kind != SubjectKind::Aggregate).then(|| figure.endpoint.clone());
-        let name = subject.as_deref().unwrap_or("all requests");
-        let text = format!(
-            "The added time of {name} is in {phase}: {} of the {} that a request takes longer.",
-            format_us(us.min(all_us)),
-            format_us(all_us)
-        );
-        (all_us >= DIFFERENCE_MIN_US && us > 0.6 * all_us)
-            .then(|| Finding::new(FindingKind::Phase, text, Evidence::Phases, subject))
-    });
-    [largest].into_iter().chain(phase).collect()
-}
-
-fn format_us(us: f64) -> String {
-    Figure::P50Us.format(us)
 }
 
 /// Seconds since the start of a run, as `2:10` or `1:02:10`.
