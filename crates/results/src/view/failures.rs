@@ -154,9 +154,11 @@ impl FailureRows {
         }
         ranked.sort_by_key(|(rank, group)| (*rank, Reverse(group.count.occurrences)));
         let samples = self.sort_samples(samples);
-        let views = ranked.into_iter().enumerate().map(|(at, (_, Group { key, count, mut rows }))| {
+        let views = ranked.into_iter().enumerate().map(|(at, (_, Group { key, mut count, mut rows }))| {
             rows.sort_by_key(|row| !samples.contains_key(row));
             let samples = rows.iter().map_while(|row| samples.get(row)).flatten().copied();
+            // Locust reports its counts up to a second later than they occur.
+            count.first_seen_us = samples.clone().map(|sample| sample.ended_us).fold(count.first_seen_us, u64::min);
             FailureGroupView {
                 total: to_view(&key, &count),
                 examples: rows.iter().take(EXAMPLES_MAX).map(|row| Arc::clone(&row.text)).collect(),
