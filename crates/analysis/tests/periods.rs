@@ -79,6 +79,16 @@ fn endpoints_that_are_slow_together_share_a_finding_and_separate_periods_do_not(
 }
 
 #[test]
+fn an_endpoint_that_recovers_earlier_has_a_finding_of_its_own() {
+    let found = find(&Traffic::default(), |endpoint, at_s| match (endpoint, at_s) {
+        (0, 8.0..16.0) => Answer::Slower(12.0),
+        (1, 8.0..23.0) => Answer::Slower(4.0),
+        _ => Answer::Slower(1.0),
+    });
+    assert_eq!(headlines(&found), ["GET /a was slow from 0:08 to 0:16", "GET /b was slow from 0:08 to 0:23"]);
+}
+
+#[test]
 fn periods_that_recur_leave_room_for_others() {
     let found = find(&Traffic { seconds: 200, ..Traffic::default() }, |endpoint, at_s| match endpoint {
         0 => slow_if(at_s % 25.0 > 19.0, 8.0),

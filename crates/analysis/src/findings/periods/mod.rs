@@ -24,6 +24,9 @@ const PER_ENDPOINT_MAX: usize = 2;
 /// With fewer requests, one that was slow by chance may move the start or the end of a period far.
 const EXACT_REQUESTS_MIN: f64 = 8.0;
 
+/// By how much the edges of two slow periods with one cause may differ together.
+const EDGES_US: u64 = 2_000_000;
+
 /// A time in which an endpoint was slow or failing.
 #[derive(Clone, Debug)]
 struct Period<'a> {
@@ -104,7 +107,11 @@ impl Period<'_> {
     fn coincides(&self, other: &Self) -> bool {
         let fits = |one: &Self, other: &Self| {
             let common_us = overlap_us(&one.during_us, &other.bounds_us);
-            2 * common_us >= length_us(&one.during_us) || (common_us > 0 && one.is_vague())
+            let own_us = length_us(&one.during_us);
+            // A finding gives one time for all of its endpoints, and the latency of the first in that time.
+            let is_timed = matches!(one.symptom, Symptom::Slow { .. }) && !one.is_drift();
+            let outside_us_max = if is_timed { (own_us / 8).max(EDGES_US).min(own_us / 2) } else { own_us / 2 };
+            own_us.saturating_sub(common_us) <= outside_us_max || (common_us > 0 && one.is_vague())
         };
         self.endpoint != other.endpoint
             && (self.is_drift(), self.is_scattered()) == (other.is_drift(), other.is_scattered())
