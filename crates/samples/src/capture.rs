@@ -14,7 +14,7 @@ use akrida_text::secrets::Secrets;
 
 use crate::exchange::cut;
 use crate::limits::{NAME_BYTES_MAX, READ_BODIES_BYTES_MAX, UNMASKED_BYTES_MAX};
-use crate::mask::{Masker, find_credentials};
+use crate::mask::{Masker, find_credentials, find_in_message};
 use crate::outbox::Outbox;
 use crate::request_log::{LogEntry, LogSelection, RequestLog, RunLog};
 
@@ -166,6 +166,12 @@ impl RunCapture {
 
     /// Masks the secrets of the run in failures and exceptions.
     pub fn mask_all(&self, measurements: &mut Measurements) {
+        // An exception has no request beside it, but may quote a URL or a body. Words after a secret's name stay readable.
+        for exception in measurements.exceptions.keys() {
+            let mut found = find_in_message(&[], exception.message.as_bytes());
+            found.retain(|value| !value.contains(' ') && value.contains(|next: char| next.is_ascii_digit()));
+            self.run.masker().learn(&found);
+        }
         mask_measurements(measurements, |text| self.mask(text));
     }
 
@@ -238,5 +244,22 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl fmt::Debug for RunCapture {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("RunCapture").field("keeps_samples", &self.keeps_samples).finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use akrida_model::stats::recorder::Recorder;
+
+    use super::*;
+
+    #[test]
+    fn a_token_under_its_name_is_masked_in_an_exception() {
+        let mut recorder = Recorder::default();
+        recorder.record_exception("404 for url: /a?access_token=hush-0123", "token = login()\nError: hush-0123");
+        let mut measured = recorder.drain();
+        RunCapture::default().mask_all(&mut measured);
+        let texts = Vec::from_iter(measured.exceptions.keys().map(|key| (&*key.message, &*key.traceback)));
+        assert_eq!(texts, [("404 for url: /a?access_token=***", "token = login()\nError: ***")]);
     }
 }
