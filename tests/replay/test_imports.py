@@ -20,6 +20,7 @@ class Site(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.posted.append(self.path)
         if self.path == "/login":
             self.answer(*(303, {"Location": "/home", "Set-Cookie": "a=1"}) if self.server.accepts else (200, {}))
         else:
@@ -40,6 +41,7 @@ class Site(http.server.BaseHTTPRequestHandler):
 def site():
     with contextlib.closing(Server(("127.0.0.1", 0), Site)) as server:
         server.seen, server.accepts, server.url = [], True, f"http://127.0.0.1:{server.server_address[1]}"
+        server.posted = []
         yield server
 
 
@@ -99,10 +101,11 @@ def test_an_id_is_extracted_from_a_path_that_is_long_enough_for_a_token(tmp_path
     assert site.seen[-1] == "/ann/shop/issues/2/log"
 
 
-def test_an_id_that_no_response_shows_clearly_is_listed(tmp_path, site):
+def test_a_write_to_an_id_that_no_response_shows_clearly_is_not_sent(tmp_path, site):
     site.created = 200, {}
-    notes, _ = replay(tmp_path, site, entry("/goals/new", is_post=True), entry("/goals/1/close", is_post=True))
-    assert notes.count("POST /goals/1/close: 1 in `/goals/1` is sent as recorded") == 1
+    notes, summary = replay(tmp_path, site, entry("/goals/new", is_post=True), entry("/goals/1/close", is_post=True))
+    assert notes.count("POST /goals/1/close: 1 in `url` first appeared after POST /goals/new") == 1
+    assert site.posted == ["/login", "/goals/new"] and not summary["verdict"]["passed"]
 
 
 def test_each_iteration_of_a_recording_is_a_new_visit(tmp_path, site):
