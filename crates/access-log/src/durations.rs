@@ -25,7 +25,7 @@ pub(crate) struct Durations(Vec<OfFormat>);
 struct OfFormat {
     name: &'static str,
     own_unit: Option<DurationUnit>,
-    lacks_unit: bool,
+    assumed_unit: Option<DurationUnit>,
     durations: Histogram,
 }
 
@@ -37,29 +37,32 @@ impl Durations {
             self.0.push(OfFormat {
                 name: entry.format,
                 own_unit: entry.own_unit,
-                lacks_unit: false,
+                assumed_unit: None,
                 durations: Histogram::new(DIGITS),
             });
             self.0.len() - 1
         });
-        self.0[place].lacks_unit |= entry.lacks_unit;
+        self.0[place].assumed_unit = self.0[place].assumed_unit.or(entry.assumed_unit);
         self.0[place].durations.record(duration_us);
     }
 
-    /// Returns a warning for durations without a unit that are fractions of 1. Earlier releases read them as seconds, and another
-    /// unit would move few requests by as much as a second.
+    /// Returns a warning for durations without a unit, if a wrong one leaves the load as it is. Beside a start they move no
+    /// request, and fractions of 1 move few by as much as a second.
     ///
     /// # Errors
     /// If other durations have no unit.
     pub(crate) fn check_units(&self) -> Result<Option<String>, String> {
         let mut warning = None;
-        for OfFormat { name, durations, .. } in self.0.iter().filter(|one| one.lacks_unit) {
+        for OfFormat { name, durations, assumed_unit, .. } in &self.0 {
+            let Some(unit) = *assumed_unit else { continue };
             let is_fraction = |us| (1..SECOND_US.unsigned_abs()).contains(&us);
             let unknown = format!("the unit of the durations in {name} is unknown");
-            if !durations.quantile_us(FRACTIONS_SHARE).is_some_and(is_fraction) && durations.max_us() > Some(0) {
+            let are_fractions = durations.quantile_us(FRACTIONS_SHARE).is_some_and(is_fraction);
+            if unit == DurationUnit::Seconds && !are_fractions && durations.max_us() > Some(0) {
                 return Err(format!("{unknown}; name it {NAME_UNIT}"));
             }
-            warning = Some(format!("{unknown}, and they are read as seconds; name it {NAME_UNIT}"));
+            let unit = if unit == DurationUnit::Seconds { "seconds" } else { "milliseconds" };
+            warning = Some(format!("{unknown}, and they are read as {unit}; name it {NAME_UNIT}"));
         }
         Ok(warning)
     }

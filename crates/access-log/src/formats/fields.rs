@@ -235,10 +235,13 @@ impl<'l> Draft<'l> {
         }
         let Some((method, target)) = self.take_request(escaping) else { return Some(Ok(Line::NoRequest)) };
         let duration = self.duration.filter(|_| !self.lacks_part);
+        // As the released versions read a duration without a unit: Envoy's beside a start, and Caddy's beside an end.
+        let assumed = if edge == Edge::Start { DurationUnit::Milliseconds } else { DurationUnit::Seconds };
+        let lacks_unit = unit.is_none() && duration.is_some_and(|duration| duration.unit.is_none());
         let duration_us = match duration {
             _ if unit == Some(DurationUnit::Ignored) => None,
             Some(Duration { number, unit: own, is_unit_written }) => {
-                unit.filter(|_| !is_unit_written).or(own).unwrap_or(DurationUnit::Seconds).to_us(number)
+                unit.filter(|_| !is_unit_written).or(own).unwrap_or(assumed).to_us(number)
             }
             None if let Some(start) = self.start => u64::try_from(time.to_unix_us() - start.to_unix_us()).ok(),
             // Whole seconds say nothing about a duration.
@@ -251,7 +254,7 @@ impl<'l> Draft<'l> {
             is_end: edge == Edge::End && !self.is_time_start,
             duration_us,
             own_unit: duration.and_then(|duration| duration.unit),
-            lacks_unit: unit.is_none() && duration.is_some_and(|duration| duration.unit.is_none()),
+            assumed_unit: lacks_unit.then_some(assumed),
             method,
             target,
             status,

@@ -59,8 +59,8 @@ pub(crate) struct Entry<'l> {
     pub(crate) duration_us: Option<u64>,
     /// The unit that the format has for durations, whichever the user has named.
     pub(crate) own_unit: Option<DurationUnit>,
-    /// Whether neither the format nor the user names one. The duration is then in seconds, until the whole log is checked.
-    pub(crate) lacks_unit: bool,
+    /// The unit of the duration if neither the format nor the user names one. It holds until the whole log is checked.
+    pub(crate) assumed_unit: Option<DurationUnit>,
     pub(crate) method: Cow<'l, [u8]>,
     /// A path with its query, or a URL.
     pub(crate) target: Cow<'l, [u8]>,

@@ -365,6 +365,14 @@ fn fractions_without_a_unit_are_seconds_as_in_earlier_releases_and_are_warned_of
 }
 
 #[test]
+fn durations_beside_a_start_are_milliseconds_as_in_earlier_releases_and_are_warned_of() {
+    let log = r#"{"start_time":"2026-03-14T08:00:02.000Z","method":"GET","path":"/a","status":200,"duration":35}"#;
+    assert_eq!(read(log, detect()), ["08:00:02.000 GET /a 200 35 ms"]);
+    let warnings = prepare(log, detect()).unwrap().warnings;
+    assert!(warnings.iter().any(|warning| warning.contains("read as milliseconds")), "{warnings:?}");
+}
+
+#[test]
 fn absurd_durations_name_the_option_of_their_unit() {
     let log = |key: &str, duration: u32, step_s: u32| {
         let line = |at| {
