@@ -52,7 +52,7 @@
 mod app;
 pub mod cli;
 mod commands;
-pub mod debug_user;
+pub use akrida_run::debug_user;
 pub mod init;
 mod program;
 mod stale_reports;

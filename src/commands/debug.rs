@@ -3,28 +3,17 @@
 use std::rc::Rc;
 use std::sync::Arc;
 use std::thread;
-use std::time::Instant;
 
 use akrida_cluster::exit::Exit;
-use akrida_http::observe::{Event, Observer as _};
 use akrida_kind::host::HostProcess;
 use akrida_kind::options::RunOptions;
 use akrida_kind::{Loaded, Purpose, Test, http_setup, logging};
-use akrida_model::hooks::{Hook, HookEnd};
-use akrida_model::ids::RunId;
 use akrida_os::shutdown::Signals;
 use akrida_os::stdio::print_all;
-use akrida_samples::capture::{CaptureOptions, RunCapture};
-use akrida_samples::mask::Masker;
+use akrida_run::debug_user::{DebugPrinter, ScenarioUsers};
 use akrida_scenario::model::Scenario;
-use akrida_users::clock::PlanClock;
-use akrida_users::lifecycle::hook::HookRunner;
-use akrida_users::lifecycle::watched;
-use akrida_users::shared::context::ArbiterContext;
 use anyhow::Context;
 use tokio::sync::mpsc;
-
-use crate::debug_user::DebugPrinter;
 
 /// Runs one user of each class that the options name (by default the first class), and prints everything that they do.
 pub(super) fn debug(test: &Arc<dyn Test>, options: &RunOptions, printer: DebugPrinter) -> anyhow::Result<Exit> {
@@ -53,62 +42,19 @@ pub(super) fn debug(test: &Arc<dyn Test>, options: &RunOptions, printer: DebugPr
     actix_rt::System::new().block_on(async {
         let http = http_setup::http_options(&scenario, &options.network).await?;
         logging::log_notices(&akrida_kind::unused_pins::find([&*scenario], true, &options.network.pinned_addresses));
-        printer.apply(&scenario.secrets);
-        let printer = Rc::new(printer);
-        let clock = PlanClock::anchored_at(Instant::now());
-        let context = ArbiterContext::new(
-            Arc::clone(&scenario),
-            http.clone(),
-            clock,
-            options.params.seed.unwrap_or_else(|| fastrand::u64(..)),
-        );
-        let context = context.with_natives(Arc::clone(&natives)).observed_by(Rc::clone(&printer) as _);
-        // For the trace context; everything else is printed.
-        let settings = options.params.parse_capture().map_err(anyhow::Error::msg)?;
-        let unkept = CaptureOptions { no_samples: true, request_log: None };
-        let context =
-            context.captured_by(Arc::new(RunCapture::new(&unkept, &settings, (RunId(0), "", 1), Masker::default())));
-        let context = Rc::new(ArbiterContext { setup_values: Some(printer.setup_values()), ..context });
-        let hooks = HookRunner { scenario, natives, http, permit: Arc::default(), values: printer.setup_values() };
-        let mut signals = Signals::listen()?;
-        if debug_hook(&hooks, Hook::Setup, &printer, &mut signals).await {
-            debug_hook(&hooks, Hook::Refresh, &printer, &mut signals).await;
-            for (position, class) in classes.tried.iter().enumerate() {
-                if position > 0 {
-                    printer.release();
-                    print_all(format!("\nuser class {class}\n"))?;
-                }
-                tokio::select! {
-                    () = watched::live(&context, position, options.params.run_time) => {}
-                    () = signals.next() => {
-                        print_all("\ninterrupted\n")?;
-                        break;
-                    }
-                }
-            }
-        }
-        debug_hook(&hooks, Hook::Teardown, &printer, &mut signals).await;
+        let users = ScenarioUsers {
+            scenario,
+            classes: classes.tried.len(),
+            natives,
+            http,
+            seed: options.params.seed.unwrap_or_else(|| fastrand::u64(..)),
+            capture: options.params.parse_capture().map_err(anyhow::Error::msg)?,
+            run_time: options.params.run_time,
+        };
+        let (printer, mut signals) = (Rc::new(printer), Signals::listen()?);
+        users.run(&printer, async || signals.next().await).await;
         conclude(&printer, &classes)
     })
-}
-
-/// Runs a hook if the scenario has it. Whether it did not fail and was not interrupted.
-async fn debug_hook(hooks: &HookRunner, hook: Hook, printer: &Rc<DebugPrinter>, signals: &mut Signals) -> bool {
-    if hooks.scenario.hooks.plan.timeout(hook).is_none() {
-        return true;
-    }
-    let failures = printer.failures();
-    printer.release();
-    printer.withhold();
-    let outcome = hooks.run(hook, Some(Rc::clone(printer) as _), signals.next()).await;
-    printer.release();
-    match &outcome.end {
-        // A timeout, or an error of code, has had no event.
-        HookEnd::Failed(reason) if printer.failures() == failures => printer.see(&Event::Raises(reason)),
-        HookEnd::Interrupted => printer.see(&Event::Logs("interrupted")),
-        _ => {}
-    }
-    outcome.end == HookEnd::Succeeded
 }
 
 /// Runs a user of the one class that the options name. Whether it was not interrupted.

@@ -41,12 +41,12 @@ use akrida_kind::options::Log;
 use akrida_kind::{Test, logging};
 use akrida_node::{master, worker};
 use akrida_os::stdio::{print_all, print_to_stderr};
+use akrida_run::debug_user::DebugPrinter;
 use akrida_run::local_run;
 use anyhow::Context;
 
 use self::run::exit_of;
 use crate::cli::{self, Invocation};
-use crate::debug_user::DebugPrinter;
 use crate::init;
 
 /// Does what the arguments of the program ask for.

@@ -5,12 +5,13 @@
 //! - [`kinds`]: the kinds of test
 //! - [`run_spec`]: the run that is made of a test and its options; [`start_notices`]: what is said before it
 //! - [`hosting`], [`own_file`]: who runs its master-side code
-//! - [`local_run`]: a headless run on this machine
+//! - [`local_run`]: a headless run on this machine; [`debug_user`]: one user alone
 //! - [`follow`], [`outputs`], [`conclusion`]: show a run of a [`run_group`], write its files, and evaluate it
 
 pub mod awaited_workers;
 mod changed_entries;
 pub mod conclusion;
+pub mod debug_user;
 pub mod follow;
 pub mod hangup;
 pub mod hosting;

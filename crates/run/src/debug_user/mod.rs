@@ -1,6 +1,7 @@
 //! Prints what a single user does, in full, so that one sees why a scenario does not do what it should.
 //!
 //! - [`DebugPrinter`]: an observer that writes each event to standard output as it happens
+//! - [`ScenarioUsers`]: runs the users of a scenario under it
 //! - `brief`: one line for each request that passes
 //! - `reason`: what the response of a failed request says
 //! - `locust`: the events of a locustfile's user
@@ -8,6 +9,7 @@
 mod brief;
 mod locust;
 mod reason;
+mod scenario_user;
 mod text;
 
 use std::cell::{Cell, RefCell};
@@ -23,12 +25,16 @@ use akrida_users::lifecycle::watched::find_secrets;
 use akrida_users::shared::setup_values::SetupValues;
 use brief::{Brief, Part};
 use reason::LastResponse;
+pub use scenario_user::ScenarioUsers;
 use text::DisplayOptions;
 
 /// Output of one hook that is kept for printing; the rest is left out.
 const WITHHELD_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// Writes what the observed user does to standard output.
+/// Ends collected output that has reached its limit.
+const CUT_MARK: &str = "\n(further output is left out)\n";
+
+/// Writes what the observed user does to standard output, or collects it.
 #[derive(Debug, Default)]
 pub struct DebugPrinter {
     shown: DisplayOptions,
@@ -45,6 +51,8 @@ pub struct DebugPrinter {
     /// Unless all details are shown.
     brief: Option<RefCell<Brief>>,
     last_response: RefCell<LastResponse>,
+    /// In place of standard output: the text so far, and its limit in bytes.
+    collected: Option<(RefCell<String>, usize)>,
 }
 
 impl DebugPrinter {
@@ -56,15 +64,38 @@ impl DebugPrinter {
         let brief = (body_bytes.is_none() && std::io::stdout().is_terminal()).then(RefCell::default);
         let body_bytes = body_bytes.map_or(usual.body_bytes, |bytes| usize::try_from(bytes).unwrap_or(usize::MAX));
         Self {
-            shown: DisplayOptions { secrets: shows_secrets, body_bytes },
+            shown: DisplayOptions { secrets: shows_secrets, body_bytes, ..usual },
             masker: Masker::from_environment([]).into(),
             brief,
             ..Self::default()
         }
     }
 
+    /// One that collects at most so many bytes, always masked. Without `shows_content` it leaves out bodies and the values
+    /// of variables.
+    #[must_use]
+    pub fn collecting(bytes_max: usize, shows_content: bool) -> Self {
+        Self {
+            shown: DisplayOptions { content: shows_content, ..DisplayOptions::default() },
+            masker: Masker::from_environment([]).into(),
+            collected: Some((RefCell::default(), bytes_max)),
+            ..Self::default()
+        }
+    }
+
+    /// What it has collected.
+    pub fn take_collected(&self) -> String {
+        let Some((text, bytes_max)) = &self.collected else { return String::new() };
+        let mut text = text.take();
+        if text.len() > *bytes_max {
+            text.truncate(text.floor_char_boundary(bytes_max.saturating_sub(CUT_MARK.len())));
+            text.push_str(CUT_MARK);
+        }
+        text
+    }
+
     /// Prints what is still held back, and how to see more.
-    pub(crate) fn finish(&self) {
+    pub fn finish(&self) {
         if let Some(brief) = &self.brief {
             let rest = brief.borrow_mut().finish();
             self.write_masked(&format!("{rest}\n--debug-body 16KiB shows every request and response\n"), false);
@@ -84,23 +115,23 @@ impl DebugPrinter {
     }
 
     /// The values that it masks.
-    pub(crate) fn setup_values(&self) -> Arc<SetupValues> {
+    fn setup_values(&self) -> Arc<SetupValues> {
         Arc::clone(&self.setup_values)
     }
 
     /// Masks the secrets of a scenario.
-    pub(crate) fn apply(&self, rules: &SecretRules) {
+    fn apply(&self, rules: &SecretRules) {
         rules.values.iter().for_each(|value| self.masker.borrow_mut().add(value));
         self.pending.replace((rules.has_extracted && !self.shown.secrets).then(String::new));
     }
 
     /// Prints nothing until [`Self::release`], when the values of a hook are known.
-    pub(crate) fn withhold(&self) {
+    fn withhold(&self) {
         self.withheld.replace(Some(String::new()));
     }
 
     /// Prints what was withheld. The next user starts without variables.
-    pub(crate) fn release(&self) {
+    fn release(&self) {
         self.variables.take();
         self.write_masked(&self.withheld.take().unwrap_or_default(), false);
     }
@@ -122,7 +153,7 @@ impl DebugPrinter {
     }
 
     /// Writes what the user of a locustfile has done.
-    pub(crate) fn show(&self, event: DebugEvent) {
+    pub fn show(&self, event: DebugEvent) {
         let failed = matches!(event, DebugEvent::Sample { failure: Some(_), .. } | DebugEvent::Exception(_));
         self.masker.borrow_mut().learn(&locust::find_secrets(&event));
         let parts = locust::list_parts(&event);
@@ -135,6 +166,12 @@ impl DebugPrinter {
 
     fn write(&self, output: &[u8], failed: bool) {
         self.failures.set(self.failures.get() + u64::from(failed));
+        if let Some((text, bytes_max)) = &self.collected {
+            if text.borrow().len() <= *bytes_max {
+                text.borrow_mut().push_str(&String::from_utf8_lossy(output));
+            }
+            return;
+        }
         let mut stdout = std::io::stdout().lock();
         if let Err(error) = stdout.write_all(output).and_then(|()| stdout.flush()) {
             tracing::debug!(%error, "standard output is closed");
@@ -144,6 +181,7 @@ impl DebugPrinter {
     /// The lines for an event; none if it contains nothing new.
     fn lines(&self, event: &Event<'_>) -> String {
         match event {
+            other if !self.shown.content => text::format_event(other, self.shown),
             Event::Variables(variables) => text::changes(&mut self.variables.borrow_mut(), variables),
             other => {
                 let reason = self.last_response.borrow_mut().follow(other, &|text| self.mask(text));

@@ -27,11 +27,13 @@ pub(super) struct DisplayOptions {
     pub(super) secrets: bool,
     /// Bytes of each body.
     pub(super) body_bytes: usize,
+    /// Whether bodies and extracted values are.
+    pub(super) content: bool,
 }
 
 impl Default for DisplayOptions {
     fn default() -> Self {
-        Self { secrets: false, body_bytes: BODY_SHOWN_BYTES }
+        Self { secrets: false, body_bytes: BODY_SHOWN_BYTES, content: true }
     }
 }
 
@@ -54,6 +56,7 @@ fn format_unescaped(event: &Event<'_>, shown: DisplayOptions) -> String {
         Event::Fails(error, took) => format!("< no response: {error}\n{}", times(*took)),
         Event::Checks { check, failure: None } => format!("  ok      {check}\n"),
         Event::Checks { check, failure: Some(failure) } => format!("  FAILED  {check}: {failure}\n"),
+        Event::Extracts { variable, value: Ok(_) } if !shown.content => format!("  extract {variable}\n"),
         Event::Extracts { variable, value: Ok(value) } => {
             format!("  extract {variable} = {}\n", cut(&json::to_string(value)))
         }
@@ -155,6 +158,9 @@ pub(super) fn response(
 fn body(content: &[u8], longer: bool, mark: char, shown: DisplayOptions) -> String {
     if content.is_empty() {
         return String::new();
+    }
+    if !shown.content {
+        return format!("{mark}\n{mark} ({} bytes; samples are turned off)\n", content.len());
     }
     let (text, is_text) = match std::str::from_utf8(content) {
         Ok(text) => (text, true),
