@@ -8,7 +8,7 @@ use akrida_access_log::spec::{Field, LogSpec, Pattern};
 use akrida_cluster::exit::Exit;
 use akrida_import::limits::{IMPORT_BYTES_MAX, REFERENCED_BYTES_MAX};
 use akrida_import::{
-    ImportError, ImportOptions, Imported, SourceFile, Tool, decoded, import_log, import_with, locust, summarize,
+    ImportError, ImportOptions, Imported, SourceFile, Tool, decoded, format_notes, import_log, import_with, locust,
 };
 use akrida_kind::prepared_log::{self, LocalLog};
 use akrida_locust::python::interpreter::SearchPaths;
@@ -168,15 +168,7 @@ fn parsed_by_python(asked: Option<PathBuf>, source: &[u8]) -> anyhow::Result<Str
 }
 
 fn print_notes(name: &str, imported: &Imported) {
-    let notes = summarize(&imported.notes).into_iter().map(|(note, more)| {
-        let more = if more > 0 {
-            format!(" (and {more} more like it, which the scenario has as comments)")
-        } else {
-            String::new()
-        };
-        format!("{}:{}:{}: {}{more}\n", note.file.as_deref().unwrap_or(name), note.at.line, note.at.column, note.text())
-    });
-    print_to_stderr(&notes.collect::<String>());
+    print_to_stderr(&String::from_iter(format_notes(name, &imported.notes).into_iter().map(|line| line + "\n")));
 }
 
 /// Validates the scenario as `akrida check` does. A source may contain what a scenario cannot express, which the user

@@ -29,7 +29,7 @@ pub use akrida_draft::note::Note;
 use akrida_draft::note::Notes;
 pub use akrida_draft::text::{decoded, literal};
 pub use akrida_import_locust as locust;
-pub use note_summary::summarize;
+pub use note_summary::{format_notes, summarize};
 use source::parse;
 pub use source::{ImportError, ImportOptions, ReadFile, SourceFile};
 pub use tool::Tool;

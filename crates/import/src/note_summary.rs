@@ -5,6 +5,20 @@ use akrida_draft::note::Note;
 /// So many notes are shown as they are.
 const SHOWN_WHOLE_MAX: usize = 20;
 
+/// A line for each note that [`summarize`] keeps, with its place in the file of this name.
+#[must_use]
+pub fn format_notes(name: &str, notes: &[Note]) -> Vec<String> {
+    let format = |(note, more): (&Note, usize)| {
+        let more = if more > 0 {
+            format!(" (and {more} more like it, which the scenario has as comments)")
+        } else {
+            String::new()
+        };
+        format!("{}:{}:{}: {}{more}", note.file.as_deref().unwrap_or(name), note.at.line, note.at.column, note.text())
+    };
+    summarize(notes).into_iter().map(format).collect()
+}
+
 /// The first note of each kind, with the number of further ones, once there are many.
 #[must_use]
 pub fn summarize(notes: &[Note]) -> Vec<(&Note, usize)> {
