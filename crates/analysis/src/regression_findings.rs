@@ -10,7 +10,7 @@ pub(crate) fn explain(comparison: &Comparison, base: &Estimates, new: &Estimates
     let Some(worst) = comparison.find_worst() else { return Vec::new() };
     let largest = Finding::new(
         FindingKind::Regression,
-        format!("The largest regression is in {}.", worst.describe()),
+        format!("Relative to its earlier value, the largest regression is in {}.", worst.describe()),
         Evidence::Comparison,
         (!worst.is_overall()).then(|| worst.name_owner().to_owned()),
     );

@@ -277,7 +277,7 @@ fn a_failing_period_has_the_seconds_of_its_first_and_last_failure() {
     };
     let near = find_with([22.0, 34.0]);
     assert_eq!(headlines(&near), ["GET /a failed from 0:22 to 0:34"]);
-    assert_eq!((near[0].from_s, near[0].to_s), (Some(22), Some(34)));
+    assert_eq!((near[0].from_s, near[0].to_s), (Some(22), Some(35)), "the period has the last failure");
     assert_eq!(headlines(&find_with([2.0, 55.0])), ["GET /a failed from 0:25 to 0:31"]);
 }
 

@@ -28,9 +28,8 @@ pub(super) fn describe(group: &Group<'_>, run: &RunSeries<'_>, generator: &Gener
     let (during_us, names) = (find_during_us(group), list_names(&endpoints));
     // Failures are instants, and have the second in which they occur, here as in the lists of failures.
     let is_failing = matches!(first.symptom, Symptom::Failing { .. });
-    let to_s = if is_failing { during_us.end.saturating_sub(1) / SECOND_US } else { during_us.end.div_ceil(SECOND_US) };
-    let from_s = during_us.start / SECOND_US;
-    let when = describe_time(&during_us, [from_s, to_s], &run.measured_us);
+    let (from_s, to_s) = (during_us.start / SECOND_US, during_us.end.div_ceil(SECOND_US));
+    let when = describe_time(&during_us, [from_s, to_s.saturating_sub(is_failing.into())], &run.measured_us);
     let (kind, evidence, verb, amount, delay) = match first.symptom {
         Symptom::Failing { .. } => {
             let amount = describe_failures(group) + &describe_message(group, &during_us);
