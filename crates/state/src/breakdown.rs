@@ -7,6 +7,7 @@ use akrida_model::stats::breakdown::Breakdown;
 use akrida_model::stats::run::MergedIntervals;
 
 use crate::ClusterState;
+use crate::cluster_version::RELEASE_0_5;
 use crate::command::DeltaBatch;
 use crate::run::Run;
 
@@ -60,8 +61,8 @@ impl Run {
     }
 
     pub(super) fn finish_breakdown(&mut self) {
-        if let Some(breakdown) = self.breakdown_mut() {
-            breakdown.finish();
-        }
+        let finish =
+            if self.rules_version() >= RELEASE_0_5 { Breakdown::finish_with_fine_windows } else { Breakdown::finish };
+        self.breakdown_mut().into_iter().for_each(finish);
     }
 }

@@ -2,6 +2,7 @@
 
 mod bands;
 mod counts;
+mod period;
 #[cfg(test)]
 mod tests;
 mod timeline;
@@ -21,6 +22,7 @@ use crate::limits;
 use bands::Bands;
 pub use bands::{PERCENTILES, to_band_middle_us};
 pub use counts::Counts;
+pub use period::{Period, PeriodFigures};
 pub use timeline::{COLUMNS_MAX, Span};
 use timeline::{Slot, Timeline};
 use windows::Windows;
@@ -162,7 +164,16 @@ impl Breakdown {
 
     /// Shrinks the histograms of an ended run to what its [`PERCENTILES`] need. Nothing may be added afterwards.
     pub fn finish(&mut self) {
-        self.keep_latency_windows();
+        self.finish_with(windows::WINDOWS_MAX);
+    }
+
+    /// The same with windows that are fine enough to select a minute of an hour. They take cluster version 8.
+    pub fn finish_with_fine_windows(&mut self) {
+        self.finish_with(windows::FINE_WINDOWS_MAX);
+    }
+
+    fn finish_with(&mut self, windows_max: usize) {
+        self.keep_latency_windows(windows_max);
         self.latencies.rewrite(Bands::keep_only_percentiles);
     }
 

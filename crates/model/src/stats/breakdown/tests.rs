@@ -188,3 +188,55 @@ fn two_intervals_of_a_worker_in_one_second_add_up() {
     }
     assert_eq!(intervals.seconds[&(0, 0)].workers[&worker].counts.map(|counts| counts.requests), Some(2));
 }
+
+/// An hour of `/` at 10 ms with a slow 31st minute, beside `/other` at 1 ms.
+fn record_slow_minute() -> Recording {
+    let mut recording = Recording { breakdown: Breakdown::default().with_windows(), ..Recording::default() };
+    for second in 0..3_600 {
+        let latency_us = if second / 60 == 30 { 900_000 } else { 10_000 };
+        recording.add("w", &interval(second, "/", &[latency_us; 3]));
+        recording.add("w", &interval(second, "/other", &[1_000]));
+    }
+    recording
+}
+
+#[test]
+fn a_period_isolates_a_slow_minute_of_an_hour() {
+    let mut breakdown = record_slow_minute().breakdown;
+    let minute = 1_800 * SECOND..1_860 * SECOND;
+    let outline = |breakdown: &Breakdown, range_us| {
+        let period = breakdown.select_period(range_us).expect("a period");
+        let [(_, slow), (_, other)] = period.rows[..] else { panic!("{period:?}") };
+        let seconds = period.span.width_us() / SECOND;
+        assert_eq!([slow, other, period.total].map(|row| row.counts.requests), [3, 1, 4].map(|each| each * seconds));
+        let median_ms = |row: PeriodFigures| row.percentiles_us.expect("latencies")[0] / 1_000;
+        (period.span.from_us / SECOND, period.span.to_us / SECOND, slow.counts.failures, median_ms(slow) / 100)
+    };
+    assert_eq!(outline(&breakdown, &minute), (1_792, 1_856, 168, 9), "while the run is active");
+    breakdown.finish_with_fine_windows();
+    assert_eq!(outline(&breakdown, &minute), (1_792, 1_856, 168, 9));
+    let (snapped, moment, all) = (1_792 * SECOND..1_856 * SECOND, 100 * SECOND..101 * SECOND, 0..u64::MAX);
+    assert_eq!(outline(&breakdown, &snapped), (1_792, 1_856, 168, 9));
+    assert_eq!(outline(&breakdown, &moment), (96, 128, 0, 0));
+    assert_eq!(outline(&breakdown, &all), (0, 3_600, 180, 0));
+    assert_eq!(breakdown.select_period(&(3_600 * SECOND..u64::MAX)), None);
+}
+
+#[test]
+fn comparisons_read_the_same_windows_however_fine_the_stored_ones_are() {
+    let mut coarse = record_slow_minute().breakdown;
+    let mut fine = coarse.clone();
+    coarse.finish();
+    fine.finish_with_fine_windows();
+    let [coarse, fine] = [coarse, fine].map(|breakdown| breakdown.latency_windows());
+    assert_eq!((fine.spans.len(), &fine.spans, &fine.rows), (15, &coarse.spans, &coarse.rows));
+}
+
+#[test]
+fn a_period_of_a_run_without_windows_has_counts_and_no_percentiles() {
+    let mut recording = Recording::default();
+    (0..10).for_each(|second| recording.add("w", &interval(second, "/", &[1_000, 2_000])));
+    recording.breakdown.finish();
+    let total = recording.breakdown.select_period(&(2 * SECOND..5 * SECOND)).expect("a period").total;
+    assert_eq!((total.counts.requests, total.percentiles_us), (6, None));
+}

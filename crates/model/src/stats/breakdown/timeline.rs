@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::iter;
 use std::marker::PhantomData;
+use std::ops::Range;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -82,6 +83,10 @@ impl Span {
 impl<C: Cell> Timeline<C> {
     pub(super) fn width_s(&self) -> u64 {
         1 << self.doublings.min(63)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.columns.is_empty()
     }
 
     /// Adds values to the cells of their rows. A row may occur several times.
@@ -161,6 +166,39 @@ impl<C: Cell> Timeline<C> {
     /// The same for a whole segment.
     pub(super) fn sum(&self, segment: u32, outputs: &[Option<usize>], count: usize) -> Vec<C> {
         sum_rows(self.columns.values().filter(|column| column.span.segment == segment), outputs, count)
+    }
+
+    /// The same for the columns of these seconds, which begin and end with a column.
+    pub(super) fn sum_seconds(
+        &self,
+        segment: u32,
+        seconds: &Range<u64>,
+        outputs: &[Option<usize>],
+        count: usize,
+    ) -> Vec<C> {
+        let keys = (segment, seconds.start / self.width_s())..(segment, seconds.end / self.width_s());
+        sum_rows(self.columns.range(keys).map(|(_, column)| column), outputs, count)
+    }
+
+    /// The columns of which a range covers at least half, or else the one of which it covers most: the time that they
+    /// measured, and the seconds that they are filed under.
+    pub(super) fn snap(&self, segment: u32, range_us: &Range<u64>) -> Option<(Span, Range<u64>)> {
+        let own = self.columns.range((segment, 0)..=(segment, u64::MAX));
+        let mut columns = Vec::from_iter(own.map(|((_, index), column)| (*index, column.span)));
+        for at in 1..columns.len() {
+            // As for points: a stalled worker's long interval does not widen its column.
+            columns[at - 1].1.to_us = columns[at - 1].1.to_us.min(columns[at].1.from_us);
+        }
+        let covered_us = |span: &Span| span.to_us.min(range_us.end).saturating_sub(span.from_us.max(range_us.start));
+        columns.retain(|(_, span)| covered_us(span) > 0);
+        let most = columns.iter().max_by_key(|(_, span)| covered_us(span))?;
+        let mut halves = columns.iter().filter(|(_, span)| covered_us(span) >= span.width_us() / 2);
+        let first = halves.next().unwrap_or(most);
+        let last = halves.next_back().unwrap_or(first);
+        Some((
+            first.1.union(last.1),
+            first.0.saturating_mul(self.width_s())..(last.0 + 1).saturating_mul(self.width_s()),
+        ))
     }
 
     /// The span of each point, and how many columns it has. A part of a second, at the end of a run or of its warm-up,

@@ -15,7 +15,12 @@ use crate::stats::metrics::Fixed;
 use crate::stats::run::MergedInterval;
 use crate::stats::varint;
 
-const WINDOWS_MAX: usize = 24;
+/// The windows that comparisons read.
+pub(super) const WINDOWS_MAX: usize = 24;
+
+/// The windows that are stored for periods: 32 s wide in a run of an hour.
+pub(super) const FINE_WINDOWS_MAX: usize = 128;
+
 const LATENCIES_BYTES_MAX: usize = 2 * 1024 * 1024;
 const TRENDS_BYTES_MAX: usize = 1024 * 1024;
 pub(super) const BYTES_MAX: usize = LATENCIES_BYTES_MAX + TRENDS_BYTES_MAX;
@@ -106,17 +111,23 @@ impl Breakdown {
         }
     }
 
-    pub(super) fn keep_latency_windows(&mut self) {
+    pub(super) fn keep_latency_windows(&mut self, windows_max: usize) {
         if let Some(windows) = &mut self.windows {
-            windows.latencies = self.latencies.coarsen(self.segment, WINDOWS_MAX, LATENCIES_BYTES_MAX);
+            windows.latencies = self.latencies.coarsen(self.segment, windows_max, LATENCIES_BYTES_MAX);
         }
+    }
+
+    /// The finest histograms that can be merged: those of the series, until the run ends and keeps only their percentiles.
+    pub(super) fn find_whole_histograms(&self) -> Option<&Timeline<Bands>> {
+        let kept = &self.windows.as_ref()?.latencies;
+        Some(if kept.is_empty() { &self.latencies } else { kept })
     }
 
     /// The same with the latency windows so far, for a run that has not ended.
     #[must_use]
     pub fn with_latency_windows(&self) -> Self {
         let mut so_far = self.clone();
-        so_far.keep_latency_windows();
+        so_far.keep_latency_windows(WINDOWS_MAX);
         so_far
     }
 
@@ -130,7 +141,8 @@ impl Breakdown {
     /// The latencies of each endpoint, once the run has ended.
     #[must_use]
     pub fn latency_windows(&self) -> WindowTable<EndpointKey, BandCounts> {
-        read(&self.windows.clone().unwrap_or_default().latencies, &self.endpoints, Bands::to_sparse)
+        let kept = self.windows.clone().unwrap_or_default().latencies;
+        read(&kept.coarsen(self.segment, WINDOWS_MAX, LATENCIES_BYTES_MAX), &self.endpoints, Bands::to_sparse)
     }
 
     /// The values of each trend.
