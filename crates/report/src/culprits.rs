@@ -195,7 +195,7 @@ mod tests {
         let [console, markdown, html] = render(&view(1, headline));
         assert_eq!(console.lines().next(), Some(&*format!("FAILED: {headline}")));
         assert_eq!(markdown.lines().nth(3), Some(&*format!("- {headline}")));
-        assert!(html.contains(&format!("</h1>\n<p class=\"reason bad\">{headline}</p>")));
+        assert!(html.contains(&format!("</p>\n<p class=\"reason bad\">{headline}</p>")));
         assert!(render(&view(0, headline)).iter().all(|text| !text.contains(headline)));
     }
 

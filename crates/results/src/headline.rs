@@ -4,9 +4,12 @@
 use akrida_analysis::comparison::Comparison;
 use akrida_analysis::figure_change::Outcome;
 use akrida_notice::Code;
+use akrida_text::numbers::grouped;
 
 use crate::validity;
-use crate::view::RunView;
+use crate::view::{RunView, Status};
+
+const REGRESSED: &str = "Regressed";
 
 /// The answer of a comparison, or of a run that has one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +50,7 @@ impl Headline {
     #[must_use]
     pub fn from_comparison(comparison: &Comparison) -> Self {
         let (word, level) = match comparison.result {
-            Outcome::Regressed => ("Regressed", Level::Bad),
+            Outcome::Regressed => (REGRESSED, Level::Bad),
             Outcome::Inconclusive => ("Inconclusive", Level::Warning),
             Outcome::Unchanged => ("Unchanged", Level::Good),
             Outcome::Improved => ("Improved", Level::Good),
@@ -79,6 +82,56 @@ impl Headline {
         })
     }
 
+    /// The result of any run, or how an active one stands: what the web UI and the HTML report open with. Good is only
+    /// a run about which there is no doubt.
+    #[must_use]
+    pub fn conclude(view: &RunView) -> Self {
+        let mut headline = Self::from_view(view).unwrap_or_else(|| Self::from_verdict(view));
+        let failures = list_other_failures(view);
+        if headline.word == REGRESSED && !failures.is_empty() {
+            headline.sentence = format!("{}; {}", failures.join("; "), headline.sentence);
+        }
+        let has_doubts = !view.verdict.warnings.is_empty() || view.validity.verdict != validity::Verdict::Valid;
+        if headline.level == Level::Good && has_doubts {
+            headline.level = Level::Warning;
+            headline.sentence.push_str("; see the warnings");
+        }
+        headline
+    }
+
+    fn from_verdict(view: &RunView) -> Self {
+        let RunView { verdict, total, .. } = view;
+        let counts = || match (total.requests, total.failures) {
+            (0, _) => "no request has ended".to_owned(),
+            (1, 0) => "the only request succeeded".to_owned(),
+            (requests, 0) => format!("all {} requests succeeded", grouped(requests)),
+            (requests, failures) => format!("{} of {} requests failed", grouped(failures), grouped(requests)),
+        };
+        let kept = || match view.thresholds.len() {
+            count if count == 0 || !view.thresholds.iter().all(|one| one.verdict.is_kept()) => counts(),
+            1 => format!("{}, and the threshold holds", counts()),
+            count => format!("{}, and all {count} thresholds hold", counts()),
+        };
+        let reasons = verdict.reasons.join("; ");
+        let (word, level, sentence) = match verdict.exit_code {
+            Some(0) if view.validity.verdict == validity::Verdict::Invalid => {
+                ("Invalid", Level::Bad, "the results do not describe the target".to_owned())
+            }
+            // The exit code of errors may be set to 0.
+            Some(0) if !reasons.is_empty() => ("Passed", Level::Warning, reasons),
+            Some(0) => ("Passed", Level::Good, kept()),
+            Some(_) => ("Failed", Level::Bad, if reasons.is_empty() { verdict.message.clone() } else { reasons }),
+            None if view.status != Status::Stopped && view.search.is_some() => ("Searching", Level::Neutral, counts()),
+            None if view.status != Status::Stopped && view.run.is_warming_up => {
+                ("Warming up", Level::Neutral, counts())
+            }
+            None if !reasons.is_empty() => ("Failing", Level::Bad, reasons),
+            None if view.status == Status::Stopped || total.requests == 0 => ("Pending", Level::Neutral, counts()),
+            None => ("Passing", Level::Good, kept()),
+        };
+        Self { word, level, sentence }
+    }
+
     /// A paired run is judged at its end, so until then it must not look as if it were passing.
     fn from_active(view: &RunView) -> Option<Self> {
         let old = view.old_side.as_ref().filter(|_| view.verdict.reasons.is_empty() && !view.run.is_warming_up)?;
@@ -107,7 +160,6 @@ mod tests {
 
     use super::*;
     use crate::check::Evidence;
-    use crate::view::Status;
     use crate::view::analysis::Analysis;
 
     /// A finished run with this result, judged after `change`.
@@ -166,6 +218,28 @@ mod tests {
         let invalid = |view: &mut RunView| view.validity.verdict = validity::Verdict::Invalid;
         assert_eq!(read(Outcome::Unchanged, invalid), (0, "Invalid", Level::Bad));
         assert_eq!(read(Outcome::Inconclusive, invalid), (0, "Inconclusive", Level::Warning));
+    }
+
+    #[test]
+    fn every_run_has_one_result_and_only_one_without_doubts_is_good() {
+        let conclude = |change: fn(&mut RunView)| {
+            let Headline { word, level, sentence } =
+                Headline::conclude(&judge(Outcome::Unchanged, BaselineMode::Required, |view| {
+                    view.analysis = None;
+                    change(view);
+                }));
+            (word, level, sentence)
+        };
+        assert_eq!(conclude(|_| ()), ("Passed", Level::Good, "all 10 requests succeeded".to_owned()));
+        let (word, level, sentence) = conclude(miss_threshold);
+        assert!((word, level) == ("Failed", Level::Bad) && sentence.contains("p95 < 1ms"), "{sentence}");
+        let (word, level, _) = conclude(|view| view.validity.verdict = validity::Verdict::Degraded);
+        assert_eq!((word, level), ("Passed", Level::Warning));
+        let (word, level, _) = conclude(|view| view.validity.verdict = validity::Verdict::Invalid);
+        assert_eq!((word, level), ("Invalid", Level::Bad));
+        let regressed = Headline::conclude(&judge(Outcome::Regressed, BaselineMode::Required, miss_threshold));
+        assert_eq!((regressed.word, regressed.level), ("Regressed", Level::Bad));
+        assert!(regressed.sentence.contains("p95 < 1ms") && regressed.sentence.ends_with("; why"), "{regressed:?}");
     }
 
     #[test]

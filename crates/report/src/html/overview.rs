@@ -8,7 +8,6 @@ use akrida_model::plan::arrivals::Distribution;
 use akrida_notice::{Level, Row};
 use akrida_results::headline::Headline;
 use akrida_results::notices::ListedNotice;
-use akrida_results::validity;
 use akrida_results::view::{ArrivalsView, EndpointView, RunView, Status};
 use akrida_text::numbers::grouped;
 use serde::Serialize;
@@ -20,10 +19,10 @@ const SLOWEST_SHOWN: usize = 5;
 
 #[derive(Serialize)]
 pub(super) struct Overview {
-    /// The word of the headline, if the run has one.
+    /// The word of its result.
     verdict: Badge,
     /// Its sentence.
-    answer: Option<String>,
+    answer: String,
     /// Where and when a failed run went wrong.
     opening: Option<String>,
     /// Why the run has failed, or is failing.
@@ -32,7 +31,7 @@ pub(super) struct Overview {
     evidence: Vec<String>,
     /// The exit code, or why there is none yet.
     ending: String,
-    validity: Badge,
+    validity: &'static str,
     validity_meaning: &'static str,
     tiles: Vec<Tile>,
     /// What became of the arrivals of an open model.
@@ -90,25 +89,18 @@ impl Notice {
 
 pub(super) fn content(view: &RunView) -> Overview {
     let RunView { verdict, validity, .. } = view;
-    let tone = match validity.verdict {
-        validity::Verdict::Valid => "good",
-        validity::Verdict::Degraded => "warning",
-        validity::Verdict::Invalid => "bad",
-    };
-    let headline = Headline::from_view(view);
+    let Headline { word, level, sentence } = Headline::conclude(view);
     let (of_comparison, notices) = answer::split_notices(view);
     Overview {
-        verdict: headline
-            .as_ref()
-            .map_or_else(|| verdict_badge(view), |one| Badge { word: one.word, tone: one.level.as_str() }),
-        answer: headline.map(|headline| headline.sentence),
+        verdict: Badge { word, tone: level.as_str() },
+        answer: sentence,
         opening: culprits::opening(view),
         slowest: culprits::list_slowest(view, SLOWEST_SHOWN),
         notices: notices.into_iter().map(Notice::new).collect(),
         comparison_notices: of_comparison.into_iter().map(Notice::new).collect(),
         evidence: crate::evidence::lines(view),
         ending: verdict.exit_code.map_or_else(|| verdict.message.clone(), |code| format!("exit code {code}")),
-        validity: Badge { word: validity.verdict.as_str(), tone },
+        validity: validity.verdict.as_str(),
         validity_meaning: validity_text::meaning(validity.verdict),
         tiles: view
             .search
@@ -118,16 +110,6 @@ pub(super) fn content(view: &RunView) -> Overview {
         arrivals: view.arrivals.map(arrivals).unwrap_or_default(),
         thresholds: view.thresholds.iter().map(|result| threshold(result, view.status == Status::Stopped)).collect(),
     }
-}
-
-fn verdict_badge(RunView { verdict, .. }: &RunView) -> Badge {
-    let (word, tone) = match verdict.exit_code {
-        Some(0) => ("Passed", "good"),
-        Some(_) => ("Failed", "bad"),
-        None if verdict.reasons.is_empty() => ("Pending", "calm"),
-        None => ("Failing", "bad"),
-    };
-    Badge { word, tone }
 }
 
 /// Each with the figure of the old side or the baseline, if there is one.

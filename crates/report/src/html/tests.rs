@@ -75,12 +75,12 @@ fn the_verdict_and_its_reasons_come_first_and_charts_before_tables() {
     let mut view = sample_view::busy();
     (view.verdict.exit_code, view.verdict.reasons) = (Some(1), vec!["3 exceptions".to_owned()]);
     let html = page(&view);
-    let parts = ["<svg", "badge bad\">Failed<", "DEGRADED", "3 exceptions", "<dt>p95</dt>", "<figure", "<table"];
+    let parts = ["<svg", "badge bad\">Failed<", "3 exceptions", "DEGRADED", "<dt>p95</dt>", "<figure", "<table"];
     let positions = parts.map(|part| html.find(part).expect(part));
     assert!(positions.is_sorted(), "{positions:?}");
     assert!(!html.contains("th percentile"));
     (view.verdict.exit_code, view.verdict.reasons) = (Some(0), Vec::new());
-    assert!(page(&view).contains("badge good\">Passed<"));
+    assert!(page(&view).contains("badge warning\">Passed<"), "it is DEGRADED");
 }
 
 #[test]
@@ -193,7 +193,7 @@ fn an_empty_run_has_a_page_without_charts() {
     let html = report(&sample_view::empty(), None, Theme::Dark).unwrap();
     assert!(html.contains("<html lang=\"en\" data-theme=\"dark\">"));
     assert!(html.contains("<dt>Median</dt><dd><strong>–</strong> ms</dd>"), "{html}");
-    assert!(html.contains("describe the target\">Validity <span class=\"badge good\">VALID</span>"));
+    assert!(html.contains("describe the target\">VALID</span>"));
     for absent in ["<figure", "id=\"charts\"", "<h2>Exceptions", "<h2>Transactions", "<h2>Final ratio", "NaN"] {
         assert!(!html.contains(absent), "{absent}");
     }

@@ -29,6 +29,8 @@ pub struct RunLine {
     pub verdict: Verdict,
     /// That of a compared run, once its verdict is final.
     pub headline: Option<Headline>,
+    /// That of any run.
+    pub result: Headline,
 }
 
 impl RunLine {
@@ -50,6 +52,7 @@ impl From<&RunView> for RunLine {
             validity: view.validity.verdict,
             verdict: view.verdict.clone(),
             headline: view.verdict.exit_code.and_then(|_| Headline::from_view(view)),
+            result: Headline::conclude(view),
         }
     }
 }
