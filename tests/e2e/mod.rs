@@ -13,6 +13,7 @@ mod debug_user;
 mod demo;
 mod descriptions;
 mod drills;
+mod editing;
 mod feed;
 mod feeders;
 mod fuzz_corpus;

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 mod fake_master;
+mod fake_scenario;
 
 mod client;
 mod cluster_run;

@@ -176,6 +176,11 @@ export type Identity = {
   "role": "viewer" | "tester" | "operator";
 };
 
+export type ImportedScenario = {
+  "notes": Array<string>;
+  "text": string;
+};
+
 export type Join = {
   "cluster_version": number;
   "is_dry_run"?: boolean;
@@ -228,6 +233,7 @@ export type JudgeDrill = {
 
 export type KeepScenario = {
   "bundle"?: object | null;
+  "replaces"?: string | null;
   "text"?: string | null;
 };
 
@@ -311,6 +317,29 @@ export type OccurrenceListed = {
 };
 
 export type OnLoss = "replace" | "continue" | "fail";
+
+export type PeriodLine = {
+  "failures": number;
+  "max_us"?: number | null;
+  "mean_us"?: number | null;
+  "method": string;
+  "name": string;
+  "p50_us"?: number | null;
+  "p90_us"?: number | null;
+  "p95_us"?: number | null;
+  "p99_us"?: number | null;
+  "requests": number;
+  "timed": number;
+};
+
+export type PeriodStatistics = {
+  "endpoints": Array<PeriodLine>;
+  "from_s": number;
+  "groups": Array<PeriodLine>;
+  "to_s": number;
+  "totals": PeriodLine;
+  "window_s": number;
+};
 
 export type PersonListed = {
   "is_suspended": boolean;
@@ -478,6 +507,7 @@ export type SaveScenario = {
     "users"?: number;
   } | null;
   "name": string;
+  "replaces"?: string | null;
   "text"?: string | null;
   "user"?: string | null;
 };
@@ -746,8 +776,28 @@ export type TrendRun = {
   "p50_us"?: number | null;
   "p95_us"?: number | null;
   "p99_us"?: number | null;
+  "result"?: RunHeadline | null;
   "rps": number;
   "users_max": number;
+};
+
+export type TryStarted = {
+  "id": string;
+};
+
+export type TryStatus = {
+  "error"?: string | null;
+  "failures": number;
+  "is_done": boolean;
+  "output": string;
+  "worker": string;
+};
+
+export type TryUser = {
+  "class"?: string | null;
+  "host"?: string | null;
+  "name"?: string | null;
+  "text": string;
 };
 
 export type WorkerRanking = {
@@ -1213,6 +1263,10 @@ export type RunSummary = {
       "finished": number;
       "gone": number;
       "stuck": number;
+    }>;
+    "edits"?: Array<{
+      "at_s": number;
+      "users": number;
     }>;
   };
   "drills": Array<{

@@ -1,5 +1,6 @@
 //! The worker actor: gives the core its messages and its time, and carries its decisions to the engine and the leader.
 
+pub(super) mod debug_user;
 mod hooks;
 mod vitals;
 
@@ -70,6 +71,7 @@ pub struct WorkerActor {
     notices: Notices,
     /// Not in a process that also follows the run, which logs them itself.
     logs_notices: bool,
+    run_debug_user: Option<debug_user::RunDebugUser>,
     timer: Option<SpawnHandle>,
     end: watch::Sender<Option<WorkerEnd>>,
 }
@@ -103,6 +105,7 @@ impl WorkerActor {
             master_side: None,
             notices: Notices::default(),
             logs_notices: false,
+            run_debug_user: None,
             timer: None,
             end: watch::Sender::new(None),
         }
@@ -172,6 +175,9 @@ impl WorkerActor {
                 link.deliver(run, MasterSideSegment { epoch, segment });
             }
             return;
+        }
+        if let Input::Message(ToWorker::DebugUser(order)) = input {
+            return self.debug_user(order, context);
         }
         let was_welcomed = self.core.is_welcomed();
         let outputs = self.core.step(input, self.now_us());

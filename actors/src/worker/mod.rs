@@ -21,6 +21,7 @@ mod relay;
 mod snapshot;
 
 pub use actor::WorkerActor;
+pub use actor::debug_user::RunDebugUser;
 pub use log_tail::ReadLog;
 pub use measured::WorkerTotals;
 pub use messages::{AwaitEnd, Connect, Drain, GiveUp, Retire, WorkerEnd};

@@ -67,6 +67,9 @@ pub const RUN_ENDPOINT_SERIES: &str = "/api/v1/runs/{id}/series/endpoint";
 /// The time series of one or more workers of a run.
 pub const RUN_WORKER_SERIES: &str = "/api/v1/runs/{id}/series/worker";
 
+/// The statistics of a period of a run.
+pub const RUN_PERIOD: &str = "/api/v1/runs/{id}/period";
+
 /// The workers of a run, ranked.
 pub const RUN_WORKERS: &str = "/api/v1/runs/{id}/workers";
 
@@ -76,6 +79,9 @@ pub const RUN_SAMPLES: &str = "/api/v1/runs/{id}/samples";
 /// What has become worse in a run since another one.
 pub const RUN_COMPARE: &str = "/api/v1/runs/{id}/compare";
 
+/// The ratios of the classes and tasks of a run, as in its report.
+pub const RUN_RATIOS: &str = "/api/v1/runs/{id}/ratios";
+
 /// A run as a file: a report or a table.
 pub const RUN_FILE: &str = "/api/v1/runs/{id}/files/{name}";
 
@@ -84,6 +90,15 @@ pub const SCENARIO: &str = "/api/v1/scenario";
 
 /// What is wrong with the text of a scenario.
 pub const SCENARIO_CHECK: &str = "/api/v1/scenario/check";
+
+/// Has a worker run one user of a scenario's text.
+pub const SCENARIO_TRY: &str = "/api/v1/scenario/try";
+
+/// What that user has done.
+pub const SCENARIO_TRY_STATUS: &str = "/api/v1/scenario/try/{id}";
+
+/// Converts another tool's file to a scenario.
+pub const SCENARIO_IMPORT: &str = "/api/v1/scenario/import";
 
 /// Lists the named scenarios (GET), saves one (POST). Names are not in paths: balancers block those that end in `/health`.
 pub const SCENARIOS: &str = "/api/v1/scenarios";

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
+use akrida_results::headline::Headline;
 use akrida_results::view::line::RunLine;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -62,6 +63,9 @@ pub struct KeepScenario {
     /// The text, in place of that of this scenario, and in its format, or else YAML.
     #[serde(default)]
     pub text: Option<String>,
+    /// The `text_version` that was edited, or "" for none. If the masters have another one, the answer is 409.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<String>,
 }
 
 /// Chunks of data files, by their hashes: those that a client wants to know of, or those that are lacking.
@@ -153,15 +157,21 @@ pub struct RunListed {
     pub headline: Option<RunHeadline>,
 }
 
-/// The answer of a compared run, for people.
+/// The result of a run, for people.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RunHeadline {
-    /// Regressed, Inconclusive, Unchanged or Improved; Failed or Invalid if the run is that for another reason.
+    /// Such as Passed, Failed or Invalid; Regressed, Inconclusive, Unchanged or Improved for a compared run.
     pub word: String,
-    /// Its colour: good, warning or bad.
+    /// Its colour: good, warning, bad or neutral.
     pub level: String,
     /// The reason, in one line.
     pub sentence: String,
+}
+
+impl From<&Headline> for RunHeadline {
+    fn from(Headline { word, level, sentence }: &Headline) -> Self {
+        Self { word: (*word).to_owned(), level: level.as_str().to_owned(), sentence: sentence.clone() }
+    }
 }
 
 /// How a run came out.
@@ -204,11 +214,7 @@ impl RunListed {
                 reasons: line.verdict.reasons.clone(),
                 warnings: line.verdict.warnings.clone(),
             }),
-            headline: line.headline.as_ref().map(|headline| RunHeadline {
-                word: headline.word.to_owned(),
-                level: headline.level.as_str().to_owned(),
-                sentence: headline.sentence.clone(),
-            }),
+            headline: line.headline.as_ref().map(RunHeadline::from),
         }
     }
 }

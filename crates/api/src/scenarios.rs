@@ -51,6 +51,9 @@ pub struct SaveScenario {
     /// The text, in place of that of the bundle or of the current version; their data files stay.
     #[serde(default)]
     pub text: Option<String>,
+    /// The `text_version` that was edited, or "" for none. If the scenario has another one, the answer is 409.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<String>,
     /// The defaults of its starts; unchanged if `None`.
     #[serde(default)]
     #[schema(inline)]

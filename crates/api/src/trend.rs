@@ -7,7 +7,7 @@ use akrida_state::trends::TrendRecord;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{RunListed, RunVerdict};
+use crate::{RunHeadline, RunListed, RunVerdict};
 
 /// The ended runs of one scenario.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -23,10 +23,10 @@ pub struct Trend {
     pub evicted: Vec<TrendRun>,
 }
 
-/// A run in a trend.
+/// A run with its main figures, in the list of runs and in a trend.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct TrendRun {
-    /// As in the list of runs.
+    /// What identifies it, and its verdict.
     #[serde(flatten)]
     #[schema(inline)]
     pub listed: RunListed,
@@ -44,6 +44,9 @@ pub struct TrendRun {
     pub p95_us: Option<u64>,
     /// The 99th percentile of all latencies, in microseconds.
     pub p99_us: Option<u64>,
+    /// Its result, or how it stands while it is active; absent for an evicted run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub result: Option<RunHeadline>,
 }
 
 impl Trend {
@@ -64,7 +67,8 @@ impl Trend {
 }
 
 impl TrendRun {
-    fn from_point(TrendPoint { line, elapsed_s, percentiles_us }: &TrendPoint) -> Self {
+    #[must_use]
+    pub fn from_point(TrendPoint { line, elapsed_s, percentiles_us }: &TrendPoint) -> Self {
         let [p50_us, p95_us, p99_us] = *percentiles_us;
         Self {
             listed: RunListed::from_line(line),
@@ -75,6 +79,7 @@ impl TrendRun {
             p50_us,
             p95_us,
             p99_us,
+            result: Some(RunHeadline::from(&line.result)),
         }
     }
 
@@ -104,7 +109,7 @@ impl TrendRun {
             headline: None,
         };
         let (rps, fail_ratio) = (ratio(requests, elapsed_s), ratio(failures, requests as f64));
-        Self { listed, users_max: record.users_max, elapsed_s, rps, fail_ratio, p50_us, p95_us, p99_us }
+        Self { listed, users_max: record.users_max, elapsed_s, rps, fail_ratio, p50_us, p95_us, p99_us, result: None }
     }
 }
 

@@ -93,7 +93,7 @@ impl ClusterClient {
     /// # Errors
     /// When the cluster refuses it or cannot act.
     pub async fn keep_scenario(&self, bundle: &Arc<Bundle>) -> Result<(), ClientError> {
-        let keep = KeepScenario { bundle: Some(Arc::clone(bundle)), text: None };
+        let keep = KeepScenario { bundle: Some(Arc::clone(bundle)), text: None, replaces: None };
         let body = rmp_serde::to_vec_named(&keep).expect("writing to memory does not fail");
         let answer_wait = limits::CLIENT_LONG_ANSWER_WAIT;
         let body = Some((MSGPACK, body.into()));

@@ -5,6 +5,7 @@
 mod class_load_formats;
 mod client_path_formats;
 mod comparison_formats;
+mod debug_user_formats;
 mod drill_formats;
 mod enrollment;
 mod enrollment_formats;

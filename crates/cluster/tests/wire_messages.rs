@@ -273,6 +273,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | ToWorker::Flush { .. }
         | ToWorker::Quit
         | ToWorker::Die
+        | ToWorker::DebugUser(_)
         | ToWorker::IntervalWidth { .. }
         | ToWorker::Hook(_)
         | ToWorker::NotNow { .. }
@@ -293,6 +294,7 @@ fn all_are_drawn(to: &ToWorker, from: &FromWorker) {
         | FromWorker::NoLeader
         | FromWorker::ExchangeRows { .. }
         | FromWorker::Log { .. }
+        | FromWorker::DebugReport(_)
         | FromWorker::Hook(_)
         | FromWorker::MasterSide { .. }
         | FromWorker::Warning { .. }
@@ -367,12 +369,17 @@ fn messages_of_an_earlier_build_are_understood() {
     understand(
         "to-worker",
         &a_draw().messages_to(),
-        &[crate::row_formats::to_worker(), crate::evidence_formats::flush()],
+        &[crate::row_formats::to_worker(), crate::evidence_formats::flush(), crate::debug_user_formats::to_worker()],
     );
     understand(
         "from-worker",
         &a_draw().messages_of(),
-        &[crate::row_formats::from_worker(), FromWorker::NoLeader, crate::notice_formats::from_worker()],
+        &[
+            crate::row_formats::from_worker(),
+            FromWorker::NoLeader,
+            crate::notice_formats::from_worker(),
+            crate::debug_user_formats::from_worker(),
+        ],
     );
 }
 

@@ -12,6 +12,7 @@ use akrida_model::ids::WorkerId;
 use akrida_transport::Downlink;
 
 use super::counters;
+use super::debug_users::DebugUsers;
 use super::host::{Asker, OpenLog, ProcessHost};
 use super::log::LogEvent;
 use super::parallel_sum::add_up_in_parallel;
@@ -23,6 +24,7 @@ use crate::limits;
 pub struct CoordinatorActor {
     pub(super) wiring: Wiring<Asker, Recipient<Downlink>>,
     pub(super) host: ProcessHost,
+    pub(super) debug_users: DebugUsers,
     worker_logs: WorkerLogs,
 }
 
@@ -35,7 +37,7 @@ impl CoordinatorActor {
         let settings = Settings { add_up: add_up_in_parallel, ..settings };
         let (publisher, published) = Publisher::new();
         let (wiring, host) = (Wiring::new(settings, seed), ProcessHost::new(open_log, publisher));
-        (Self { wiring, host, worker_logs: WorkerLogs::default() }, published)
+        (Self { wiring, host, debug_users: DebugUsers::default(), worker_logs: WorkerLogs::default() }, published)
     }
 
     /// Sets the keys of stored secrets.

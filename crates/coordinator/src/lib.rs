@@ -5,6 +5,7 @@
 //! - [`log`]: the interface of a replicated log; [`LocalLog`] is that of a group of one
 //! - [`messages`]: messages from other parts of the process
 //! - [`master_side`]: the link of a host of master-side code
+//! - [`debug_users`]: single users that workers run outside any run
 //! - `actor`: runs the wiring (`akrida_cluster::wiring`); `host`: performs its I/O
 //! - `changes`: logs which workers are left out or lost
 //! - `published`: views and other data for the rest of the process; `view_maker`: makes
@@ -13,6 +14,7 @@
 mod actor;
 mod changes;
 mod counters;
+pub mod debug_users;
 mod host;
 pub mod limits;
 mod local_log;

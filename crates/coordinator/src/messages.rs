@@ -144,6 +144,7 @@ impl Handler<Uplink> for CoordinatorActor {
         }
         match message {
             FromWorker::Log { lines } => self.keep_worker_log(&worker, &lines),
+            FromWorker::DebugReport(report) => self.debug_users.keep_report(&worker, report),
             message => self.act(|master, now| master.receive(worker, incarnation, message, now)),
         }
     }

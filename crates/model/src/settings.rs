@@ -41,6 +41,9 @@ const LATE_DELTAS: &str = "late deltas";
 /// The capability of storing and fetching the values of a setup in chunks. It has no setting.
 const CHUNKED_VALUES: &str = "large setup data";
 
+/// The capability of running one user outside any run. It has no setting.
+const DEBUG_USER: &str = "trying one user";
+
 /// What workers of this build can do.
 const SUPPORTED: &[&str] = &[
     SEED.name,
@@ -52,6 +55,7 @@ const SUPPORTED: &[&str] = &[
     LATE_DELTAS,
     NOTICE_CODES.name,
     CHUNKED_VALUES,
+    DEBUG_USER,
 ];
 
 /// The name and the type of a setting. Neither changes once it is released.
@@ -122,6 +126,12 @@ impl Capabilities {
     #[must_use]
     pub fn has_chunked_values(&self) -> bool {
         self.0.contains(CHUNKED_VALUES)
+    }
+
+    /// Whether the worker can run one user outside any run.
+    #[must_use]
+    pub fn has_debug_user(&self) -> bool {
+        self.0.contains(DEBUG_USER)
     }
 }
 

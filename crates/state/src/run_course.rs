@@ -50,7 +50,16 @@ impl Run {
         if let Some(side) = &mut self.extension.master_side {
             side.operator_edits += 1;
         }
+        if self.rules_version() >= RELEASE_0_5 && self.extension.edits.len() < limits::INCIDENTS_KEPT_MAX {
+            self.extension.edits.push((at_us, users));
+        }
         Ok(effects)
+    }
+
+    /// When people changed its load, in microseconds of plan time, and to how many users.
+    #[must_use]
+    pub fn edits(&self) -> &[(u64, u64)] {
+        &self.extension.edits
     }
 
     pub(super) fn plan_changed(&mut self) -> Vec<Effect> {

@@ -79,6 +79,9 @@ pub(super) struct Extension {
     /// Whether a worker has reported that cannot tell what its users did with their time. From version 8 on.
     #[serde(default)]
     pub(super) has_unknown_user_time: bool,
+    /// When people changed its load, in microseconds of plan time, and to how many users. From version 8 on.
+    #[serde(default)]
+    pub(super) edits: Vec<(u64, u64)>,
 }
 
 layout!(Extension {
@@ -90,7 +93,7 @@ layout!(Extension {
 } since 7 {
     keeps_accounts, has_older_worker, earlier_names, has_trend_record, old_side
 } since 8 {
-    rules_version, notices, exceptions_since_segment, has_unknown_user_time
+    rules_version, notices, exceptions_since_segment, has_unknown_user_time, edits
 });
 
 impl Extension {

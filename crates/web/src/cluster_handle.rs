@@ -6,7 +6,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_api::{AddMember, ClusterStatus, Fault, FaultBegins, QueueStatus, RunListed, StateDigest};
+use akrida_api::editing::TryStatus;
+use akrida_api::trend::TrendRun;
+use akrida_api::{AddMember, ClusterStatus, Fault, FaultBegins, QueueStatus, StateDigest};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::master_side::HostLink;
 use akrida_coordinator::{CurrentRuns, PlacedViewReceiver, ViewReceiver};
@@ -20,6 +22,7 @@ use akrida_state::command::Refusal;
 use akrida_state::drill::DrillNote;
 use akrida_state::request::{Reply, RequestKey};
 use akrida_transport::partition_switch::PartitionSwitch;
+use akrida_wire::debug_user::DebugOrder;
 use bytes::Bytes;
 
 use crate::kept_values::KeptValues;
@@ -90,7 +93,7 @@ pub trait MasterControl: Send + Sync + 'static {
     fn read_barrier(&self) -> Answering<'_, ()>;
 
     /// The runs that are remembered, the newest first, as this master has applied them.
-    fn runs(&self) -> Answering<'_, Vec<RunListed>>;
+    fn runs(&self) -> Answering<'_, Vec<TrendRun>>;
 
     /// One of them; `None` if there is no such run.
     fn run_view(&self, run: RunId) -> Answering<'_, Option<Arc<RunView>>>;
@@ -102,6 +105,16 @@ pub trait MasterControl: Send + Sync + 'static {
     /// The scenario of a run while that goes on, and afterwards that of the masters if it has the same name, as this
     /// master has applied it.
     fn scenario_of(&self, run: RunId) -> Answering<'_, Option<Arc<Bundle>>>;
+
+    /// Has an idle worker run one user, as the leader.
+    fn start_debug_user(&self, _order: DebugOrder) -> Answering<'_, ()> {
+        Box::pin(async { Err(ControlError::Impossible("this master has no workers that try a user".to_owned())) })
+    }
+
+    /// What has become of such a user; `None` if this master has not ordered it.
+    fn find_debug_user(&self, _id: u64) -> Answering<'_, Option<TryStatus>> {
+        Box::pin(async { Ok(None) })
+    }
 
     /// The values that the last run of the masters' scenario was started with.
     fn kept_values(&self) -> Answering<'_, KeptValues> {

@@ -82,6 +82,16 @@ pub(super) async fn of_run(request: HttpRequest, path: Path<(String, String)>, a
     app.at_leader(&relayed, limits::WEB_HOLD, local).await
 }
 
+/// The ratios of a run.
+pub(super) async fn ratios(request: HttpRequest, id: Path<String>, app: Data<AppState>) -> Answer {
+    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
+    let local = async || {
+        let made = app.made(Document::Ratios, app.view_of(Some(run)).await?).await?;
+        Ok(served(Document::Ratios, made.text, None))
+    };
+    app.at_leader(&Relayed::reading(&request), limits::WEB_HOLD, local).await
+}
+
 /// How a report is wanted.
 #[derive(Debug, Deserialize)]
 struct ReportQuery {
@@ -174,7 +184,7 @@ impl AppState {
 
 fn media_type(document: Document) -> &'static str {
     match document {
-        Document::Exceptions | Document::Tasks => "application/json",
+        Document::Exceptions | Document::Tasks | Document::Ratios => "application/json",
         Document::Report(_) => "text/html; charset=utf-8",
         Document::Markdown => "text/markdown; charset=utf-8",
         Document::Junit => "text/xml; charset=utf-8",

@@ -19,6 +19,7 @@ mod connections;
 mod custom_routes;
 mod documents;
 mod drills;
+mod editing;
 mod failure;
 mod feed;
 mod form_parts;

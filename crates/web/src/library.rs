@@ -27,6 +27,7 @@ use crate::failure::Failure;
 use crate::library_control::LibraryControl;
 use crate::limits;
 use crate::relayed::Relayed;
+use crate::scenario::{check_replaced, hide_text};
 use crate::to_leader::{LeaderFailure, Local};
 
 type Answer = Result<HttpResponse, Failure>;
@@ -50,7 +51,7 @@ pub(super) async fn show(request: HttpRequest, query: Query<ScenarioName>, app: 
         let mut outline = app.outline(Arc::clone(&named.saved.bundle)).await?;
         outline["load"] = saved_load(&named.saved).into();
         if relayed.caller.role == Role::Viewer {
-            outline["text"] = Value::Null;
+            hide_text(&mut outline);
         }
         Ok(HttpResponse::Ok().json(ScenarioDetails { listed: ScenarioListed::new(&name, &named, baseline), outline }))
     };
@@ -152,8 +153,9 @@ impl AppState {
             (None, Some(current)) => Arc::clone(&current.params),
             (load, _) => json!(load.clone().unwrap_or_default()).to_string().into(),
         };
-        let base = request.bundle.or(current.map(|current| current.bundle));
-        let bundle = self.valid_bundle(&name, base, request.text).await?;
+        let current = current.map(|current| current.bundle);
+        let bundle = self.valid_bundle(&name, request.bundle.or(current.clone()), request.text).await?;
+        check_replaced(request.replaces.as_deref(), current.as_deref(), &bundle)?;
         let content = Content::from_bundle(&bundle);
         let version = self.made_apart(move || content.version()).await?;
         let scenario =

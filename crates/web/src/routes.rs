@@ -24,6 +24,7 @@ pub(super) fn configure(config: &mut ServiceConfig, front_end: Option<&Path>) {
     of_balancers(config);
     of_runs(config);
     crate::series::configure(config);
+    crate::editing::configure(config);
     of_queue(config);
     of_people(config);
     of_library(config);
@@ -89,6 +90,7 @@ fn of_runs(config: &mut ServiceConfig) {
         .service(at(paths::RUN_LATENCIES).route(web::get().to(latencies::of_run)))
         .service(at(paths::RUN_SAMPLES).route(web::get().to(crate::samples::of_run)))
         .service(at(paths::RUN_COMPARE).route(web::get().to(runs::compare)))
+        .service(at(paths::RUN_RATIOS).route(web::get().to(documents::ratios)))
         .service(at(paths::RUN_FILE).route(web::get().to(documents::of_run)));
     config
         .service(at(paths::CHUNKS_LACKING).route(web::post().to(chunks::lacking)))

@@ -12,6 +12,7 @@ use akrida_document::limits::SCENARIO_BYTES_MAX;
 use akrida_model::bundle::Bundle;
 use akrida_state::access::Role;
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 
 use crate::app_state::AppState;
 use crate::failure::Failure;
@@ -38,9 +39,15 @@ pub(super) async fn of_masters(request: HttpRequest, app: Data<AppState>) -> Ans
     let bundle = app.cluster().scenario().await?.ok_or_else(none)?;
     let mut outline = app.outline_for_form(bundle).await?;
     if Caller::from_request(&request).role == Role::Viewer {
-        outline["text"] = Value::Null;
+        hide_text(&mut outline);
     }
     Ok(HttpResponse::Ok().json(outline))
+}
+
+/// Removes the text, and the hash against which a password in it could be guessed.
+pub(super) fn hide_text(outline: &mut Value) {
+    outline["text"] = Value::Null;
+    outline["text_version"] = Value::Null;
 }
 
 /// What a run of this text would be, or what is wrong with it.
@@ -60,16 +67,13 @@ impl AppState {
     /// Keeps a scenario as the leader.
     async fn keep(&self, relayed: &Relayed) -> Local {
         let _turn = self.scenario_turn().await?;
-        let asked: KeepScenario = relayed.parsed()?;
-        let bundle = match asked {
-            KeepScenario { bundle: None, text: None } => {
-                return Err(Failure::bad_request("the scenario is missing: send it in `text`").into());
-            }
-            KeepScenario { bundle: None, text: Some(text) } => {
-                self.with_text(ScenarioText { text, name: None }).await?
-            }
-            KeepScenario { bundle, text } => wanted(bundle, text)?,
+        let KeepScenario { bundle, text, replaces } = relayed.parsed()?;
+        let bundle = match (bundle, text) {
+            (None, None) => return Err(Failure::bad_request("the scenario is missing: send it in `text`").into()),
+            (None, Some(text)) => self.with_text(ScenarioText { text, name: None }).await?,
+            (bundle, text) => wanted(bundle, text)?,
         };
+        check_replaced(replaces.as_deref(), self.cluster().scenario().await?.as_deref(), &bundle)?;
         if let Value::String(problem) = &self.outline(Arc::clone(&bundle)).await?["problem"] {
             return Err(Failure::new(StatusCode::BAD_REQUEST, "bad_scenario", problem).into());
         }
@@ -78,7 +82,7 @@ impl AppState {
     }
 
     /// The masters' scenario, or a named one, with another text.
-    async fn with_text(&self, ScenarioText { text, name }: ScenarioText) -> Result<Arc<Bundle>, Failure> {
+    pub(super) async fn with_text(&self, ScenarioText { text, name }: ScenarioText) -> Result<Arc<Bundle>, Failure> {
         let base = match name {
             Some(name) => current_version(self.library().await?, &parse_name(&name)?).await?.map(|saved| saved.bundle),
             None => self.cluster().scenario().await?,
@@ -105,11 +109,26 @@ impl AppState {
     /// What a scenario is, and the load that this master offers for a run of it. It may have data that takes long to read.
     pub(super) async fn outline(&self, bundle: Arc<Bundle>) -> Result<Value, Failure> {
         self.cluster().gather_files(Arc::clone(&bundle)).await?;
-        let outline = Arc::clone(&self.setup.outline_scenario);
+        let (outline, text_version) = (Arc::clone(&self.setup.outline_scenario), hash_text(&bundle));
         let mut outline = self.made_apart(move || outline(&bundle)).await?;
+        outline["text_version"] = text_version.into();
         outline["load"] = offer_load(&self.setup.load);
         Ok(outline)
     }
+}
+
+/// Refuses to overwrite a text that the caller has not seen. The same text again, as in a retry, overwrites nothing.
+pub(super) fn check_replaced(replaces: Option<&str>, current: Option<&Bundle>, new: &Bundle) -> Result<(), Failure> {
+    match replaces.zip(current) {
+        Some((seen, current)) if seen != hash_text(current) && current.text != new.text => {
+            Err(Failure::new(StatusCode::CONFLICT, "scenario_changed", "someone else has changed the scenario"))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn hash_text(bundle: &Bundle) -> String {
+    Sha256::digest(bundle.text.as_bytes())[..8].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// A scenario with another text, if there is one.

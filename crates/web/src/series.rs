@@ -1,4 +1,4 @@
-//! Serves the time series of endpoints and workers, and the ranking of workers.
+//! Serves the time series of endpoints and workers, the statistics of periods, and the ranking of workers.
 //!
 //! Each master answers from what it has applied: pages poll these routes, and keep working while there is no leader.
 
@@ -7,6 +7,7 @@ use std::sync::Arc;
 use actix_web::HttpResponse;
 use actix_web::http::StatusCode;
 use actix_web::web::{self, Data, Path, Query, ServiceConfig, resource as at};
+use akrida_api::period::PeriodStatistics;
 use akrida_api::series::{TimeSeries, WorkerRanking};
 use akrida_api::{paths, run_id};
 use akrida_results::view::RunView;
@@ -27,6 +28,7 @@ pub(super) fn configure(config: &mut ServiceConfig) {
     config
         .service(at(paths::RUN_ENDPOINT_SERIES).route(web::get().to(endpoint_series)))
         .service(at(paths::RUN_WORKER_SERIES).route(web::get().to(worker_series)))
+        .service(at(paths::RUN_PERIOD).route(web::get().to(period)))
         .service(at(paths::RUN_WORKERS).route(web::get().to(ranking)));
 }
 
@@ -56,6 +58,22 @@ async fn worker_series(id: Path<String>, query: Query<WorkerQuery>, app: Data<Ap
     let tagged = tag.as_ref().map(|tag| format!(" with tag {tag:?}")).unwrap_or_default();
     let series = off_thread(move || TimeSeries::of_workers(&view, name.as_deref(), tag.as_deref())).await?;
     respond(series, format!("the run has no worker{named}{tagged}"))
+}
+
+#[derive(Debug, Deserialize)]
+struct PeriodQuery {
+    from_s: Option<f64>,
+    to_s: Option<f64>,
+}
+
+async fn period(id: Path<String>, query: Query<PeriodQuery>, app: Data<AppState>) -> Answer {
+    let (view, from_s, to_s) = (view_of(&id, &app).await?, query.from_s.unwrap_or(0.0), query.to_s.unwrap_or(f64::MAX));
+    if !(0.0..to_s).contains(&from_s) {
+        return Err(Failure::bad_request("a period needs 0 <= from_s < to_s"));
+    }
+    let reason = view.series_unavailable().unwrap_or("the run has no statistics in this period; a warm-up has none");
+    let period = off_thread(move || PeriodStatistics::select(&view, from_s, to_s)).await?;
+    Ok(HttpResponse::Ok().json(period.ok_or_else(|| Failure::new(StatusCode::NOT_FOUND, "no_such_period", reason))?))
 }
 
 #[derive(Debug, Deserialize)]

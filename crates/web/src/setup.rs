@@ -43,6 +43,8 @@ pub enum Document {
     Exceptions,
     /// The ratios of classes and tasks as JSON.
     Tasks,
+    /// The same as in the report: by weight, if there are no users.
+    Ratios,
     /// Thresholds and verdict as JUnit test cases.
     Junit,
     /// Verdict, findings and main statistics, for a comment.

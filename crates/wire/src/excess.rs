@@ -40,6 +40,7 @@ impl FromWorker {
             Self::Hook(HookReport::Ended(_, outcome)) if !has_bounded_values(outcome) => {
                 Err(Excess("the values of a setup"))
             }
+            Self::DebugReport(report) if !report.is_bounded() => Err(Excess("the output of a user")),
             Self::PackedDelta(packed)
                 if packed.endpoints.longest_name_bytes() > bytes_max(limits::ENDPOINT_NAME_CHARS_MAX) =>
             {

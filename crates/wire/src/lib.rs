@@ -9,12 +9,14 @@
 //! - [`chunks`]: what is asked about chunks of files
 //! - [`master_side`]: between the host of master-side code, the leader and workers
 //! - [`hooks`]: about setup and teardown
+//! - [`debug_user`]: about one user outside any run
 //! - [`excess`]: detects oversized worker messages
 //! - [`readiness`]: what nodes report about the next failover
 //! - [`refused`]: who was rejected
 
 pub mod body;
 pub mod chunks;
+pub mod debug_user;
 pub mod excess;
 pub mod frame;
 pub mod handshake;
@@ -41,6 +43,7 @@ use akrida_notice::Notice;
 use akrida_state::worker::{WorkerHealth, WorkerProfile};
 use serde::{Deserialize, Serialize};
 
+use self::debug_user::{DebugOrder, DebugReport};
 use self::hooks::{HookMessage, HookReport};
 use self::master_side::Segment;
 use self::packed_delta::PackedDelta;
@@ -176,6 +179,8 @@ pub enum ToWorker {
         /// Echoes the greeting.
         greeted_us: u64,
     },
+    /// Run one user. Never resent.
+    DebugUser(DebugOrder),
 }
 
 /// How much plan time a delta covers.
@@ -264,6 +269,8 @@ pub enum FromWorker {
     NoLeader,
     /// A notice of the run, with its count so far. Repeated while the worker is in the run.
     Notice { run: RunId, notice: Notice },
+    /// Answers [`ToWorker::DebugUser`].
+    DebugReport(DebugReport),
     /// [`Self::Delta`] as [`Self::from_body`] reads it; the same bytes on the wire.
     #[serde(skip)]
     PackedDelta(PackedDelta),
@@ -308,7 +315,7 @@ impl ToWorker {
         match self {
             Self::RowReply { .. } => protocol >= 6,
             Self::Flush { .. } => protocol >= 7,
-            Self::Hook(HookMessage::ChunkedValues { .. }) => protocol >= 8,
+            Self::Hook(HookMessage::ChunkedValues { .. }) | Self::DebugUser(_) => protocol >= 8,
             _ => true,
         }
     }
@@ -321,6 +328,7 @@ impl FromWorker {
         match self {
             Self::ExchangeRows { .. } | Self::NoLeader if protocol < 6 => None,
             Self::Notice { run, notice } if protocol < 8 => Some(Self::Warning { run, text: notice.text }),
+            Self::DebugReport(_) if protocol < 8 => None,
             known => Some(known),
         }
     }

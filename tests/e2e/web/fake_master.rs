@@ -5,7 +5,8 @@ use std::net::TcpListener;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use akrida::api::{ClusterStatus, QueueStatus, RunListed, RunParams, StateDigest};
+use akrida::api::trend::TrendRun;
+use akrida::api::{ClusterStatus, QueueStatus, RunParams, StateDigest};
 use akrida::config::credentials::WebUser;
 use akrida::web::{
     Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Renderers, Role,
@@ -13,13 +14,13 @@ use akrida::web::{
 };
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::{CurrentRuns, PlacedView, PlacedViewReceiver, ViewReceiver};
-use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
+use akrida_model::bundle::Bundle;
 use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::{RunId, WorkerId};
 use akrida_model::stop_reason::StopReason;
 use akrida_results::view::RunView;
 use akrida_results::view::line::RunLine;
-use akrida_scenario::Format;
+use akrida_results::view::trend::TrendPoint;
 use akrida_state::access::{Access, AccessChange, RelayKey};
 use akrida_state::audit::{Audited, Author};
 use akrida_state::command::{Command, Refusal, RunSpec, WorkerPolicy};
@@ -32,6 +33,7 @@ use bytes::Bytes;
 use serde_json::json;
 use tokio::sync::watch;
 
+use super::fake_scenario::bundle;
 use crate::support::raw_http::{self, Reply as HttpReply};
 
 /// What a test decides, and what it wants to know.
@@ -254,8 +256,10 @@ impl MasterControl for FakeMaster {
         })
     }
 
-    fn runs(&self) -> Answering<'_, Vec<RunListed>> {
-        let runs = self.views.borrow().iter().map(|view| RunListed::from_line(&RunLine::from(&**view))).collect();
+    fn runs(&self) -> Answering<'_, Vec<TrendRun>> {
+        let point = |line| TrendPoint { line, elapsed_s: 0.0, percentiles_us: [None; 3] };
+        let runs =
+            self.views.borrow().iter().map(|view| TrendRun::from_point(&point(RunLine::from(&**view)))).collect();
         Box::pin(async move { Ok(runs) })
     }
 
@@ -480,21 +484,5 @@ impl Master {
     /// The names of the orders that this master was given.
     pub(crate) fn orders(&self) -> Vec<String> {
         self.fake.behind().orders.iter().map(|(order, _)| order.clone()).collect()
-    }
-}
-
-/// A scenario whose users nobody runs here.
-pub(crate) const SCENARIO: &str =
-    "host: http://127.0.0.1:9\nusers:\n  Visitor: { tasks: { home: { steps: [ { get: / } ] } } }\n";
-
-/// The scenario as it travels.
-pub(crate) fn bundle() -> Bundle {
-    Bundle {
-        name: "own.yml".into(),
-        kind: BundleKind::Scenario(Format::Yaml),
-        text: SCENARIO.into(),
-        files: [].into(),
-        selection: BundleSelection::default(),
-        large_files: [].into(),
     }
 }

@@ -7,14 +7,16 @@ use super::of_core::{anything, bytes, drill_note};
 use super::run_summary;
 use super::writer::Writer;
 use crate::device_login::{Device, DeviceCode, DeviceLogin, PollDeviceLogin};
+use crate::editing::{ImportedScenario, TryStarted, TryStatus, TryUser};
 use crate::enrollment::{CreateJoinToken, Join, JoinTokenCreated, JoinTokenListed, Joined, NodeListed, Renew};
 use crate::settings::{ApplySettings, SettingsApplied, SettingsShown};
+use crate::trend::TrendRun;
 use crate::{
     AccessFinding, AddMember, AuditListed, BYTES, BeginSso, CheckAccess, Chunks, ClusterStatus, DescribeRun, Done,
     DrillCheckpoint, DrillVerdict, EditRun, Fault, FaultBegins, FinishSso, Identity, JSON, JudgeDrill, KeepScenario,
     Login, LoginMethods, MSGPACK, MadeToken, MakeToken, NamedMember, NamedToken, NamedUser, NamedWorker, PersonListed,
-    QueueEntry, QueueStatus, RunListed, ScenarioText, SessionListed, SessionsEnded, SsoBegun, StartRun, Started,
-    StateDigest, TokenListed, Transfer, paths,
+    QueueEntry, QueueStatus, ScenarioText, SessionListed, SessionsEnded, SsoBegun, StartRun, Started, StateDigest,
+    TokenListed, Transfer, paths,
 };
 
 /// What holds for all of them.
@@ -33,7 +35,7 @@ pub(super) fn write(api: &mut Writer) {
 }
 
 fn runs(api: &mut Writer) {
-    api.get("listRuns", paths::RUNS, "Lists the stored runs, newest first.").lists::<RunListed>();
+    api.get("listRuns", paths::RUNS, "Lists the stored runs, newest first.").lists::<TrendRun>();
     api.post("startRun", paths::RUNS, "Starts a run, or queues it.").takes::<StartRun>().gives::<Started>(201);
     let summary = Ref::from_schema_name(run_summary::NAME);
     api.get("getRun", paths::RUN, "The summary of a run.").gives_as(200, JSON, summary);
@@ -63,6 +65,11 @@ fn runs(api: &mut Writer) {
         .asked::<String>("name", "The name of the endpoint, as in the statistics.")
         .fails(&[400])
         .gives_as(200, JSON, anything());
+    api.get("getRunRatios", paths::RUN_RATIOS, "The ratios of classes and tasks, as in the report.").gives_as(
+        200,
+        JSON,
+        anything(),
+    );
     api.get("getRunObserved", paths::RUN_OBSERVED, "The series of the queries that observe the target of a run.")
         .gives_as(200, JSON, ArrayBuilder::new().items(Ref::from_schema_name("ObservedQuery")).build());
     api.get("getRunSamples", paths::RUN_SAMPLES, "Samples of the failed and the slowest requests of a run.")
@@ -126,6 +133,19 @@ fn scenario(api: &mut Writer) {
     api.post("checkScenario", paths::SCENARIO_CHECK, "Validates a scenario and describes its run.")
         .takes::<ScenarioText>()
         .gives_as(200, JSON, anything());
+    api.post("tryUser", paths::SCENARIO_TRY, "Has an idle worker run one user of a scenario, outside any run.")
+        .takes::<TryUser>()
+        .gives::<TryStarted>(202);
+    api.get("getTry", paths::SCENARIO_TRY_STATUS, "What that user has done. It needs the role of a tester.")
+        .gives::<TryStatus>(200);
+    api.post(
+        "importScenario",
+        paths::SCENARIO_IMPORT,
+        "Converts a HAR, an OpenAPI description or a Postman collection.",
+    )
+    .asked::<String>("name", "The name of the file, for notes and errors.")
+    .takes_as(BYTES, bytes())
+    .gives::<ImportedScenario>(200);
 }
 
 fn cluster(api: &mut Writer) {

@@ -2,6 +2,7 @@
 
 use super::writer::Writer;
 use crate::paths;
+use crate::period::PeriodStatistics;
 use crate::series::{TimeSeries, WorkerRanking};
 
 pub(super) fn write(api: &mut Writer) {
@@ -15,6 +16,11 @@ pub(super) fn write(api: &mut Writer) {
         .asked::<String>("tag", "Only the workers with this tag.")
         .fails(&[400])
         .gives::<TimeSeries>(200);
+    api.get("getPeriod", paths::RUN_PERIOD, "The statistics of the stored windows nearest to a period.")
+        .asked::<f64>("from_s", "Its start, in seconds since the start of the run; 0 by default.")
+        .asked::<f64>("to_s", "Its end; that of the run by default.")
+        .fails(&[400])
+        .gives::<PeriodStatistics>(200);
     api.get("rankWorkers", paths::RUN_WORKERS, "The workers of a run and their tags, the worst first.")
         .asked::<String>("sort", "latency (the default), failures, requests or name.")
         .asked::<String>("tag", "Only the workers with this tag.")

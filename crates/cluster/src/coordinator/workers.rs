@@ -2,7 +2,7 @@
 
 use std::cell::LazyCell;
 
-use akrida_model::ids::WorkerId;
+use akrida_model::ids::{Incarnation, WorkerId};
 use akrida_state::ClusterState;
 use akrida_state::participant::{Participant, ParticipantState};
 use akrida_state::run::{Run, RunPhase};
@@ -47,6 +47,19 @@ impl Coordinator {
             let session = self.sessions.get(id).filter(|session| session.incarnation == worker.incarnation)?;
             (worker.is_present && session.was_heard).then(|| session.profile.as_ref().unwrap_or(&worker.profile))
         })
+    }
+
+    /// The workers that can run one user outside any run. One that is in a run must not disturb it.
+    #[must_use]
+    pub fn list_debug_workers(&self, state: &ClusterState) -> Vec<(WorkerId, Incarnation)> {
+        let occupancy = state.occupancy();
+        let is_able = |(id, worker): &(&WorkerId, &Worker)| {
+            let session = self.sessions.get(*id).filter(|session| session.incarnation == worker.incarnation);
+            worker.is_present
+                && occupancy.is_free(id, worker)
+                && session.is_some_and(|session| !session.link_has_ended && session.capabilities.has_debug_user())
+        };
+        state.workers().filter(is_able).map(|(id, worker)| (id.clone(), worker.incarnation)).collect()
     }
 
     /// Whether free workers that registered under an earlier leader may still make contact. Until then the candidates

@@ -284,8 +284,8 @@ impl WorkerCore {
             ToWorker::Quit => self.retire(),
             ToWorker::Die if self.profile.is_supervised => vec![Output::Die],
             ToWorker::Die => Vec::new(),
-            // The shell passes segments on by itself.
-            ToWorker::MasterSide { .. } => Vec::new(),
+            // The shell handles these by itself.
+            ToWorker::MasterSide { .. } | ToWorker::DebugUser(_) => Vec::new(),
             ToWorker::NotNow { reason } => {
                 self.session.put_off(now_us);
                 let run = self.run.as_ref().map(|run| run.id);

@@ -71,6 +71,10 @@ fn text_of(document: Document, shown: &DocumentSource, bundled: &Bundled<'_>) ->
         Document::MetricsCsv => csv::metrics(view),
         Document::Exceptions => exceptions::exceptions(view).to_string(),
         Document::Tasks => tasks(shown, bundled)?.to_string(),
+        Document::Ratios => {
+            let ratios = ratios(view, shown.bundle.as_deref(), bundled)?;
+            ratios.unwrap_or(Ratios { per_class: Vec::new(), total: Vec::new() }).to_json().to_string()
+        }
         Document::Markdown => markdown::of_run(view),
         Document::Junit => junit::to_text(view),
         Document::Report(theme) => {
@@ -133,7 +137,7 @@ fn file_name(document: Document, shown: &DocumentSource, now: Timestamp) -> Stri
         Document::ExceptionsCsv => "_exceptions.csv",
         Document::MetricsCsv => "_metrics.csv",
         Document::Exceptions => "_exceptions.json",
-        Document::Tasks => "_tasks.json",
+        Document::Tasks | Document::Ratios => "_tasks.json",
         Document::Markdown => ".md",
         Document::Junit => "_junit.xml",
         Document::Report(_) => ".html",

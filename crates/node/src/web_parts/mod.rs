@@ -8,9 +8,10 @@ mod scenario_outline;
 use std::sync::Arc;
 
 use akrida_analysis::comparison::{Comparison, Rules};
-use akrida_api::ClusterStatus;
+use akrida_api::{ClusterStatus, RunHeadline};
 use akrida_kind::bundle_file::{ReadLarge, no_large_files};
 use akrida_report::{latencies, live_run, observed, stats_requests, summary};
+use akrida_results::headline::Headline;
 use akrida_results::view::RunView;
 use akrida_run::own_file::OwnFile;
 use akrida_run::run_spec;
@@ -79,6 +80,7 @@ pub fn renderers() -> Renderers {
 fn live_run_with_verdict(view: &RunView) -> Value {
     let mut run = live_run::live_run(view);
     run["failure_reasons"] = view.verdict.reasons.clone().into();
+    run["result"] = json!(RunHeadline::from(&Headline::conclude(view)));
     run
 }
 

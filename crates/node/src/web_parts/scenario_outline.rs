@@ -54,6 +54,7 @@ fn outline(bundle: &Bundle, read_large: &ReadLarge) -> Value {
         // A load shape counts even if it is not followed with the current options: with others, it may be.
         "says_load": !shapes.is_empty() || scenario.is_some_and(|scenario| !scenario.takes_users()),
         "shapes": shapes,
+        "is_strict": scenario.is_some_and(|scenario| scenario.is_strict),
         "thresholds": thresholds.iter().map(|threshold| &*threshold.text).collect::<Vec<_>>(),
         "warnings": scenario.map(|scenario| warnings(bundle, scenario)).unwrap_or_default(),
         "problem": read.as_ref().err().map(|error| format!("{error:#}")),

@@ -1,5 +1,6 @@
 //! A worker: users, and links to all masters.
 
+mod debug_user;
 mod files;
 mod reconnect_budget;
 mod upkeep;
@@ -138,7 +139,11 @@ fn start_worker(
     let allowed = role.config.memory_bytes.into_iter().chain(container::usable_memory_bytes());
     let (masters, memory_bytes) = (role.config.masters.len(), allowed.min());
     WorkerActor::start_in_arbiter(&Arbiter::new().handle(), move |_| {
-        let worker = WorkerActor::new(id, incarnation, options).with_profile(profile).with_chunks(Arc::new(chunks));
+        let debug_user = debug_user::create_runner(&options);
+        let worker = WorkerActor::new(id, incarnation, options)
+            .with_debug_user(debug_user)
+            .with_profile(profile)
+            .with_chunks(Arc::new(chunks));
         worker.with_masters(masters).with_memory_limit(memory_bytes).with_log(akrida_telemetry::logging::recent_lines)
     })
 }

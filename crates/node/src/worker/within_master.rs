@@ -17,7 +17,7 @@ use akrida_os::container;
 use akrida_state::worker::WorkerProfile;
 use akrida_transport::chunks::replicated::ReplicatedChunks;
 
-use super::prepare;
+use super::{debug_user, prepare};
 
 /// Starts it on an arbiter of its own. Every run brings its scenario, and data files are read where the master has them.
 /// `local` is the process of the test's host, if that runs all users.
@@ -54,7 +54,11 @@ pub(crate) fn start(
         ..WorkerProfile::default()
     };
     Ok(WorkerActor::start_in_arbiter(&Arbiter::new().handle(), move |_| {
-        let worker = WorkerActor::new(id, incarnation, engine).with_profile(profile).with_chunks(chunks);
+        let debug_user = debug_user::create_runner(&engine);
+        let worker = WorkerActor::new(id, incarnation, engine)
+            .with_debug_user(debug_user)
+            .with_profile(profile)
+            .with_chunks(chunks);
         worker.with_memory_limit(container::usable_memory_bytes())
     }))
 }

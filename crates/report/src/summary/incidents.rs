@@ -31,6 +31,16 @@ pub(super) struct Incidents {
     /// When planned users delivered no load. Absent if there were none, and until the run has ended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     inactive_users: Vec<InactiveUsers>,
+    /// When people changed the load. Absent if nobody did.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    edits: Vec<LoadEdit>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LoadEdit {
+    at_s: f64,
+    /// The users that were asked for.
+    users: u64,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -54,6 +64,7 @@ impl Incidents {
         });
         Self {
             inactive_users: inactive.collect(),
+            edits: incidents.edits.iter().map(|&(at_s, users)| LoadEdit { at_s: finite(at_s), users }).collect(),
             leader_changes_s: incidents.leader_changes_s.iter().copied().map(finite).collect(),
             lost_workers: lost
                 .map(|lost| LostWorker { name: lost.worker.0.clone(), at_s: finite(lost.at_s) })

@@ -3,7 +3,6 @@
 
 use akrida_coordinator::{PlacedView, PlacedViewReceiver};
 use akrida_model::ids::RunId;
-use akrida_results::view::Status;
 use tokio::sync::watch::{Sender, channel};
 use tokio::time::sleep;
 
@@ -28,9 +27,8 @@ async fn publish(cluster: &ClusterHandle, run: RunId, sender: &Sender<PlacedView
     while applied.changed().await.is_ok() {
         // The view may be newer than this entry. What it has more is then sent twice, which is harmless.
         let index = applied.borrow_and_update().index;
-        let last = sender.borrow().view.clone().filter(|view| view.status == Status::Stopped);
-        let view = if last.is_some() { Ok(last) } else { cluster.latest_view(run).await };
-        match view {
+        // Also of a run that has ended: it can be described, pinned or deleted.
+        match cluster.latest_view(run).await {
             Ok(view) => _ = sender.send_replace(PlacedView { index, view }),
             Err(_) => applied.mark_changed(),
         }

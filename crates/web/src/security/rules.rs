@@ -76,6 +76,8 @@ const FOR_TESTERS: &[&str] = &[
     paths::SCENARIOS_START,
     paths::SCENARIOS_DELETE,
     paths::SCENARIO_CHECK,
+    paths::SCENARIO_TRY,
+    paths::SCENARIO_IMPORT,
     paths::CHUNK,
     paths::CHUNKS_LACKING,
     "/swarm",
@@ -106,7 +108,8 @@ pub(super) fn need(method: &Method, path: &str) -> Need {
         return Need::Nothing;
     }
     let is_own = method == Method::POST && FOR_VIEWERS.contains(&path);
-    if FOR_TESTERS.iter().any(|pattern| matches(pattern, path)) && !looks || matches(paths::RUN_HOST, path) {
+    let is_read_by_testers = matches(paths::RUN_HOST, path) || looks && matches(paths::SCENARIO_TRY_STATUS, path);
+    if FOR_TESTERS.iter().any(|pattern| matches(pattern, path)) && !looks || is_read_by_testers {
         return Need::Somebody(Role::Tester);
     }
     let is_for_operators = LOOKED_AT_BY_OPERATORS.iter().any(|pattern| matches(pattern, path));
@@ -135,7 +138,7 @@ mod tests {
             assert_eq!(need(Method::GET, path), viewer, "{path}");
         }
         let tester = Need::Somebody(Role::Tester);
-        for path in ["/stop", "/stats/reset", "/api/v1/runs/7/host"] {
+        for path in ["/stop", "/stats/reset", "/api/v1/runs/7/host", "/api/v1/scenario/try/7"] {
             assert_eq!([need(Method::GET, path), need(Method::HEAD, path)], [tester; 2], "{path}");
         }
         for path in ["/api/v1/runs//stop", "/api/v1/runs/7/x/stop", "/api/v1/runs/7/stop/", "/x/stop", "/user"] {

@@ -5,8 +5,11 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
-use akrida_api::{ClusterStatus, Fault, FaultBegins, QueueStatus, RunListed, StateDigest};
+use akrida_api::editing::TryStatus;
+use akrida_api::trend::TrendRun;
+use akrida_api::{ClusterStatus, Fault, FaultBegins, QueueStatus, StateDigest};
 use akrida_cluster::coordinator::OperatorCommand;
+use akrida_coordinator::debug_users::{FindDebugUser, StartDebugUser};
 use akrida_coordinator::master_side::HostLink;
 use akrida_coordinator::messages::{ProveLeadership, RenewQueued, Submit};
 use akrida_coordinator::{CurrentRuns, PlacedViewReceiver, ViewReceiver};
@@ -15,7 +18,7 @@ use akrida_model::chunks::ChunkHash;
 use akrida_model::ids::RunId;
 use akrida_os::wall_clock::{now_unix_ms, read_machine_unix_ms};
 use akrida_results::view::RunView;
-use akrida_results::view::line::RunLine;
+use akrida_results::view::trend::TrendPoint;
 use akrida_state::access::{Access, AccessChange};
 use akrida_state::audit::{Audited, Author};
 use akrida_state::command::Command;
@@ -29,6 +32,7 @@ use akrida_web::{
     Answering, ControlError, Health, KeptValues, Leadership, LibraryControl, MasterControl, MemberChange, Role,
     SetupControl, WebAddress,
 };
+use akrida_wire::debug_user::DebugOrder;
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
 use tokio::task::spawn_blocking;
@@ -167,7 +171,10 @@ impl MasterControl for Control {
                 OperatorCommand::SetScenario(bundle) => OperatorCommand::SetScenario(self.encrypt(bundle).await?),
                 other => other,
             };
+            let is_scenario = matches!(order, OperatorCommand::SetScenario(_));
+            let is_replaced = if is_scenario { Some(self.is_scenario_replaced.lock().await) } else { None };
             let given = answered(self.coordinator.send(Submit { order, request: key })).await?;
+            is_replaced.into_iter().for_each(|mut is_replaced| *is_replaced |= given.is_ok());
             // A repeated request is answered with the run that it has started before.
             if let Some(started) = started.filter(|(run, _)| matches!(&given, Ok(Reply::Run(id)) if id == run)) {
                 self.keep_start(started);
@@ -197,17 +204,44 @@ impl MasterControl for Control {
         })
     }
 
-    fn runs(&self) -> Answering<'_, Vec<RunListed>> {
+    fn runs(&self) -> Answering<'_, Vec<TrendRun>> {
         Box::pin(async {
             let runs: Vec<_> = self.inspect(|snapshot| snapshot.state.runs().cloned().collect()).await?;
-            apart(move || runs.iter().map(|run| RunListed::from_line(&RunLine::from_run(run))).collect()).await
+            let lines = Arc::clone(&self.lines);
+            let line = move |run| lines.get_or_derive(&run, |run| TrendRun::from_point(&TrendPoint::from_run(run)));
+            apart(move || runs.into_iter().map(line).map(Arc::unwrap_or_clone).collect()).await
         })
     }
 
     fn run_view(&self, run: RunId) -> Answering<'_, Option<Arc<RunView>>> {
         Box::pin(async move {
             let found = self.inspect(move |snapshot| snapshot.state.find_run(run).cloned()).await?;
-            apart(move || found.map(|run| Arc::new(RunView::from_run(&run)))).await
+            let views = Arc::clone(&self.views);
+            apart(move || found.map(|run| views.get_or_derive(&run, RunView::from_run))).await
+        })
+    }
+
+    fn start_debug_user(&self, order: DebugOrder) -> Answering<'_, ()> {
+        Box::pin(async {
+            let none =
+                || ControlError::Impossible("no idle worker of version 0.5.0 or later can try a user".to_owned());
+            answered(self.coordinator.send(StartDebugUser(order))).await?.then_some(()).ok_or_else(none)
+        })
+    }
+
+    fn find_debug_user(&self, id: u64) -> Answering<'_, Option<TryStatus>> {
+        Box::pin(async move {
+            let found = answered(self.coordinator.send(FindDebugUser(id))).await?;
+            Ok(found.map(|user| {
+                let (is_done, report) = (user.report.is_some(), user.report.unwrap_or_default());
+                TryStatus {
+                    worker: user.worker.to_string(),
+                    is_done,
+                    output: report.output.to_string(),
+                    failures: report.failures,
+                    error: report.error.as_deref().map(str::to_owned),
+                }
+            }))
         })
     }
 

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use actix::Addr;
+use akrida_api::trend::TrendRun;
 use akrida_cluster::peer_clocks::{Agreement, PeerClocks};
 use akrida_config::{MasterConfig, NodeConfig};
 use akrida_coordinator::master_side::HostLink;
@@ -15,6 +16,7 @@ use akrida_encryption::Keyring;
 use akrida_model::bundle::Bundle;
 use akrida_model::ids::Incarnation;
 use akrida_os::wall_clock::{now_unix_ms, read_machine_unix_ms};
+use akrida_results::view::RunView;
 use akrida_state::access::Access;
 use akrida_state::command::Command;
 use akrida_state::enrollment::Enrollment;
@@ -31,6 +33,7 @@ use akrida_wire::handshake::PeerHello;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use self::run_cache::RunCache;
 use super::coordinator_client::{answered, control_error};
 use super::drills::Drills;
 use super::files::Files;
@@ -51,12 +54,19 @@ mod encryption;
 mod kept_values;
 mod library;
 mod membership;
+mod run_cache;
 
 /// How long the coordinator or the raft thread may take to answer before the master counts as stuck.
 const STUCK_AFTER: Duration = Duration::from_secs(10);
 
 /// How long a master that ends waits for another one to lead.
 const HAND_OVER_WAIT: Duration = Duration::from_secs(3);
+
+/// The ended runs whose lines are kept for the list: as many as can be retained.
+const LINES_KEPT: usize = 10_000;
+
+/// The ended runs whose views are kept for the pages that show them.
+const VIEWS_KEPT: usize = 4;
 
 /// A running master, as its web port and its regular work use it.
 pub(crate) struct Control {
@@ -76,6 +86,8 @@ pub(crate) struct Control {
     files: Arc<Files>,
     /// The scenario that this master offers the cluster.
     brought: Option<Arc<Bundle>>,
+    /// Whether a client has replaced the scenario here. Whoever stores a scenario holds it meanwhile.
+    pub(crate) is_scenario_replaced: tokio::sync::Mutex<bool>,
     /// Who is called, and when each was last named as a master.
     called: Mutex<BTreeMap<Arc<str>, (PeerAddress, Instant)>>,
     is_draining: AtomicBool,
@@ -95,6 +107,8 @@ pub(crate) struct Control {
     /// See [`MasterRole::is_like_locust`].
     is_like_locust: bool,
     last_start: Mutex<Option<kept_values::Started>>,
+    lines: Arc<RunCache<TrendRun>>,
+    views: Arc<RunCache<RunView>>,
 }
 
 /// What a master knows of the links with others.
@@ -169,12 +183,15 @@ impl Control {
             drills,
             files,
             brought,
+            is_scenario_replaced: tokio::sync::Mutex::default(),
             called: Mutex::default(),
             keys: Keyring::default(),
             keeps_data: false,
             is_standalone: false,
             is_like_locust: false,
             last_start: Mutex::default(),
+            lines: Arc::new(RunCache::new(LINES_KEPT)),
+            views: Arc::new(RunCache::new(VIEWS_KEPT)),
             certificates,
             is_draining: AtomicBool::new(false),
             awaits_own_worker: AtomicBool::new(false),

@@ -16,14 +16,18 @@ use crate::master::control::Control;
 /// How often to check whether this master is the leader.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Gives the cluster a scenario as soon as this master leads. A master that is alone has the last word; in a cluster of
-/// several the first one has, so that a restart of one of them changes nothing.
+/// Gives the cluster a scenario as soon as this master leads. A master that is alone replaces the one from before its
+/// start; in a cluster of several the first one stays, so that a restart of one of them changes nothing.
 ///
 /// If the bundle's files are encrypted, a cluster that cannot read them has the `plain` ones until it is upgraded.
 pub(crate) async fn offer(bundle: Arc<Bundle>, plain: Option<Packed>, is_alone: bool, control: Arc<Control>) {
     let is_plain =
         |known: &Arc<Bundle>| plain.as_ref().is_some_and(|plain| control.keys.decrypt_bundle(known) == plain.bundle);
     loop {
+        let is_replaced = control.is_scenario_replaced.lock().await;
+        if *is_replaced {
+            return;
+        }
         let seen = control.inspect(|snapshot| (snapshot.core.is_some(), snapshot.state.scenario().cloned())).await;
         match seen {
             Ok((_, Some(known))) if control.keys.decrypt_bundle(&known) == bundle => return,
@@ -47,6 +51,7 @@ pub(crate) async fn offer(bundle: Arc<Bundle>, plain: Option<Packed>, is_alone: 
             }
             Ok((false, _)) | Err(_) => {}
         }
+        drop(is_replaced);
         sleep(POLL_INTERVAL).await;
     }
 }

@@ -228,6 +228,7 @@ impl FakeWorker {
             | ToWorker::RowReply { .. }
             | ToWorker::Hook(_)
             | ToWorker::Flush { .. }
+            | ToWorker::DebugUser(_)
             | ToWorker::IntervalWidth { .. } => Vec::new(),
         }
     }
