@@ -40,8 +40,9 @@ def pages():
     if not pathlib.Path("ui/node_modules/.package-lock.json").exists():
         install = ["npm", "ci", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund"]
         subprocess.run(install, cwd="ui", check=True, stdout=sys.stderr)
-    for name in json.loads(pathlib.Path("ui/package.json").read_text())["dependencies"]:
-        manifest = pathlib.Path("ui/node_modules", name, "package.json")
+    locked = json.loads(pathlib.Path("ui/package-lock.json").read_text())["packages"]
+    for folder in (folder for folder, package in locked.items() if folder and not package.get("dev")):
+        manifest = pathlib.Path("ui", folder, "package.json")
         yield json.loads(manifest.read_text()) | {"manifest_path": manifest}
 
 

@@ -87,7 +87,7 @@ class Browser:
         # A new document each time: another server may have had this address.
         ask(f"{self.session}/url", {"url": "about:blank"})
         ask(f"{self.session}/url", {"url": f"{WEB}/#{page}"})
-        wait_for("tabs", lambda: self.run("return document.querySelector('nav .menu') !== null"))
+        wait_for("tabs", lambda: self.run("return document.querySelector('nav a:nth-child(4)') !== null"))
         wait_for(f"page {page}", lambda: self.run(before))
         time.sleep(1)  # Charts are drawn in the next frames.
         taken = self.devtools("Page.captureScreenshot", {"format": "webp", "quality": 80})
@@ -123,17 +123,17 @@ def picture_single_process(akrida, browser):
     run("release 7", 24, 20)
     browser.picture("overview", "overview", 1400, 845, "return document.querySelectorAll('canvas').length == 2")
     browser.picture("statistics", "statistics", 1300, 810, "return document.querySelectorAll('tr').length > 3")
-    browser.picture("scenario", "scenario", 1300, 700, "return document.querySelector('textarea') !== null")
+    browser.picture("scenario", "scenario", 1300, 700, "return document.querySelector('.editor') !== null")
     stop(target)
     target = start_target(akrida, "9ms")
     run("release 8", 24, 20)
-    tick = "const boxes = document.querySelectorAll('input[type=checkbox]'); if (boxes.length < 2) return false;"
-    tick += "for (const box of [boxes[0], boxes[1]]) if (!box.checked) box.click();"
-    browser.picture("runs", "runs", 1420, 900, tick + "return document.body.innerText.includes('regressed')")
+    both = ",".join(listed["id"] for listed in ask(f"{WEB}/api/v1/runs"))
+    browser.picture("runs", f"runs/{both}", 1420, 900, "return document.body.innerText.includes('regressed')")
     old_target = start_target(akrida, "5ms", 28001)
     lenient = SCENARIO.replace("  - p95 < 20ms\n", "").replace("  - rps > 200\n", "")
     run("release 8 against 7", 8, 20, against="http://127.0.0.1:28001", text=lenient)
     browser.picture("paired", "overview", 1400, 900, "return document.querySelector('.time-lost') !== null")
+    browser.picture("list", "runs", 1366, 340, "return document.querySelectorAll('tbody tr').length == 3")
     for one in process, target, old_target:
         stop(one)
 

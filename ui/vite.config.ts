@@ -3,6 +3,8 @@ import { join } from "node:path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
 import { defineConfig, type Plugin } from "vite";
 
+import { manual } from "./manual_plugin.ts";
+
 /** Puts compressed copies beside the files, so that masters need not compress them. */
 function compressed(): Plugin {
   let folder = "";
@@ -28,7 +30,7 @@ function compressed(): Plugin {
 export default defineConfig({
   // Relative, so that the pages also work below a path of a balancer.
   base: "./",
-  plugins: [compressed()],
+  plugins: [manual(), compressed()],
   build: {
     target: "es2022",
     // Everything comes as a file: the content security policy allows nothing inline.
@@ -38,6 +40,8 @@ export default defineConfig({
     reportCompressedSize: false,
   },
   server: {
+    // The manual and the schema of scenarios lie outside this directory.
+    fs: { allow: [".", "../docs", "../crates/scenario/src/schema.json"] },
     // `npm run dev` beside a master.
     proxy: {
       "^/(api|stats|exceptions|logs|tasks)": { target: process.env.AKRIDA_MASTER ?? "http://127.0.0.1:8089", ws: true },

@@ -4,8 +4,11 @@ use std::path::Path;
 use std::process::{Command, ExitCode};
 use std::{env, fs, io};
 
-/// The source files and directories of the web UI.
-const SOURCES: [&str; 8] = [
+/// The source files and directories of the web UI, which has the manual and completes scenarios.
+const SOURCES: [&str; 11] = [
+    "../docs",
+    "../crates/scenario/src/schema.json",
+    "manual_plugin.ts",
     "src",
     "public",
     "index.html",

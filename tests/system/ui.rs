@@ -6,6 +6,8 @@ use std::rc::Rc;
 use serde_json::Value;
 use tempfile::TempDir;
 
+use self::editor::write_scenario;
+use self::navigation::PAGES;
 use crate::support::balancer::{Balancer, Kind};
 use crate::support::browser::Browser;
 use crate::support::cluster::{Cluster, Options};
@@ -13,7 +15,9 @@ use crate::support::network::Network;
 use crate::support::raw_http::send;
 use crate::support::target::Target;
 
+mod editor;
 mod extended;
+mod navigation;
 mod quorum;
 mod standalone;
 
@@ -107,7 +111,7 @@ fn start_run(browser: &Browser, users: u64) {
 }
 
 fn shows_status(status: &str) -> String {
-    format!("document.querySelector('[data-item=status] dd').innerText === '{status}'")
+    format!("document.querySelector('[data-item=status] dd')?.innerText === '{status}'")
 }
 
 /// Requests in the last line of the table.
@@ -130,30 +134,31 @@ fn a_run_is_started_watched_edited_and_stopped_in_the_browser() {
     start_run(&browser, 4);
     browser.await_that("document.querySelector('tfoot') !== null");
     await_growth(&browser, TOTAL, 50);
-    browser.await_that("document.querySelector('[data-item=users] dd').innerText === '4'");
+    browser.await_that("document.querySelector('[data-item=users] dd')?.innerText === '4'");
 
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that("document.querySelectorAll('figure canvas').length === 5");
     await_growth(&browser, POINTS, 2);
 
     edit_run(&browser, 7);
 
-    browser.press("Overview");
+    browser.visit("Overview");
     browser.await_that("document.querySelector('.headline > .badge')?.innerText === 'Failing'");
-    browser.press("Failures");
+    browser.visit("Failures");
     browser.await_that("document.querySelectorAll('[aria-label=Failures] tbody tr').length === 1");
     for text in ["<script>document.title='owned'</script>", "<img src=y onerror=document.title='owned'>"] {
         assert!(browser.text("[aria-label=Failures] tbody tr").contains(text), "it is text");
     }
-    browser.press("Workers");
+    browser.visit("Workers");
     browser.await_that("document.querySelector('tbody')?.innerText.includes('worker-1') === true");
 
+    browser.visit("Overview");
     // A form that the end of its run closes does not come back with the next run.
     browser.press("Edit");
     browser.await_that("document.querySelector('dialog') !== null");
     site.cluster.try_get(leader, "/stop").expect("an answer");
     browser.await_that(&shows_status("STOPPED"));
-    browser.press("Statistics");
+    browser.visit("Statistics");
     browser.await_that("document.querySelector('tbody')?.innerText.includes('<img src=x') === true");
     let summary = site.summary(leader);
     browser.await_that(&format!("{TOTAL} === {}", summary["totals"]["requests"]));
@@ -163,40 +168,32 @@ fn a_run_is_started_watched_edited_and_stopped_in_the_browser() {
     assert_eq!(summary["totals"]["http_exchanges"], site.target.received());
 
     run_an_edited_scenario(&browser, &site.text);
-    browser.press("Runs");
-    browser.await_that("document.querySelectorAll('[aria-label=Runs] tbody tr').length === 2");
     browser.await_that(&shows_status("STOPPED"));
+    browser.compare_two_runs();
     let runs = site.cluster.try_get(leader, "/api/v1/runs").expect("an answer").json();
     assert_eq!(runs[0]["thresholds_missed"], 1, "{runs}");
-    browser.click("[aria-label=Runs] tbody tr:nth-child(1) input");
-    browser.click("[aria-label=Runs] tbody tr:nth-child(2) input");
     browser.await_that("document.querySelectorAll('[aria-label=\"Run 2\"]').length === 1");
     assert!(browser.text("[aria-label=\"Run 1\"]").contains("by hand"), "the older one, with its label");
     assert!(browser.text("[aria-label=\"Run 2\"]").contains("shop.yml (edited)"));
     assert!(browser.text("[aria-label=Comparison]").contains("<img src=x"));
     extended::true_figures::await_marks_of_masters(&site, &browser, &runs);
-    browser.click("[aria-label=\"Run 2\"] button");
+    browser.click("[aria-label=\"Run 2\"] h2 a");
+    browser.press("Evidence and notes");
+    browser.press("Label and notes");
     browser.fill("[name=notes]", "one class less");
     browser.press("Save");
+    browser.await_that("document.querySelector('.notes')?.innerText === 'one class less'");
+    browser.visit("Runs");
     browser.await_that("document.querySelector('[aria-label=Runs] tbody')?.innerText.includes('one class less')");
-    assert_eq!(browser.value("document.title"), "Akrida");
+    assert_eq!(browser.value("document.title"), "Runs · Akrida");
     let scripts = browser.value("document.querySelectorAll('main script, main img, tbody script').length");
     assert_eq!(scripts, 0);
-}
-
-/// Puts a text into the editor at once, as when it is pasted: of typed lines it indents the next one.
-fn write_scenario(browser: &Browser, text: &str) {
-    let text = Value::from(text);
-    browser.run(&format!(
-        "const editor = document.querySelector('.editor textarea'); editor.value = {text};
-         editor.dispatchEvent(new InputEvent('input', {{ bubbles: true }}));"
-    ));
 }
 
 /// Spoils the scenario, repairs it, and runs it for a moment with another host, and another class in place of its only
 /// one.
 fn run_an_edited_scenario(browser: &Browser, text: &str) {
-    browser.press("Scenarios");
+    browser.visit("Scenarios");
     browser.await_that("document.querySelector('.editor') !== null");
     write_scenario(browser, &text.replace("wait_time", "wait_tiem"));
     browser.await_that("document.querySelector('.problems')?.innerText.includes('Line 3, column 5') === true");
@@ -208,7 +205,7 @@ fn run_an_edited_scenario(browser: &Browser, text: &str) {
     assert_eq!(browser.value("document.querySelector('dialog [name=users]').value"), "7", "as the last one had");
     browser.press("Start");
     browser.await_that("document.querySelector('dialog') === null");
-    browser.await_that("document.querySelector('[data-item=host] dd').innerText.endsWith('/shop')");
+    browser.await_that("document.querySelector('[data-item=host] dd')?.innerText.endsWith('/shop')");
 }
 
 /// Somebody signs in through a balancer and starts a run. Then `fault` happens to the master that serves the page, which leads.
@@ -226,16 +223,15 @@ pub(crate) fn a_page_outlives_its_master(
     sign_in(&browser, "ann", "of-ann");
     start_run(&browser, 4);
     let own = lead_with_own_master(&browser);
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that("document.querySelector('figure') !== null");
     await_growth(&browser, POINTS, 2);
     browser.value("window.isSamePage = true");
+    let elections = "document.querySelectorAll('.marks .election').length";
+    let earlier_elections = browser.value(elections);
     let number: usize = own.trim_start_matches("master-").parse().expect("the number of a master");
     fault(&mut site.cluster, number - 1);
-    browser.await_that(&format!(
-        "!{} && document.querySelector('[data-item=leader] dd')?.innerText !== 'none'",
-        leads(&own)
-    ));
+    browser.await_that(&format!("{elections} > {earlier_elections}"));
     browser.await_that("document.querySelector('.connection').dataset.connected === 'true'");
     await_growth(&browser, POINTS, 4);
     edit_run(&browser, 7);
@@ -267,17 +263,17 @@ fn sign_in(browser: &Browser, name: &str, password: &str) {
     browser.fill("[name=user]", name);
     browser.fill("[name=password]", password);
     browser.press("Sign in");
-    browser.await_that("document.querySelector('[data-item=status]') !== null");
+    browser.await_that("document.querySelector('[aria-label=Sections]') !== null");
 }
 
-/// Whether the page shows that this master leads.
+/// Whether the page Cluster shows that this master leads.
 fn leads(master: &str) -> String {
-    format!("document.querySelector('[data-item=leader] dd')?.innerText.startsWith('{master} ')")
+    format!("document.querySelector('[data-fact=Leader] dd')?.innerText === '{master}'")
 }
 
 /// Hands leadership to the master that serves the page, and says which it is.
 fn lead_with_own_master(browser: &Browser) -> String {
-    browser.press("Cluster");
+    browser.visit("Cluster");
     browser.await_that("document.querySelectorAll('[aria-label=Masters] tbody tr').length === 3");
     let own = browser.text(".facts div:nth-child(3) dd");
     if browser.value(&leads(&own)) != true {
@@ -291,13 +287,13 @@ fn edit_run(browser: &Browser, users: u64) {
     browser.press("Edit");
     browser.fill("dialog [name=users]", &users.to_string());
     browser.press("Update");
-    browser.await_that(&format!("document.querySelector('[data-item=users] dd').innerText === '{users}'"));
+    browser.await_that(&format!("document.querySelector('[data-item=users] dd')?.innerText === '{users}'"));
     browser.await_that("document.querySelector('dialog') === null");
 }
 
 /// Takes what the link gives. Where a browser puts files is its own affair.
 fn download_statistics(browser: &Browser) {
-    browser.press("Downloads");
+    browser.visit("Downloads");
     browser.await_that("document.querySelector('.downloads a') !== null");
     browser.run(
         "window.saved = ''; const link = document.querySelector('.downloads a[href^=\"stats/requests/csv\"]');
@@ -312,11 +308,7 @@ fn compare_with_another_run(browser: &Browser) {
     browser.fill("dialog [name=time]", "2s");
     browser.press("Start");
     browser.await_that("document.querySelector('dialog') === null");
-    browser.press("Runs");
-    browser.await_that("document.querySelectorAll('tbody tr').length === 2");
-    browser.await_that(&shows_status("STOPPED"));
-    browser.click("tbody tr:nth-child(1) input");
-    browser.click("tbody tr:nth-child(2) input");
+    browser.compare_two_runs();
     browser.await_that("document.querySelector('[aria-label=Comparison]')?.innerText.includes('<img src=x') === true");
     browser.await_that("document.querySelector('[aria-label=\"Run 2\"]') !== null");
     // Requests, latencies and failures over the time since each start, and the spectrum.
@@ -335,38 +327,8 @@ fn a_page_behind_nginx_outlives_its_master_that_is_killed() {
     a_page_outlives_its_master(Kind::Nginx, None, Cluster::kill_master);
 }
 
-const PAGES: [&str; 16] = [
-    "Overview",
-    "Statistics",
-    "Charts",
-    "Failures",
-    "Exceptions",
-    "Ratios",
-    "Downloads",
-    "Workers",
-    "Cluster",
-    "Logs",
-    "Access",
-    "API",
-    "Scenarios",
-    "Schedules",
-    "Queue",
-    "Runs",
-];
-
-/// Goes to a page by its tab, or through the menu.
-fn open_page(browser: &Browser, page: &str) {
-    browser.await_that("document.querySelector('nav .menu') !== null");
-    let menu = browser.value("[...document.querySelectorAll('nav .menu a')].map(link => link.textContent)");
-    if menu.as_array().expect("a list").contains(&page.into()) {
-        browser.click("nav .menu summary");
-    }
-    browser.press(page);
-}
-
 /// Whether a page shows what it is there for.
-const SHOWN: &str =
-    "document.querySelector('main :is(td, canvas, .ratios, .downloads, .log, .api, .outline, .notice)') !== null";
+const SHOWN: &str = "document.querySelector('main :is(td, canvas, .ratios, .downloads, .log, .api, .outline, .notice, .details, article)') !== null";
 
 /// Where the installed Locust has its own pages.
 fn pages_of_locust() -> String {

@@ -66,23 +66,26 @@ export async function act(path: string, body: object | URLSearchParams): Promise
 }
 
 function requestOf(body: object | URLSearchParams): RequestInit {
-  const isForm = body instanceof URLSearchParams;
-  return {
-    method: "POST",
-    headers: {
-      "Content-Type": isForm ? "application/x-www-form-urlencoded" : "application/json",
-      "Idempotency-Key": newKey(),
-    },
-    body: isForm ? body.toString() : JSON.stringify(body),
-  };
+  const [type, content] = encode(body);
+  return { method: "POST", headers: { "Content-Type": type, "Idempotency-Key": newKey() }, body: content };
+}
+
+function encode(body: object): [type: string, content: BodyInit] {
+  if (body instanceof Blob) {
+    return ["application/octet-stream", body];
+  }
+  return body instanceof URLSearchParams
+    ? ["application/x-www-form-urlencoded", body.toString()]
+    : ["application/json", JSON.stringify(body)];
 }
 
 type Outcome = { mayPass: false; answer: unknown } | { mayPass: true; reason: string };
 
 async function attempt(path: string, request: RequestInit): Promise<Outcome> {
+  const timeoutMs = request.body instanceof Blob ? PATIENCE_MS : ATTEMPT_MS;
   let answer: Response;
   try {
-    answer = await fetch(address(path), { ...request, signal: AbortSignal.timeout(ATTEMPT_MS) });
+    answer = await fetch(address(path), { ...request, signal: AbortSignal.timeout(timeoutMs) });
   } catch {
     return { mayPass: true, reason: NO_ANSWER };
   }
@@ -102,7 +105,7 @@ async function attempt(path: string, request: RequestInit): Promise<Outcome> {
   if (isGateway && (body.error === undefined || MAY_PASS.has(body.error))) {
     return { mayPass: true, reason };
   }
-  throw new Error(reason);
+  throw new Error(reason, { cause: body.error });
 }
 
 /**

@@ -1,26 +1,26 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 
-import { linkTo, linkWithRun, selectedRun } from "./address";
+import { currentAddress, isOfRun, linkTo, linkWith, selectedRun } from "./address";
 import { problemOf } from "./api";
 import type { Feed, FeedState } from "./feed";
+import { dateTime, runTitle } from "./format";
 import { StartForm } from "./forms/start_form";
-import { useAddressChanges, useFeed, useLook, useTheme } from "./hooks";
+import { useAddressChanges, useFeed, useLook, useTheme, useTitle } from "./hooks";
 import { type Identity, IdentityContext, signOut } from "./identity";
 import { useUnseen } from "./logs";
-import { currentPage, layoutOf, TITLES, tabOf } from "./page_names";
-import { listCauses } from "./pages/failures";
+import { currentPage, listSections, type PageName, TITLES, tabOf } from "./page_names";
 import { About } from "./parts/about";
 import { Dialog } from "./parts/dialog";
 import { DisconnectedNotice } from "./parts/disconnected_notice";
-import { Navigation } from "./parts/navigation";
+import { Tabs } from "./parts/navigation";
 import { Notice } from "./parts/notice";
 import { QuorumNotice } from "./parts/quorum_notice";
-import { RunControls } from "./parts/run_controls";
-import { StatusBar } from "./parts/status_bar";
+import { RunHeader } from "./parts/run_header";
+import { TopBar } from "./parts/top_bar";
 import { quorumOf } from "./quorum";
-import { Page } from "./routes";
+import { isFirstRunShown, Page } from "./routes";
 import { ClusterContext, takesConcurrentRuns } from "./sharing";
-import type { Cluster, Logs } from "./types";
+import type { Cluster, Logs, RunHead } from "./types";
 
 export function App({ feed }: { feed: Feed }) {
   const state = useFeed(feed);
@@ -30,6 +30,7 @@ export function App({ feed }: { feed: Feed }) {
   const [open, setOpen] = useState<"start" | "about" | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
   const page = currentPage();
+  const showsRun = isOfRun(currentAddress());
   const isClusterShown = page === "workers" || page === "cluster" || page === "queue";
   const clusterKey = `${state.master?.leader} ${state.active} ${state.queued}`;
   const cluster = useLook<Cluster>("api/v1/cluster", isClusterShown ? 2_000 : 5_000, clusterKey);
@@ -40,36 +41,54 @@ export function App({ feed }: { feed: Feed }) {
   const isQuorumLost = cluster.value !== null && quorumOf(cluster.value).isLost;
   // The feed also ends with a session, while the master still answers.
   const isUnreachable = !state.isConnected && cluster.problem !== null && !cluster.refusal;
-  const run = state.run?.run ?? null;
-  const isActive = run !== null && run.status !== "stopped";
+  const selected = selectedRun();
+  // The feed takes a moment to follow the address, and no page may show another run meanwhile.
+  const shown = showsRun && (selected === null || state.run?.run.id === selected) ? state.run : null;
   const identity = useLook<Identity>("api/v1/session", "until answered").value;
   const mayAct = identity?.role !== "viewer";
+  useTitle(page === "manual" ? null : titleOf(page, shown?.run ?? null));
   // What was open or went wrong concerned another page.
   useEffect(() => setOpen(null), [page]);
-  useEffect(() => setProblem(null), [page, isActive, run?.id]);
-  // The link that led to a page without a tab is gone, and may have been far down a table.
+  useEffect(() => setProblem(null), [page, shown?.run.status === "stopped", shown?.run.id]);
+  // The link that led here is gone, and may have been far down a table.
+  const place = `${showsRun} ${tabOf(page) === page ? "" : page}`;
+  const lastPlace = useRef(place);
   useEffect(() => {
-    if (tabOf(page) !== page) {
+    if (place !== lastPlace.current) {
+      lastPlace.current = place;
       scrollTo(0, 0);
-      document.getElementById("main")?.focus({ preventScroll: true });
+      if (document.activeElement === document.body) {
+        document.getElementById("main")?.focus({ preventScroll: true });
+      }
     }
-  }, [page]);
+  }, [place]);
   const leave = () => signOut().catch((error: unknown) => setProblem(problemOf(error)));
-  const selected = selectedRun();
-  // Without a default run, the page itself is the form.
-  const offersStart = isActive ? takesConcurrentRuns(cluster.value) : run !== null || selected !== null;
-  const layout = layoutOf(cluster.value);
-  const needsTitle = cluster.value !== null && !layout.tabGroups.flat().includes(tabOf(page));
+  const isBusy = state.active.length > 0;
+  const offersStart = mayAct && (isBusy ? takesConcurrentRuns(cluster.value) : !isFirstRunShown(state));
+  const sections = listSections(cluster.value);
+  const section = sections.find(({ pages }) => pages.includes(showsRun ? "runs" : tabOf(page)));
+  const counts: Partial<Record<PageName, number>> = { queue: state.queued.length, logs: unseen };
+  const toTab = (title: string, pages: PageName[], isCurrent: boolean) => ({
+    title,
+    link: linkTo(pages[0] ?? ""),
+    isCurrent,
+    count: pages.reduce((sum, one) => sum + (counts[one] ?? 0), 0),
+    isCalm: pages.includes("queue"),
+  });
   return (
     <IdentityContext.Provider value={identity}>
       <ClusterContext.Provider value={cluster.value}>
-        <a class="skip" href={linkTo(page)} onClick={focusMain}>
+        <a class="skip" href={linkWith({})} onClick={focusMain}>
           Skip to content
         </a>
-        <StatusBar feed={state} isQuorumLost={isQuorumLost}>
-          {isActive && state.run !== null && <RunControls key={run.id} run={state.run} report={setProblem} />}
-          {offersStart && mayAct && (
-            <button type="button" class={isActive ? "" : "main"} onClick={() => setOpen("start")}>
+        <TopBar
+          sections={sections.map((one) => toTab(one.title, one.pages, one === section))}
+          feed={state}
+          shown={shown?.run.id ?? null}
+          isQuorumLost={isQuorumLost}
+        >
+          {offersStart && (
+            <button type="button" class={isBusy ? "" : "main"} onClick={() => setOpen("start")}>
               New run
             </button>
           )}
@@ -78,6 +97,9 @@ export function App({ feed }: { feed: Feed }) {
               Read-only
             </span>
           )}
+          <a class="manual-link" href={linkTo("manual")}>
+            Manual
+          </a>
           <button
             type="button"
             class="plain"
@@ -94,20 +116,19 @@ export function App({ feed }: { feed: Feed }) {
               Sign out
             </button>
           )}
-        </StatusBar>
-        <Navigation
-          page={page}
-          layout={layout}
-          counts={{
-            failures: state.run ? listCauses(state.run).length : 0,
-            exceptions: state.run?.exceptions.length ?? 0,
-            queue: state.queued.length,
-            logs: unseen,
-          }}
-        />
+        </TopBar>
+        {shown && (
+          <RunHeader key={shown.run.id} run={shown} page={page} isConnected={state.isConnected} report={setProblem} />
+        )}
+        {!showsRun && section && section.pages.length > 1 && (
+          <Tabs
+            label={`Pages of ${section.title}`}
+            tabs={section.pages.map((one) => toTab(TAB_TITLES[one] ?? TITLES[one], [one], one === page))}
+          />
+        )}
         <main id="main" tabIndex={-1} class={isUnreachable ? "stale" : ""}>
           {isUnreachable && <DisconnectedNotice cluster={cluster.value} />}
-          <h1 class={needsTitle ? "" : "hidden"}>{TITLES[page]}</h1>
+          {shown === null && page !== "manual" && <h1 class={page === "device" ? "" : "hidden"}>{TITLES[page]}</h1>}
           {/* The Cluster page has the masters' own warnings, which include this one. */}
           {cluster.value !== null && cluster.problem === null && page !== "cluster" && (
             <QuorumNotice cluster={cluster.value} />
@@ -117,23 +138,29 @@ export function App({ feed }: { feed: Feed }) {
               This session is read-only: it was opened without a quorum. Sign in again once the quorum is restored.
             </Notice>
           )}
-          {selected !== null && run !== null && run.id !== selected && (
-            <Notice kind="warning">
-              This is run {run.id}, not {selected}: master {state.master?.name} must be upgraded to show other runs.
-            </Notice>
-          )}
           {problem !== null && <Notice kind="problem">{problem}</Notice>}
-          <Page page={page} feed={feed} state={state} cluster={cluster} logs={logs} theme={theme} />
+          <Page page={page} run={shown} feed={feed} state={state} cluster={cluster} logs={logs} theme={theme} />
         </main>
         {open === "start" && (
           <Dialog title="Start a new run" close={() => setOpen(null)}>
-            <StartForm last={run} done={() => setOpen(null)} />
+            <StartForm last={state.run?.run ?? null} done={() => setOpen(null)} />
           </Dialog>
         )}
         {open === "about" && <About version={cluster.value?.version ?? null} close={() => setOpen(null)} />}
       </ClusterContext.Provider>
     </IdentityContext.Provider>
   );
+}
+
+/** The first tab of a section, where that would repeat the section's title. */
+const TAB_TITLES: Partial<Record<PageName, string>> = { runs: "All runs", cluster: "Masters" };
+
+/** What tells this view from others in the browser's history. */
+function titleOf(page: PageName, run: RunHead | null): string {
+  const { query, rest } = currentAddress();
+  const subject = query.get("name") ?? query.get("scenario");
+  const own = page === "runs" && rest !== "" ? "Compared runs" : TITLES[page];
+  return [subject, own, run && `${runTitle(run)} ${dateTime(run.started_unix_ms)}`].filter(Boolean).join(" · ");
 }
 
 /**
@@ -143,11 +170,12 @@ export function App({ feed }: { feed: Feed }) {
 function useStableSelection({ run, active, queued }: FeedState) {
   const id = run?.run.id;
   const isOneOfMany = id !== undefined && active.includes(id) && active.length + queued.length > 1;
-  const mustSelect = isOneOfMany && selectedRun() === null;
+  const followsDefault = () => isOfRun(currentAddress()) && selectedRun() === null;
+  const mustSelect = isOneOfMany && followsDefault();
   useEffect(() => {
     // The user may have selected a run since this was rendered.
-    if (mustSelect && selectedRun() === null) {
-      location.replace(linkWithRun(id));
+    if (mustSelect && followsDefault()) {
+      location.replace(linkWith({ run: id }));
     }
   }, [mustSelect, id]);
 }

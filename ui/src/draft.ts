@@ -11,21 +11,37 @@ const UNNAMED = "scenario.yml";
 /** What they add to the name of a text that was changed. */
 const EDITED = / \(edited\)$/;
 
-/** Keeps a text, or with `null` forgets the one that is kept, for the scenario that is shown or for another one. */
-type Change = (text: string | null, of?: Scenario | null) => void;
+export interface Draft {
+  text: string;
+  /** The `text_version` that it was made from; empty for a new scenario, and if that is unknown. */
+  base: string;
+}
+
+/** Keeps a draft, or with `null` forgets the one that is kept, for the scenario that is shown or for another one. */
+type Change = (draft: Draft | null, of?: Scenario | null) => void;
 
 /** The draft that was made from a scenario, and how to change it. What is served at an address may be another one later. */
-export function useDraft(scenario: Scenario | null, name: string | null): [string | null, Change] {
+export function useDraft(scenario: Scenario | null, name: string | null): [Draft | null, Change] {
   const place = placeOf(scenario, name);
   // Without storage they last as long as the page.
-  const [drafts, setDrafts] = useState<Record<string, string | null>>({});
+  const [drafts, setDrafts] = useState<Record<string, Draft | null>>({});
   const known = drafts[place];
-  const change: Change = (text, of = scenario) => {
+  const change: Change = (draft, of = scenario) => {
     const changed = placeOf(of, name);
-    setDrafts((before) => ({ ...before, [changed]: text }));
-    text === null ? forget(changed) : keep(changed, text);
+    setDrafts((before) => ({ ...before, [changed]: draft }));
+    if (draft === null) {
+      [changed, `base.${changed}`].forEach(forget);
+    } else {
+      keep(changed, draft.text);
+      keep(`base.${changed}`, draft.base);
+    }
   };
-  return [known === undefined ? kept(place) : known, change];
+  return [known === undefined ? readDraft(place) : known, change];
+}
+
+function readDraft(place: string): Draft | null {
+  const text = kept(place);
+  return text === null ? null : { text, base: kept(`base.${place}`) ?? "" };
 }
 
 /** Under which name the draft of a scenario is kept. */

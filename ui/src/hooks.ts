@@ -20,6 +20,15 @@ export function useAddressChanges() {
   }, []);
 }
 
+/** Names the view in the browser's tab and history. With null, another part of the page does. */
+export function useTitle(title: string | null) {
+  useEffect(() => {
+    if (title !== null) {
+      document.title = `${title} · Akrida`;
+    }
+  }, [title]);
+}
+
 /** The same width as in narrow.css. */
 const NARROW = matchMedia("(max-width: 700px)");
 
@@ -97,23 +106,26 @@ export interface Looks<T> {
   byPath: Record<string, T>;
   /** Why some of them are not known yet. */
   problem: string | null;
+  /** By which name masters refused one. */
+  refusal: unknown;
 }
 
 /** The responses for several paths. Each is retried until it succeeds, and refetched when `again` changes. */
 export function useLooks<T>(paths: string[], again: unknown): Looks<T> {
   const [known, setKnown] = useState<Record<string, T>>({});
-  const [problem, setProblem] = useState<string | null>(null);
+  const [failed, setFailed] = useState<Looked<T>>(NOTHING);
   const wanted = paths.join(" ");
   useEffect(() => {
     let isOver = false;
-    setProblem(null);
+    setFailed(NOTHING);
     const ask = async (path: string): Promise<void> => {
-      const { value, problem: trouble } = await asked<T>(path);
+      const answer = await asked<T>(path);
+      const { value } = answer;
       if (isOver) {
         return;
       }
       if (value === null) {
-        setProblem(trouble);
+        setFailed(answer);
         setTimeout(() => isOver || ask(path), RETRY_MS);
       } else {
         setKnown((before) => ({ ...before, [path]: value }));
@@ -127,8 +139,8 @@ export function useLooks<T>(paths: string[], again: unknown): Looks<T> {
   return useMemo(() => {
     const byPath = Object.fromEntries(paths.flatMap((path) => (path in known ? [[path, known[path] as T]] : [])));
     const values = Object.values(byPath);
-    return { values, byPath, problem: values.length < paths.length ? problem : null };
-  }, [wanted, known, problem]);
+    return { values, byPath, problem: values.length < paths.length ? failed.problem : null, refusal: failed.refusal };
+  }, [wanted, known, failed]);
 }
 
 /** The theme that was chosen, or that of the system; and how to change it. */

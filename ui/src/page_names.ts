@@ -1,67 +1,63 @@
-// Which pages there are.
+// Which pages there are: those of the four sections, and below Runs those of one run.
 
-import { currentAddress, linkTo } from "./address";
-import { isStandalone, type StartResponse } from "./sharing";
+import { currentAddress, isOfRun, linkTo } from "./address";
+import { isDistributed, isStandalone, type StartResponse } from "./sharing";
 import type { Cluster } from "./types";
 
-/** Pages that show one run. */
-const RUN_TABS = {
+export const TITLES = {
+  home: "Start",
   overview: "Overview",
   statistics: "Statistics",
   charts: "Charts",
   failures: "Failures",
   exceptions: "Exceptions",
   ratios: "Ratios",
+  details: "Details",
   downloads: "Downloads",
-};
-
-export const TITLES = {
-  ...RUN_TABS,
-  runs: "Runs",
-  queue: "Queue",
-  scenario: "Scenarios",
-  schedules: "Schedules",
-  workers: "Workers",
-  cluster: "Cluster",
-  logs: "Logs",
-  access: "Access",
-  api: "API",
   endpoint: "Endpoint",
   samples: "Failure samples",
   comparison: "Comparison",
   phases: "Request phases",
+  runs: "Runs",
+  queue: "Queue",
+  scenario: "Scenarios",
   trend: "Trend",
+  schedules: "Schedules",
+  cluster: "Cluster",
+  workers: "Workers",
+  logs: "Logs",
+  access: "Access",
+  api: "API",
+  manual: "Manual",
   device: "Sign in a command line",
 };
 
 export type PageName = keyof typeof TITLES;
 
-/** The pages that the navigation offers. Links reach the others, too. */
-export interface Layout {
-  tabGroups: PageName[][];
-  menu: PageName[];
+export interface Section {
+  title: string;
+  /** Its tabs. The section's link leads to the first. */
+  pages: [PageName, ...PageName[]];
 }
 
-const RUN_GROUP = Object.keys(RUN_TABS) as PageName[];
-
-/** What both of the others begin with, so that no tab moves when the server responds. */
-const COMMON_LAYOUT: Layout = { tabGroups: [RUN_GROUP, ["runs"]], menu: [] };
-
-const STANDALONE_LAYOUT: Layout = {
-  tabGroups: [RUN_GROUP, ["runs", "logs"]],
-  menu: ["scenario", "schedules", "api"],
-};
-
-const CLUSTER_LAYOUT: Layout = {
-  tabGroups: [RUN_GROUP, ["runs", "queue", "scenario", "schedules"], ["workers", "cluster", "logs"]],
-  menu: ["access", "api"],
-};
-
-export function layoutOf(cluster: Cluster | null): Layout {
+/** The top level. A single process has no cluster, queue or workers to show. */
+export function listSections(cluster: Cluster | null): Section[] {
+  const common: Section[] = [
+    { title: "Runs", pages: isDistributed(cluster) ? ["runs", "queue"] : ["runs"] },
+    { title: "Scenarios", pages: ["scenario"] },
+    { title: "Schedules", pages: ["schedules"] },
+  ];
   if (cluster === null) {
-    return COMMON_LAYOUT;
+    return common;
   }
-  return isStandalone(cluster) ? STANDALONE_LAYOUT : CLUSTER_LAYOUT;
+  return isStandalone(cluster)
+    ? [...common, { title: "System", pages: ["logs", "access", "api"] }]
+    : [...common, { title: "Cluster", pages: ["cluster", "workers", "logs", "access", "api"] }];
+}
+
+export function listRunTabs(cluster: Cluster | null): PageName[] {
+  const workers: PageName[] = isDistributed(cluster) ? ["workers"] : [];
+  return ["overview", "statistics", "charts", "failures", "exceptions", "ratios", ...workers, "details", "downloads"];
 }
 
 /** Pages without a tab of their own, and the tab that they belong to. */
@@ -70,29 +66,20 @@ const PARENTS: Partial<Record<PageName, PageName>> = {
   samples: "failures",
   comparison: "overview",
   phases: "statistics",
-  trend: "runs",
+  trend: "scenario",
 };
 
 export function currentPage(): PageName {
   const { page } = currentAddress();
-  return Object.hasOwn(TITLES, page) ? (page as PageName) : "overview";
+  return Object.hasOwn(TITLES, page) ? (page as PageName) : "home";
 }
 
 export function tabOf(page: PageName): PageName {
   return PARENTS[page] ?? page;
 }
 
-export function showsRun(page: PageName): boolean {
-  return tabOf(page) in RUN_TABS;
-}
-
-/** Shows another run, or with null the default one: on the same tab if that is about a run. */
-export function switchRun(run: string | null) {
-  const page = currentPage();
-  location.hash = linkTo(showsRun(page) || page === "workers" ? tabOf(page) : "overview", { run });
-}
-
-/** Shows a run that the user has started. On a cluster that was idle, it is the default run and needs no selection. */
-export function showStarted({ run, queue_position }: StartResponse, wasInUse: boolean) {
-  switchRun(wasInUse || queue_position ? run : null);
+/** Opens a run that the user has started: on the same tab if that is about a run. */
+export function showStarted({ run }: StartResponse) {
+  const tab = isOfRun(currentAddress()) ? tabOf(currentPage()) : "overview";
+  location.hash = linkTo(tab, { run, from: null, to: null });
 }

@@ -1,38 +1,34 @@
 // What each page shows.
 
-import { currentAddress, selectedRun } from "./address";
+import { useEffect } from "preact/hooks";
+
+import { currentAddress, isOfRun, linkTo, selectedRun } from "./address";
 import type { Feed, FeedState } from "./feed";
 import { StartForm } from "./forms/start_form";
 import type { Looked } from "./hooks";
 import { useMayAct } from "./identity";
-import { type PageName, showsRun } from "./page_names";
+import { currentPage, type PageName } from "./page_names";
 import { Access } from "./pages/access";
 import { ApiPage } from "./pages/api";
-import { BaselineComparison } from "./pages/baseline_comparison";
-import { Charts } from "./pages/charts";
+import { ChosenRuns } from "./pages/chosen_runs";
 import { ClusterPage } from "./pages/cluster";
 import { DevicePage } from "./pages/device";
-import { Downloads } from "./pages/downloads";
-import { EndpointPage } from "./pages/endpoint";
-import { Exceptions } from "./pages/exceptions";
-import { Failures } from "./pages/failures";
 import { LogPage } from "./pages/logs";
-import { Overview } from "./pages/overview";
-import { PhasesPage } from "./pages/phases";
 import { QueuedRun, QueuePage } from "./pages/queue";
-import { RatioPage } from "./pages/ratios";
+import { RunPage } from "./pages/run_page";
 import { Runs } from "./pages/runs";
-import { SamplesPage } from "./pages/samples";
 import { ScenariosPage } from "./pages/scenarios";
 import { SchedulesPage } from "./pages/schedules";
-import { Statistics } from "./pages/statistics";
 import { TrendPage } from "./pages/trend";
 import { Workers } from "./pages/workers";
+import { Deferred } from "./parts/deferred";
 import type { Theme } from "./theme";
 import type { Cluster, Logs, Run } from "./types";
 
 interface Props {
   page: PageName;
+  /** The run of the address, once it is known. */
+  run: Run | null;
   feed: Feed;
   state: FeedState;
   cluster: Looked<Cluster>;
@@ -40,39 +36,53 @@ interface Props {
   theme: Theme;
 }
 
+const loadManual = () => import("./manual/manual");
+
+function hasNoRun(state: FeedState): boolean {
+  return state.run === null && state.index !== null && selectedRun() === null;
+}
+
+/** Without any run, the first page and those of a run are the start form. */
+export function isFirstRunShown(state: FeedState): boolean {
+  return hasNoRun(state) && (currentPage() === "home" || isOfRun(currentAddress()));
+}
+
 export function Page(props: Props) {
-  const { page, state } = props;
   const mayAct = useMayAct();
-  const isFirst = state.run === null && state.index !== null && selectedRun() === null && mayAct;
   return (
     <>
       <Content {...props} mayAct={mayAct} />
       {/* It stays mounted on other pages, so that it keeps its input. */}
-      {isFirst && <FirstRun isShown={showsRun(page)} />}
+      {hasNoRun(props.state) && mayAct && <FirstRun isShown={isFirstRunShown(props.state)} />}
     </>
   );
 }
 
-function Content({ page, feed, state, cluster, logs, theme, mayAct }: Props & { mayAct: boolean }) {
+function Content({ page, run, feed, state, cluster, logs, theme, mayAct }: Props & { mayAct: boolean }) {
+  const address = currentAddress();
   const selected = selectedRun();
-  if (showsRun(page)) {
-    if (state.run !== null) {
-      return <RunPage key={state.run.run.id} page={page} run={state.run} state={state} theme={theme} />;
-    }
-    if (state.index === null) {
+  if (run !== null) {
+    return <RunPage key={run.run.id} page={page} run={run} points={state.series} theme={theme} />;
+  }
+  if (page === "home" || isOfRun(address)) {
+    if (state.index === null || (state.run !== null && page !== "home")) {
       return <p class="muted">Connecting…</p>;
     }
     if (selected !== null) {
-      return <QueuedRun id={selected} />;
+      return page === "home" ? <Redirect to={linkTo("overview", { run: selected })} /> : <QueuedRun id={selected} />;
     }
-    return mayAct ? null : <p class="muted">No current run.</p>;
+    if (state.run === null) {
+      return mayAct ? null : <p class="muted">No runs yet.</p>;
+    }
+    const [only, ...others] = state.active;
+    return <Redirect to={only && others.length === 0 ? linkTo("overview", { run: only }) : linkTo("runs")} />;
   }
-  const { query } = currentAddress();
+  const { query, rest } = address;
   // Changes whenever a run starts or ends.
-  const runsKey = `${state.run?.run.status} ${state.active}`;
+  const runsKey = `${state.run?.run.status} ${state.run?.verdict?.exit_code} ${state.active}`;
   switch (page) {
     case "workers":
-      return <Workers cluster={cluster} run={state.run} theme={theme} />;
+      return <Workers cluster={cluster} last={state.run?.run ?? null} />;
     case "cluster":
       return <ClusterPage cluster={cluster} feed={feed} state={state} />;
     case "logs":
@@ -83,6 +93,10 @@ function Content({ page, feed, state, cluster, logs, theme, mayAct }: Props & { 
       return <DevicePage key={query.get("code")} code={query.get("code") ?? ""} />;
     case "api":
       return <ApiPage />;
+    case "manual":
+      return (
+        <Deferred load={loadManual}>{({ Manual }) => <Manual page={rest} section={query.get("section")} />}</Deferred>
+      );
     case "scenario":
       return <ScenariosPage name={query.get("name")} run={state.run} />;
     case "schedules":
@@ -91,38 +105,29 @@ function Content({ page, feed, state, cluster, logs, theme, mayAct }: Props & { 
       return <QueuePage cluster={cluster} />;
     case "trend":
       return <TrendPage scenario={query.get("scenario") ?? ""} of={query.get("of")} runsKey={runsKey} theme={theme} />;
-    default:
-      return <Runs runsKey={runsKey} theme={theme} />;
+    default: {
+      const [first, ...others] = new Set(rest.split(",").filter(Boolean));
+      if (first === undefined) {
+        return <Runs runsKey={runsKey} />;
+      }
+      return others.length === 0 ? (
+        <Redirect to={linkTo("overview", { run: first })} />
+      ) : (
+        <ChosenRuns ids={[first, ...others]} runsKey={runsKey} theme={theme} />
+      );
+    }
   }
 }
 
-function RunPage({ page, run, state, theme }: { page: PageName; run: Run; state: FeedState; theme: Theme }) {
-  const { query } = currentAddress();
-  const endpoint = { method: query.get("method") ?? "", name: query.get("name") ?? "" };
-  switch (page) {
-    case "statistics":
-      return <Statistics run={run} />;
-    case "endpoint":
-      return <EndpointPage run={run} {...endpoint} theme={theme} />;
-    case "comparison":
-      return <BaselineComparison run={run} />;
-    case "phases":
-      return <PhasesPage run={run} baseId={query.get("base")} />;
-    case "charts":
-      return <Charts run={run} points={state.series} theme={theme} />;
-    case "failures":
-      return <Failures run={run} />;
-    case "samples":
-      return <SamplesPage run={run} {...endpoint} error={query.get("error") ?? ""} />;
-    case "exceptions":
-      return <Exceptions run={run} />;
-    case "ratios":
-      return <RatioPage run={run.run} />;
-    case "downloads":
-      return <Downloads run={run.run} theme={theme} />;
-    default:
-      return <Overview run={run} points={state.series} theme={theme} />;
-  }
+/** Goes on to another address, without a step in the history. */
+function Redirect({ to }: { to: string }) {
+  const from = location.hash;
+  useEffect(() => {
+    if (location.hash === from) {
+      location.replace(to);
+    }
+  }, [from, to]);
+  return null;
 }
 
 function FirstRun({ isShown }: { isShown: boolean }) {

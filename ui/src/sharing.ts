@@ -15,7 +15,7 @@ export type StartResponse = Api.Started;
 
 export type NamedScenario = Api.ScenarioListed;
 
-export type TrendRun = RunListed & Sent<Omit<Api.TrendRun, keyof RunListed>>;
+export type TrendRun = RunListed & Sent<Omit<Api.TrendRun, keyof RunListed>, "result">;
 
 export type Trend = Omit<Sent<Api.Trend>, "runs" | "evicted"> & { runs: TrendRun[]; evicted?: TrendRun[] };
 

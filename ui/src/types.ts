@@ -17,7 +17,7 @@ export type Comparison = Api.Comparison;
 /** Metrics that are not evaluated have further statistics, such as `value`. */
 export type ComparedFigure = Omit<Api.FigureChange, "figure"> & { figure: string };
 
-/** The answer of a compared run. The masters decide it. */
+/** The result of a run, in a word and a sentence. The masters decide it. */
 export type Headline = Api.RunHeadline;
 
 export type ObservedQuery = Api.ObservedQuery;
@@ -80,8 +80,8 @@ export type Run = Omit<Summary, "series" | "totals" | "endpoints" | "groups"> & 
   totals: Figures;
   endpoints: Line[];
   groups: Line[];
-  /** Why the run failed, or is failing. Only in the live feed. */
-  failure_reasons?: string[];
+  /** Its result, or how it stands. Only in the live feed, since 0.5.0. */
+  result?: Headline;
   /** Only in the live feed, and only if true. */
   is_k6_script?: boolean;
 };
@@ -185,6 +185,10 @@ export interface Scenario {
   format: string;
   /** Null when the users are code, and for viewers. */
   text: string | null;
+  /** What a save names as the text that it replaces. Earlier masters do not send it. */
+  text_version?: string | null;
+  /** Whether the text makes every run strict. */
+  is_strict?: boolean;
   files: string[];
   host: string | null;
   /** The old side, if its runs are paired. Earlier masters do not send it. */

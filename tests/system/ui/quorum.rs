@@ -24,17 +24,17 @@ fn an_operator_sees_why_the_cluster_stopped(kind: Kind) {
 
     site.cluster.kill_master(1);
     for page in ["Overview", "Statistics", "Runs"] {
-        browser.press(page);
+        browser.visit(page);
         browser.await_that(&shows("Quorum at risk: 2 of 3 masters reachable"));
     }
-    browser.press("Cluster");
+    browser.visit("Cluster");
     browser
         .await_that("document.querySelector('.notice.warning .warning-line')?.innerText.includes('master-2') === true");
     assert_eq!(browser.value("document.querySelectorAll('.notice.warning').length"), 1, "the masters' warning only");
-    browser.press("Runs");
+    browser.visit("Runs");
     site.cluster.kill_master(0);
     browser.await_that(&shows("Quorum lost: 1 of 3 masters reachable, 2 needed"));
-    browser.press("Cluster");
+    browser.visit("Cluster");
     browser.await_that(&shows("Transfer to"));
     let roles = "[...document.querySelectorAll('[aria-label=Masters] .badge')].map(badge => badge.textContent)";
     assert_eq!(browser.value(roles), json!(["unreachable", "unreachable", "follower"]));
@@ -74,7 +74,7 @@ mod extended {
 fn a_page_whose_master_has_died_says_so_and_links_to_the_others() {
     let mut site = Site::start_as(&[], Options::default());
     let browser = site.browse(0);
-    browser.press("Cluster");
+    browser.visit("Cluster");
     browser.await_that(&shows("Drills are disabled"));
     site.cluster.kill_master(0);
     browser.await_that(&shows("Master master-1 does not answer"));

@@ -3,14 +3,12 @@
 use serde_json::json;
 
 use crate::support::akrida::program;
-use crate::support::browser::{Browser, ESCAPE};
+use crate::support::browser::Browser;
 use crate::support::target::Target;
 use crate::support::with_pages::WithPages;
-use crate::system::ui::{PAGES, SCENARIO, SHOWN, open_page, shows_status, start_run};
+use crate::system::ui::{PAGES, SCENARIO, SHOWN, shows_status, start_run};
 
-const TABS: &str = "[...document.querySelectorAll('nav .tabs a')].map(link => link.firstChild.data)";
-
-const MENU: &str = "[...document.querySelectorAll('nav .menu a')].map(link => link.textContent)";
+const SECTIONS: &str = "[...document.querySelectorAll('[aria-label=Sections] a')].map(link => link.firstChild.data)";
 
 /// Fails once in its task, with an exception that has a cause and names its host.
 const LOCUSTFILE: &str = "from locust import User, constant, task
@@ -46,10 +44,14 @@ fn a_single_process_shows_nothing_of_a_cluster() {
     let target = Target::start(&[]);
     let akrida = WithPages::start(program(), ("shop.yml", SCENARIO), &["-f", "shop.yml", "-H", target.url()]);
     let browser = Browser::open(akrida.url());
-    browser.await_that("document.querySelector('nav .menu') !== null");
-    let tabs = ["Overview", "Statistics", "Charts", "Failures", "Exceptions", "Ratios", "Downloads", "Runs", "Logs"];
-    assert_eq!(browser.value(TABS), json!(tabs));
-    assert_eq!(browser.value(MENU), json!(["Scenarios", "Schedules", "API"]));
+    browser.await_that(&format!("{SECTIONS}.join() === 'Runs,Scenarios,Schedules,System'"));
+    browser.await_that("document.querySelector('.start')?.innerText.includes('shop.yml') === true");
+    browser.resize(1_366, 800);
+    let in_sight = "['[name=users]', '[name=rate]', '[name=host]', '.start .main'].every(part => {
+        const { left, top, width, height } = document.querySelector(part).getBoundingClientRect();
+        return document.elementFromPoint(left + width / 2, top + height / 2)?.matches(part);
+    })";
+    browser.await_that(in_sight);
     assert_eq!(browser.value("document.querySelectorAll('[name=workers], [name=queue]').length"), 0);
 
     // The server rejects what -H rejects.
@@ -60,20 +62,14 @@ fn a_single_process_shows_nothing_of_a_cluster() {
     }
     browser.fill("[name=host]", target.url());
     start_run(&browser, 1);
+    assert_eq!(browser.value("/^#overview\\?run=[0-9a-f]{16}$/.test(location.hash)"), true, "the run has its address");
     assert!(!browser.text(".actions").contains("New run"), "it could only be queued");
 
-    browser.click("nav .menu summary");
-    browser.type_keys(ESCAPE);
-    browser.await_that("!document.querySelector('nav .menu').open");
-    open_page(&browser, "API");
-    browser.await_that("document.querySelector('h1:not(.hidden)')?.innerText === 'API'");
-    assert_eq!(browser.value("document.querySelector('nav .menu').open"), false);
-
-    // The reference of the API describes clusters, too.
-    for page in PAGES.into_iter().filter(|page| *page != "API") {
+    // The manual and the reference of the API describe clusters, too.
+    for page in PAGES.into_iter().filter(|page| !["API", "Manual"].contains(page)) {
         let name = if page == "Scenarios" { "scenario".to_owned() } else { page.to_lowercase() };
         browser.go_to(&format!("{}/#{name}", akrida.url()));
-        browser.await_that(&format!("document.querySelector('h1').textContent === '{page}' && {SHOWN}"));
+        browser.await_that(&format!("document.title.startsWith('{page} ·') && {SHOWN}"));
         let of_a_cluster = r"document.body.innerText.match(/.*(\bmasters?\b|\bleader\b|\bterm\b|127\.0\.0\.1:0).*/gi)";
         assert_eq!(browser.value(of_a_cluster), json!(null), "{page}");
     }
@@ -109,8 +105,9 @@ fn the_form_starts_a_strict_run_of_arrivals_whose_failing_row_comes_first() {
     browser.click("[name=strict]");
     browser.press("Start");
     browser.await_that(&shows_status("STOPPED"));
-    browser.press("Statistics");
-    browser.await_that("document.querySelector('.cards')?.innerText.includes('strict: no request succeeded') === true");
+    browser.await_that("/strict: no request succeeded/i.test(document.querySelector('.answer')?.innerText)");
+    browser.visit("Statistics");
+    browser.await_that("document.querySelector('[aria-label=Requests]') !== null");
     assert!(browser.text("[aria-label=Requests] thead").contains("Service"), "it had arrivals");
     assert!(browser.text("[aria-label=Requests] tbody tr").contains("/missing"));
 }
@@ -126,16 +123,16 @@ fn a_locustfile_takes_any_host_and_each_traceback_is_one_log_entry() {
     browser.press("Start");
     browser.await_that(&shows_status("RUNNING"));
 
-    browser.press("Logs");
+    browser.visit("Logs");
     browser.await_that(&format!("{ERRORS}.some(text => text.includes('ValueError: cannot reach 127.0.0.1:50051'))"));
     assert_eq!(browser.value(&format!("{ERRORS}.length")), 1, "{}", browser.text(".log"));
     let in_order = r"/cannot reach.*\n  Traceback[^]*KeyError[^]*During handling[^]*Traceback[^]*ValueError/";
     assert_eq!(browser.value(&format!("{in_order}.test({ERRORS}[0])")), true, "{}", browser.text(".log"));
 
     browser.run(INTERLEAVED);
-    browser.press("Statistics");
-    browser.await_that("document.querySelector('nav [href=\"#logs\"] .count')?.innerText === '3'");
-    browser.press("Logs");
+    browser.visit("Statistics");
+    browser.await_that("document.querySelector('[aria-label=Sections] [href=\"#logs\"] .count')?.innerText === '3'");
+    browser.visit("Logs");
     browser.await_that("document.querySelector('.log summary')?.innerText.includes('3 warnings or errors') === true");
     let further_lines = format!("{ERRORS}.map(text => text.split('\\n').slice(1, -1).map(line => line.trim()))");
     let newest_first = json!([

@@ -8,7 +8,7 @@ import { Dialog } from "../parts/dialog";
 import { Facts } from "../parts/facts";
 import { useAction } from "../parts/form";
 import { Notice } from "../parts/notice";
-import { isInUse, type StartResponse, supportsSharing, useCluster } from "../sharing";
+import { type StartResponse, supportsSharing, useCluster } from "../sharing";
 import type { RunHead } from "../types";
 import { QueueChoice, queueKeys } from "./queue_choice";
 
@@ -34,11 +34,10 @@ export function RunAgain({ run }: { run: RunHead }) {
 }
 
 function RunAgainForm({ run, done }: { run: RunHead; done: () => void }) {
-  const cluster = useCluster();
   const [isBusy, problem, submit] = useAction(async (form) => {
     const started = await act(`api/v1/runs/${run.id}/again`, { ...queueKeys(form), may_be_stopped: true });
     done();
-    showStarted(started as StartResponse, isInUse(cluster));
+    showStarted(started as StartResponse);
   });
   return (
     <form onSubmit={submit}>

@@ -25,7 +25,12 @@ export function SaveForm({ scenario: { text, load, says_load }, existing, done }
       spawn_rate_per_s: Number(form.get("rate")),
       run_time_ms: time === "" ? null : spanMs(time),
     };
-    await act("api/v1/scenarios", { name, text, ...(says_load ? {} : { load: defaults }) });
+    await act("api/v1/scenarios", {
+      name,
+      text,
+      ...(replaced ? {} : { replaces: "" }),
+      ...(says_load ? {} : { load: defaults }),
+    });
     done(name);
   });
   return (

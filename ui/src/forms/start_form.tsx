@@ -10,7 +10,6 @@ import { Notice } from "../parts/notice";
 import { isPresent } from "../presence";
 import {
   isDistributed,
-  isInUse,
   isStandalone,
   type StartResponse,
   scenarioPath,
@@ -75,7 +74,7 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
     }
   }, [lacksDefault, scenarios[0]?.name]);
   const [draft] = useDraft(ofMasters.value, name);
-  const isWithoutDraft = ofMasters.value !== null && draft !== null && draft !== ofMasters.value.text;
+  const isWithoutDraft = ofMasters.value !== null && draft !== null && draft.text !== ofMasters.value.text;
   // A run that another user starts meanwhile must not change the load in a form that is being filled in.
   const [before] = useState(last);
   // A named scenario has its own load.
@@ -85,7 +84,10 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
   const [model, setModel] = useState("closed");
   const offersModels = scenario !== null && !scenario.says_load && load.arrival_rate_per_s === undefined;
   const arrivalRate = load.arrival_rate_per_s ?? (offersModels && model === "open" ? ARRIVALS_PER_S : undefined);
-  const isTaken = last !== null && last.status !== "stopped" && !takesConcurrentRuns(cluster);
+  const isTaken = (cluster?.active_runs?.length ?? 0) > 0 && !takesConcurrentRuns(cluster);
+  // A single process applies its own options to every run.
+  const isAlwaysStrict =
+    scenario?.is_strict === true || (load.strict === true && name === null && isStandalone(cluster));
   const owner = `${name ?? scenario?.name}`;
   // Only typed values are kept: the last run's host may have come from its scenario, which has another one now.
   const ownHost = `host.${owner}`;
@@ -120,8 +122,7 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
       text: edited?.text ?? null,
       ...(isScript ? {} : settings()),
       may_be_stopped: true,
-      // Without the key, a named scenario keeps its own setting.
-      strict: form.has("strict") || undefined,
+      strict: form.has("strict") || (isAlwaysStrict ? undefined : false),
       profile: text("label") || null,
       thresholds: linesOf(text("thresholds")),
       ...(context === null ? {} : advancedKeys(form, context)),
@@ -136,11 +137,22 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
       keepAdvanced(form, context, owner);
     }
     done();
-    showStarted(started as StartResponse, isInUse(cluster));
+    showStarted(started as StartResponse);
   });
   const [isTooShort, setIsTooShort] = useState(false);
   const cannot = scenario?.problem ?? ofMasters.problem;
   const labelField = <LabelField value={(name !== null && load.profile) || ""} />;
+  // An old side that gets load must be in sight.
+  const againstField = (
+    <Field
+      key={`old side of ${name} ${scenario?.against}`}
+      label="Compare with (an old build that gets the same load)"
+      name="against"
+      inputMode="url"
+      placeholder="none"
+      value={scenario?.against ?? ""}
+    />
+  );
   const loadFields =
     arrivalRate === undefined ? (
       <LoadFields key="closed" least={1} users={load.users} rate={load.spawn_rate_per_s} />
@@ -213,14 +225,7 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
             placeholder={scenario?.host ?? "from the scenario"}
             value={kept(ownHost) ?? ""}
           />
-          <Field
-            key={`old side of ${name} ${scenario?.against}`}
-            label="Compare with (an old build that gets the same load)"
-            name="against"
-            inputMode="url"
-            placeholder="none"
-            value={scenario?.against ?? ""}
-          />
+          {scenario?.against && againstField}
           <div class="pair">
             <Field
               label="Run time (20s, 3m, 1h30m)"
@@ -246,8 +251,17 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
         <p class="muted">The scenario has: {scenario.thresholds.join("; ")}</p>
       )}
       <label class="tick">
-        <input type="checkbox" name="strict" />
+        <input
+          key={`${owner} ${isAlwaysStrict} ${load.strict}`}
+          type="checkbox"
+          name="strict"
+          defaultChecked={isAlwaysStrict || load.strict === true}
+          disabled={isAlwaysStrict}
+        />
         Strict: fail a run that proves too little
+        {isAlwaysStrict && (
+          <span class="muted">({scenario?.is_strict ? "set by the scenario" : "set by --strict"})</span>
+        )}
       </label>
       <WorkerChoice />
       {scenario !== null && !isScript && scenario.users.length > 0 && (
@@ -256,6 +270,7 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
       <AdvancedFields context={context} owner={owner}>
         {!isScript && (
           <>
+            {!scenario?.against && againstField}
             <Field
               label="Stop timeout: time for running tasks to finish (10s, 1m)"
               name="grace"
@@ -283,10 +298,12 @@ export function StartForm({ last, named, edited, isShown = true, done }: Props) 
         </Notice>
       )}
       <QueueChoice />
-      {problem !== null && <Notice kind="problem">{problem}</Notice>}
-      <button type="submit" class="main" disabled={isBusy || (name !== null && scenario === null)}>
-        {isBusy ? "Starting…" : "Start"}
-      </button>
+      <div class="submit">
+        {problem !== null && <Notice kind="problem">{problem}</Notice>}
+        <button type="submit" class="main" disabled={isBusy || (name !== null && scenario === null)}>
+          {isBusy ? "Starting…" : "Start"}
+        </button>
+      </div>
     </form>
   );
 }

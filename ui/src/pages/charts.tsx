@@ -1,19 +1,21 @@
-import { useMemo } from "preact/hooks";
+import { useContext, useMemo } from "preact/hooks";
 
 import { currentAddress } from "../address";
 import { duration, requestName, timeSince } from "../format";
 import { useLasting } from "../lasting";
-import { Chart, countedFromS, settled } from "../parts/chart";
+import { MarksContext } from "../marks";
+import { Chart, settled } from "../parts/chart";
 import { FAILURES, LATENCIES, latencyTitle, limitsOf, P95, RATES, RPS } from "../parts/curves";
 import { HeatMapChart } from "../parts/heat_map";
 import { LongList } from "../parts/long_list";
 import { Notice } from "../parts/notice";
 import { ObservedCharts } from "../parts/observed_charts";
 import { PairedCharts } from "../parts/paired_charts";
+import { SelectionHint } from "../parts/period_bar";
 import { SearchChart } from "../parts/search";
 import { SpectrumChart } from "../parts/spectrum";
 import { useRunResource } from "../series";
-import type { Incidents, Latencies, Line, Point, Run, RunHead } from "../types";
+import type { Latencies, Line, Point, Run, RunHead } from "../types";
 import { listUserCurves } from "../user_curves";
 
 /** What runs are held against each other by, over their time. */
@@ -33,7 +35,7 @@ interface Props {
 export function Charts({ run, points, theme }: Props) {
   const { run: head, incidents, thresholds } = run;
   const shown = useMemo(() => settled(head, points), [head.status, points]);
-  const shared = { run: head, points: shown, incidents, theme };
+  const shared = { run: head, points: shown, theme };
   const users = useMemo(
     () => listUserCurves(incidents.inactive_users ?? []),
     [head.id, incidents.inactive_users?.length],
@@ -42,7 +44,8 @@ export function Charts({ run, points, theme }: Props) {
   const linked = currentAddress().query.get("chart");
   return (
     <div class="charts">
-      <MarkLegend run={head} incidents={incidents} />
+      <SelectionHint />
+      <MarkLegend run={head} />
       {run.old_side && <PairedCharts run={run} old={run.old_side} theme={theme} />}
       {run.search && <SearchChart search={run.search} theme={theme} />}
       <Chart
@@ -59,15 +62,9 @@ export function Charts({ run, points, theme }: Props) {
         isLinked={linked === "latency"}
         {...shared}
       />
-      <ObservedCharts
-        run={head}
-        startMs={shown[0]?.unix_ms ?? 0}
-        endMs={endOf(shown)}
-        incidents={incidents}
-        theme={theme}
-      />
+      <ObservedCharts run={head} startMs={shown[0]?.unix_ms ?? 0} endMs={endOf(shown)} theme={theme} />
       <Chart title={`Number of users${side}`} curves={users} {...shared} />
-      <LatencyCharts run={head} endpoints={run.endpoints} endMs={endOf(shown)} incidents={incidents} theme={theme} />
+      <LatencyCharts run={head} endpoints={run.endpoints} endMs={endOf(shown)} theme={theme} />
     </div>
   );
 }
@@ -81,11 +78,10 @@ interface LatencyProps {
   run: RunHead;
   endMs: number;
   endpoints: Line[];
-  incidents: Incidents;
   theme: string;
 }
 
-function LatencyCharts({ run, endpoints, endMs, incidents, theme }: LatencyProps) {
+function LatencyCharts({ run, endpoints, endMs, theme }: LatencyProps) {
   const [chosen, setChosen] = useLasting("charts.endpoint", "");
   const endpoint = endpoints.find((line) => requestName(line) === chosen);
   // Requested separately, so that the charts stay while another endpoint is chosen.
@@ -107,9 +103,7 @@ function LatencyCharts({ run, endpoints, endMs, incidents, theme }: LatencyProps
   return (
     <>
       {notice}
-      {value.heat !== null && (
-        <HeatMapChart run={run} heat={value.heat} endMs={endMs} incidents={incidents} theme={theme} />
-      )}
+      {value.heat !== null && <HeatMapChart run={run} heat={value.heat} endMs={endMs} theme={theme} />}
       <SpectrumChart shapes={shapes} theme={theme}>
         <label class="choice">
           Compare with
@@ -128,24 +122,11 @@ function LatencyCharts({ run, endpoints, endMs, incidents, theme }: LatencyProps
 }
 
 /** What the vertical lines stand for, also for who cannot see them. */
-function MarkLegend({ run, incidents }: { run: RunHead; incidents: Incidents }) {
-  const at = (second: number) => {
-    const clock = timeSince(run.started_unix_ms + second * 1_000, run.started_unix_ms);
-    return `${clock}, ${duration(second * 1_000)} after the start`;
-  };
-  const begins = countedFromS(run);
-  const lines = [
-    ...(begins > 0 ? [<li key="begins">Statistics start at {at(begins)}</li>] : []),
-    ...incidents.leader_changes_s.map((second) => (
-      <li key={second} class="election">
-        Leader changed at {at(second)}
-      </li>
-    )),
-    ...incidents.lost_workers.map((lost) => (
-      <li key={lost.name + lost.at_s} class="loss">
-        Worker {lost.name} was lost at {at(lost.at_s)}
-      </li>
-    )),
-  ];
+function MarkLegend({ run }: { run: RunHead }) {
+  const lines = useContext(MarksContext).map(({ kind, unixMs, text }) => (
+    <li key={`${text} ${unixMs}`} class={kind}>
+      {text} at {timeSince(unixMs, run.started_unix_ms)}, {duration(unixMs - run.started_unix_ms)} after the start
+    </li>
+  ));
   return <LongList kind="marks" lines={lines} />;
 }

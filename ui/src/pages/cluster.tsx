@@ -5,6 +5,7 @@ import type { Feed, FeedState } from "../feed";
 import { count, NONE } from "../format";
 import type { Looked } from "../hooks";
 import { useIsOperator } from "../identity";
+import { AddNode } from "../parts/add_node";
 import { Drills } from "../parts/drills";
 import { Facts } from "../parts/facts";
 import { Leaders } from "../parts/leaders";
@@ -12,6 +13,7 @@ import { ASKING, Notice, Waiting } from "../parts/notice";
 import { Readiness } from "../parts/readiness";
 import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
+import { isPresent } from "../presence";
 import { quorumOf } from "../quorum";
 import { isStandalone } from "../sharing";
 import type { Cluster, Member } from "../types";
@@ -89,6 +91,7 @@ export function ClusterPage({ cluster, feed, state }: Props) {
           ["Leader", (isLed && (master?.leader ?? known.leader?.name)) || "none"],
           ["Term", master === null ? NONE : String(master.term)],
           ["Connected to", master?.name ?? NONE],
+          ["Workers", count(known.workers.filter(isPresent).length)],
           ["Applied index", count(known.applied)],
           ["Commit index", count(known.committed)],
         ]}
@@ -96,6 +99,12 @@ export function ClusterPage({ cluster, feed, state }: Props) {
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
       {cluster.problem !== null && <Waiting looked={cluster} />}
       <Table label="Masters" columns={columns} rows={known.members} rowKey={(row) => row.name} empty={ASKING} />
+      {mayAct && (
+        <section class="part add-node">
+          <h2>Add a machine</h2>
+          <AddNode cluster={known} />
+        </section>
+      )}
       <section class="part">
         <h2>Leader history</h2>
         <Leaders cluster={known} isLed={isLed} />

@@ -1,4 +1,3 @@
-import { linkTo } from "../address";
 import { supportsSharing, useCluster } from "../sharing";
 import type { RunHead } from "../types";
 
@@ -65,9 +64,6 @@ export function Downloads({ run, theme }: { run: RunHead; theme: string }) {
           </li>
         ))}
       </ul>
-      <p class="muted">
-        For earlier runs, see <a href={linkTo("runs")}>Runs</a>.
-      </p>
     </section>
   );
 }

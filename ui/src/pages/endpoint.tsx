@@ -1,18 +1,20 @@
 import { useMemo } from "preact/hooks";
-
+import { listCauses } from "../failure_causes";
 import { requestName } from "../format";
 import { Breadcrumb } from "../parts/breadcrumb";
 import { Chart, settled } from "../parts/chart";
 import { LATENCIES, latencyTitle, limitsOf, RATES, thresholdsOf } from "../parts/curves";
 import { Notice, Waiting } from "../parts/notice";
+import { WholeRun } from "../parts/period_bar";
 import { SampleList } from "../parts/sample_list";
 import { SpectrumChart } from "../parts/spectrum";
 import { Tiles } from "../parts/tiles";
 import { Thresholds } from "../parts/verdict";
+import { emptyLine, usePeriod } from "../period";
 import { type Series, useRunResource } from "../series";
 import { UPGRADE_NEEDED, useIsOutdated } from "../sharing";
 import type { Latencies, Line, Run } from "../types";
-import { FailureTable, listCauses } from "./failures";
+import { FailureTable } from "./failures";
 
 interface Props {
   run: Run;
@@ -24,6 +26,7 @@ interface Props {
 /** One row of the statistics: its time series, failures and slowest requests. */
 export function EndpointPage({ run, method, name, theme }: Props) {
   const isOutdated = useIsOutdated();
+  const period = usePeriod();
   const isOwn = (row: { method: string; name: string }) => row.method === method && row.name === name;
   const line = run.endpoints.find(isOwn) ?? run.groups.find(isOwn);
   // The address may come from anyone, so only what the run itself reports is shown.
@@ -35,13 +38,20 @@ export function EndpointPage({ run, method, name, theme }: Props) {
       </>
     );
   }
-  const failures = listCauses(run).filter(isOwn);
+  const failures = (period?.causes ?? listCauses(run)).filter(isOwn);
+  const stats = period ? ([...period.endpoints, ...period.groups].find(isOwn) ?? emptyLine(line)) : line;
+  const thresholds = thresholdsOf(run.thresholds, line);
   const isTransaction = run.groups.includes(line);
   return (
     <div class="endpoint">
       <Breadcrumb parent="statistics" title={requestName(line)} />
-      <Tiles run={run.run} stats={line} />
-      <Thresholds thresholds={thresholdsOf(run.thresholds, line)} isOver={run.run.status === "stopped"} />
+      <Tiles run={run.run} stats={stats} />
+      {thresholds.length > 0 && (
+        <div>
+          <WholeRun />
+          <Thresholds thresholds={thresholds} isOver={run.run.status === "stopped"} />
+        </div>
+      )}
       {isOutdated ? (
         <Notice kind="hint">Time series and samples of an endpoint are {UPGRADE_NEEDED}</Notice>
       ) : (
@@ -66,7 +76,7 @@ interface ChartProps {
 }
 
 function SeriesCharts({ run: shown, line, theme }: ChartProps) {
-  const { run, incidents, thresholds } = shown;
+  const { run, thresholds } = shown;
   const looked = useRunResource<Series>(run, "series/endpoint", { method: line.method, name: line.name });
   const series = looked.value;
   const points = useMemo(() => settled(run, series?.points ?? []), [run.status, series]);
@@ -76,7 +86,7 @@ function SeriesCharts({ run: shown, line, theme }: ChartProps) {
   if (series.unavailable !== null) {
     return <Notice kind="hint">{series.unavailable}</Notice>;
   }
-  const chart = { run, points, incidents, theme, height: 210 };
+  const chart = { run, points, theme, height: 210 };
   return (
     <>
       {looked.problem !== null && <Waiting looked={looked} />}

@@ -1,20 +1,27 @@
 import { linkTo } from "../address";
+import { type Cause, listCauses } from "../failure_causes";
 import { count, dateTime, duration } from "../format";
 import { Path } from "../parts/path";
+import { WholeRun } from "../parts/period_bar";
 import { type Column, Table } from "../parts/table";
-import type { Failure, Run } from "../types";
+import { usePeriod } from "../period";
+import type { Run } from "../types";
 
-/** The failures with one message, or with one cause. */
-type Row = Failure & { examples?: string[]; reasons?: { at_s: number; text: string }[] };
-
-const samplesLink = ({ method, name, error, examples }: Row) =>
+const samplesLink = ({ method, name, error, examples }: Cause) =>
   linkTo("samples", { method, name, error: examples?.[0] ?? error });
 
-const COLUMNS: Column<Row>[] = [
+const COLUMNS: Column<Cause>[] = [
   {
     key: "count",
     title: "#\u00a0Failures",
-    show: (row) => count(row.occurrences),
+    show: (row) =>
+      row.isOfWholeRun ? (
+        <>
+          <WholeRun /> {count(row.occurrences)}
+        </>
+      ) : (
+        count(row.occurrences)
+      ),
     sort: (row) => row.occurrences,
     isTight: true,
   },
@@ -48,36 +55,32 @@ const COLUMNS: Column<Row>[] = [
   },
   {
     key: "first",
-    title: "First seen",
+    title: "First in the run",
     show: (row) => dateTime(row.first_seen_unix_ms),
     sort: (row) => row.first_seen_unix_ms,
     isTight: true,
   },
   {
     key: "last",
-    title: "Last seen",
+    title: "Last in the run",
     show: (row) => dateTime(row.last_seen_unix_ms),
     sort: (row) => row.last_seen_unix_ms,
     isTight: true,
   },
 ];
 
-/** The groups of requests, and the failures of transactions, which have none. */
-export function listCauses(run: Run): Row[] {
-  const isOfTransaction = ({ method, name }: Failure) =>
-    run.groups.some((group) => group.method === method && group.name === name);
-  return run.failure_groups === undefined ? run.errors : [...run.failure_groups, ...run.errors.filter(isOfTransaction)];
-}
-
 export function Failures({ run }: { run: Run }) {
-  const causes = listCauses(run);
+  const [all, period] = [listCauses(run), usePeriod()];
+  const causes = period?.causes ?? all;
   return (
     <>
-      {run.errors.length > 0 && <p class="muted caption">Select a failure to see its requests and responses.</p>}
+      {causes.length > 0 && <p class="muted caption">Select a failure to see its requests and responses.</p>}
       <FailureTable failures={causes} />
-      {causes.length < run.errors.length && (
+      {all.length < run.errors.length && (
         <details class="exact-failures">
-          <summary>By exact message</summary>
+          <summary>
+            By exact message <WholeRun />
+          </summary>
           <FailureTable label="Failures by exact message" failures={run.errors} />
         </details>
       )}
@@ -87,7 +90,7 @@ export function Failures({ run }: { run: Run }) {
 
 interface TableProps {
   label?: string;
-  failures: Row[];
+  failures: Cause[];
   isOfOneEndpoint?: boolean;
 }
 
@@ -100,7 +103,7 @@ export function FailureTable({ label = "Failures", failures, isOfOneEndpoint }: 
       rows={failures}
       rowKey={(row) => `${row.method} ${row.name} ${row.error}`}
       rowLink={samplesLink}
-      empty="No failed requests."
+      empty={`No failed requests${usePeriod() ? " in this period" : ""}.`}
     />
   );
 }

@@ -2,33 +2,37 @@ import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 
 import { endpointLink, linkTo } from "../address";
-import { count, dateTime, ms, percent, requestName, runTitle, shortVersion } from "../format";
-import { RunAgain } from "../forms/run_again";
+import { count, ms, percent, requestName } from "../format";
 import { Chart, settled } from "../parts/chart";
 import { BaselineLink } from "../parts/comparison_result";
 import { LATENCIES, latencyTitle, limitsOf, RATES } from "../parts/curves";
 import { Findings } from "../parts/findings";
 import { Notices } from "../parts/notices";
 import { PairedCharts } from "../parts/paired_charts";
+import { SelectionHint, WholeRun } from "../parts/period_bar";
 import { selectBase, Tiles } from "../parts/tiles";
 import { TimeLost } from "../parts/time_lost";
-import { Badge, HeadlineBadge, Thresholds, ValidityBadge, VerdictBadge } from "../parts/verdict";
+import { HeadlineBadge, Thresholds } from "../parts/verdict";
+import { usePeriod } from "../period";
+import { resultOf } from "../run_result";
 import type { Line, Point, Run, Threshold } from "../types";
 
 /** Rows of each list, and the height of the charts, with which a page without findings fits 1400 × 900. */
 const ROWS_MAX = 5;
-const CHART_HEIGHT_PX = 215;
+const CHART_HEIGHT_PX = 172;
 
 /** One screen: what is running, whether it passes, and links to the details. */
 export function Overview({ run, points, theme }: { run: Run; points: Point[]; theme: string }) {
-  const { run: head, incidents, thresholds, endpoints } = run;
+  const { run: head, thresholds } = run;
+  const period = usePeriod();
+  const { endpoints, totals } = period ?? run;
   const shown = useMemo(() => settled(head, points), [head.status, points]);
-  const chart = { run: head, points: shown, incidents, theme, height: CHART_HEIGHT_PX };
+  const chart = { run: head, points: shown, theme, height: CHART_HEIGHT_PX };
   const allTime = endpoints.reduce((sum, line) => sum + timeOf(line), 0);
   return (
     <div class="overview">
-      <Headline run={run} />
-      <Tiles run={head} stats={run.totals} base={selectBase(run)} />
+      <Result run={run} />
+      <Tiles run={head} stats={totals} base={period ? undefined : selectBase(run)} />
       {run.old_side && (
         <div class="side-by-side pairs">
           <PairedCharts run={run} old={run.old_side} theme={theme} height={CHART_HEIGHT_PX} />
@@ -40,6 +44,7 @@ export function Overview({ run, points, theme }: { run: Run; points: Point[]; th
           <Chart title={latencyTitle(run)} curves={LATENCIES} limits={limitsOf(thresholds, "us")} {...chart} />
         </div>
       )}
+      <SelectionHint />
       <div class="panels">
         <ThresholdPanel run={run} />
         <Panel title="Slowest endpoints" link={linkTo("statistics")} more="Statistics">
@@ -71,75 +76,36 @@ function top(lines: Line[], score: (line: Line) => number): Line[] {
   return scored.sort((one, other) => score(other) - score(one)).slice(0, ROWS_MAX);
 }
 
-/** How a run stands until it has its verdict. */
-function standingOf({ run, totals, search, failure_reasons: reasons }: Run): Parameters<typeof Badge>[0] | null {
-  if (reasons === undefined || run.status === "stopped") {
-    return null;
-  }
-  if (search !== undefined || run.is_warming_up) {
-    return { word: search ? "Searching" : "Warming up", tone: "calm" };
-  }
-  if (reasons.length > 0) {
-    return { word: "Failing", tone: "bad" };
-  }
-  return totals.requests === 0 ? { word: "No requests", tone: "calm" } : { word: "Passing", tone: "good" };
-}
-
-/** The codes of the notices that would repeat the headline. */
+/** The codes of the notices that would repeat the result of a compared run. */
 const OF_COMPARISON = ["regression", "comparison_inconclusive"];
 
-function Headline({ run: whole }: { run: Run }) {
-  const { run, verdict, headline, validity, search, failure_reasons: reasons = [] } = whole;
-  const standing = standingOf(whole);
-  const evidence = verdict?.accounts ?? [];
-  // The heading has the errors, and the page Statistics has the notes.
-  const doubts = (whole.notices ?? []).filter(
-    ({ level, code }) => level !== "error" && level !== "note" && !(headline && OF_COMPARISON.includes(code)),
+/** The result in one sentence and one colour, and below it what there is to say about the run. */
+function Result({ run: whole }: { run: Run }) {
+  const { run, verdict, headline, validity, search } = whole;
+  const result = resultOf(whole);
+  // The page Details has the notes.
+  const notices = (whole.notices ?? []).filter(
+    ({ level, code }) => level !== "note" && !(headline && OF_COMPARISON.includes(code)),
   );
   const facts = [
-    `Started ${dateTime(run.started_unix_ms)}${run.owner ? ` by ${run.owner}` : ""}`,
-    run.version && `version ${shortVersion(run.version)}`,
-    `run\u00a0${run.id}`,
-    headline && verdict && `exit\u00a0code\u00a0${verdict.exit_code}`,
+    run.owner && `Started by ${run.owner}`,
+    verdict && `exit\u00a0code\u00a0${verdict.exit_code}`,
+    validity.verdict,
   ];
-  // A headline has the reasons, unless a regression has taken their place.
-  const unsaid = reasons.filter(
-    (reason) => !headline || !(headline.sentence.includes(reason) || reason.includes(headline.sentence)),
-  );
-  const summary = unsaid.length > 0 ? unsaid.join("; ") : search && `Capacity: ${search.conclusion}`;
   return (
-    <section class="card headline" aria-label="Verdict">
-      {headline ? (
-        <HeadlineBadge headline={headline} />
-      ) : verdict ? (
-        <VerdictBadge verdict={verdict} />
-      ) : (
-        standing && <Badge {...standing} />
-      )}
+    <section class="card headline" aria-label="Result">
+      {result && <HeadlineBadge headline={result} />}
       <div>
-        <h2>
-          {runTitle(run)}
-          {summary && <span class={unsaid.length > 0 ? "reason bad" : "reason"}>{summary}</span>}
+        <h2 class="answer">
+          {result?.sentence || "Result"} <WholeRun />
         </h2>
-        {headline && <p class="answer">{headline.sentence}</p>}
-        <Notices notices={doubts} />
+        {search && <p>Capacity: {search.conclusion}</p>}
         <p class="muted">
-          {facts.filter(Boolean).join(" · ")}
-          {evidence.length > 0 && (
-            <>
-              {" · "}
-              <a href={linkTo("statistics")} title={evidence.map(({ text }) => text).join("\n")}>
-                Evidence: {evidence.filter(({ status }) => status === "closed").length} of {evidence.length} ok
-              </a>
-            </>
-          )}
+          {facts.filter(Boolean).join(" · ")} · <a href={linkTo("details")}>Evidence and notes</a>
         </p>
       </div>
       <BaselineLink run={whole} />
-      <a href={linkTo("statistics")} title={validity.reasons.map(({ reason }) => reason).join("\n")}>
-        Validity <ValidityBadge verdict={validity.verdict} />
-      </a>
-      {run.status === "stopped" && <RunAgain run={run} />}
+      <Notices notices={notices} />
       <TimeLost run={whole} />
       <Findings run={whole} />
     </section>
@@ -151,14 +117,17 @@ interface PanelProps {
   link: string;
   /** The text of the link; none if it is empty. */
   more: string;
+  isOfWholeRun?: boolean;
   children: ComponentChildren;
 }
 
-function Panel({ title, link, more, children }: PanelProps) {
+function Panel({ title, link, more, isOfWholeRun, children }: PanelProps) {
   return (
     <section class="card" aria-label={title}>
       <header>
-        <h2>{title}</h2>
+        <h2>
+          {title} {isOfWholeRun && <WholeRun />}
+        </h2>
         {more !== "" && <a href={link}>{more}</a>}
       </header>
       {children}
@@ -172,7 +141,7 @@ function ThresholdPanel({ run: { run, thresholds, is_k6_script: isScript } }: { 
   const worstFirst = SEVERITY.flatMap((verdict) => thresholds.filter((threshold) => threshold.verdict === verdict));
   const more = thresholds.length > ROWS_MAX ? `All ${count(thresholds.length)}` : "";
   return (
-    <Panel title="Thresholds" link={linkTo("statistics")} more={more}>
+    <Panel title="Thresholds" link={linkTo("details")} more={more} isOfWholeRun>
       <Thresholds thresholds={worstFirst.slice(0, ROWS_MAX)} isOver={run.status === "stopped"} />
       {thresholds.length === 0 && (
         <p class="muted">

@@ -153,7 +153,7 @@ export function QueuedRun({ id }: { id: string }) {
   return (
     <Notice kind="hint">
       Run {id} {status === undefined ? "is unknown, or was deleted" : outcomes[status]}.{" "}
-      <a href={linkTo("overview", { run: null })}>Show the current run</a>
+      <a href={linkTo("runs")}>Show all runs</a>
     </Notice>
   );
 }

@@ -1,19 +1,17 @@
 import { percent } from "../format";
-import { useLook } from "../hooks";
 import { Waiting } from "../parts/notice";
 import { Share } from "../parts/share";
+import { useRunResource } from "../series";
 import type { Ratios, RatioTree, RunHead } from "../types";
 
-/** How often each class and each task runs, as the users are now. */
+/** How often each class and each task runs, by the users that exist, or else by weight. */
 export function RatioPage({ run }: { run: RunHead }) {
-  const { value, problem } = useLook<Ratios>(`tasks?run=${run.id}`, 5_000);
+  const { value, problem } = useRunResource<Ratios>(run, "ratios");
   const isEmpty = value !== null && Object.keys(value.total).length === 0;
-  const isIdle = value !== null && !isEmpty && Object.values(value.total).every(({ ratio }) => ratio === 0);
   return (
     <>
       {(value === null || problem !== null) && <Waiting looked={{ problem }} />}
       {isEmpty && <p class="muted">This run's scenario is not stored, so its task ratios are unavailable.</p>}
-      {isIdle && <p class="muted">No users are running, so the share of each class is zero.</p>}
       {value !== null && !isEmpty && (
         <div class="cards">
           <Tree title="Per class" hint="share within the class or task set" tree={value.per_class} />

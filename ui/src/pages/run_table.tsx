@@ -164,7 +164,7 @@ function Change({ row }: { row: ComparedFigure | undefined }) {
           {mark.symbol}{" "}
         </span>
       )}
-      {formatChange(row, row.change)}
+      {row.result !== "inconclusive" && formatChange(row, row.change)}
     </span>
   );
 }

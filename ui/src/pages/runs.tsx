@@ -1,184 +1,179 @@
 import { useState } from "preact/hooks";
 
-import { currentAddress, linkTo, selectedRun } from "../address";
-import { CHOSEN_MAX, useChosenRuns } from "../chosen";
-import { count, dateTime, duration, NONE, percent } from "../format";
+import { currentAddress, linkTo, linkWith } from "../address";
+import { count, dateTime, duration, ms, percent, rate } from "../format";
 import { useLook } from "../hooks";
 import { useLasting } from "../lasting";
-import { ASKING, Notice, Waiting } from "../parts/notice";
-import { type Column, Table } from "../parts/table";
-import { Badge, ValidityBadge, VerdictBadge } from "../parts/verdict";
-import type { RunListed } from "../types";
-import { ChosenRuns } from "./chosen_runs";
+import { ASKING, Waiting } from "../parts/notice";
+import { type Column, NAMES, Table } from "../parts/table";
+import { Badge, ResultCell } from "../parts/verdict";
+import { isSelected, RESULT_FILTERS, type RunFilter } from "../run_filter";
+import { resultOf } from "../run_result";
+import type { TrendRun } from "../sharing";
+import { CHOSEN_MAX } from "./chosen_runs";
 
-const COLUMNS: Column<RunListed>[] = [
+/** Rows that are shown at first, and added on request. */
+const ROWS_STEP = 100;
+
+const LEVELS = ["bad", "warning", "neutral", "good"];
+
+const runLink = (run: TrendRun) => linkTo("overview", { run: run.id });
+
+const COLUMNS: Column<TrendRun>[] = [
+  {
+    key: "run",
+    title: "Run",
+    show: (row) => (
+      <>
+        <a href={runLink(row)}>
+          {row.scenario} {row.profile && <span class="label">{row.profile}</span>}
+        </a>{" "}
+        {row.is_baseline && <Badge word="baseline" tone="calm" />} <span class="muted">{firstLine(row.notes)}</span>
+      </>
+    ),
+    sort: (row) => `${row.scenario} ${row.profile ?? ""}`,
+    isText: true,
+    isWide: true,
+    isPrimary: true,
+  },
+  {
+    key: "result",
+    title: "Result",
+    show: (row) => <ResultCell result={resultOf(row)} />,
+    sort: (row) => LEVELS.indexOf(resultOf(row)?.level ?? "neutral"),
+    isText: true,
+    isWide: true,
+    isPrimary: true,
+  },
   {
     key: "started",
     title: "Started",
     show: (row) => dateTime(row.started_unix_ms),
     sort: (row) => row.started_unix_ms,
-    isText: true,
+    isTight: true,
   },
+  { key: "length", title: "Duration", show: lengthOf, sort: (row) => row.elapsed_s },
+  // Masters before 0.5.0 list no figures.
+  { key: "p95", title: "p95\u00a0(ms)", show: (row) => ms(row.p95_us ?? null), sort: (row) => row.p95_us ?? -1 },
+  { key: "rps", title: "RPS", show: (row) => (row.rps === undefined ? "" : rate(row.rps)), sort: (row) => row.rps },
   {
-    key: "verdict",
-    title: "Verdict",
-    show: ({ verdict, headline }) =>
-      verdict ? (
-        <span title={headline?.sentence}>
-          <VerdictBadge verdict={verdict} headline={headline} />
-        </span>
-      ) : (
-        NONE
-      ),
-    sort: (row) => row.verdict?.exit_code ?? -1,
-    isText: true,
-  },
-  { key: "scenario", title: "Scenario", show: (row) => row.scenario, isText: true, sort: (row) => row.scenario },
-  {
-    key: "label",
-    title: "Label",
-    show: (row) => (
-      <>
-        {row.profile ?? (row.notes === "" ? NONE : "")} {row.is_baseline && <Badge word="baseline" tone="calm" />}{" "}
-        <span class="muted">{firstLine(row.notes)}</span>
-      </>
-    ),
-    isText: true,
-    isWide: true,
-    sort: (row) => row.profile ?? "",
-  },
-  { key: "owner", title: "Owner", show: (row) => row.owner ?? NONE, sort: (row) => row.owner ?? "", isText: true },
-  { key: "length", title: "Duration", show: lengthOf, sort: (row) => (row.ended_unix_ms ?? 0) - row.started_unix_ms },
-  { key: "requests", title: "#\u00a0Requests", show: (row) => count(row.requests), sort: (row) => row.requests },
-  { key: "failures", title: "Failures", show: (row) => percent(failRatio(row)), sort: failRatio },
-  {
-    key: "thresholds",
-    title: "Failed thresholds",
-    show: (row) => (row.thresholds_missed === 0 ? "0" : <Badge word={count(row.thresholds_missed)} tone="bad" />),
-    sort: (row) => row.thresholds_missed,
-  },
-  {
-    key: "validity",
-    title: "Validity",
-    show: (row) => <ValidityBadge verdict={row.validity} />,
-    sort: (row) => row.validity,
-    isText: true,
+    key: "failures",
+    title: "Failures",
+    show: (row) => <span class={row.failures > 0 ? "bad" : ""}>{percent(failRatio(row))}</span>,
+    sort: failRatio,
   },
 ];
 
-interface Props {
-  /** Changes when a run starts or ends. */
-  runsKey: string;
-  theme: string;
-}
-
-/** The runs that the masters remember; one is shown in full, or several against each other. */
-export function Runs({ runsKey, theme }: Props) {
-  const [chosen, setChosen] = useChosenRuns();
-  const [changes, setChanges] = useState(0);
-  const [text, setText] = useLasting("runs.text", "");
-  const again = `${runsKey} ${changes}`;
-  const listed = useLook<RunListed[]>("api/v1/runs", 10_000, again);
+/** The stored runs, newest first. A row opens its run. */
+export function Runs({ runsKey }: { runsKey: string }) {
+  const listed = useLook<TrendRun[]>("api/v1/runs", 10_000, runsKey);
+  const all = listed.value ?? [];
+  const [ticked, setTicked] = useLasting<string[]>("runs.chosen", []);
+  const [limit, setLimit] = useState(ROWS_STEP);
+  const [filter, changeFilter] = useFilter();
+  // Masters delete old runs.
+  const chosen = ticked.filter((id) => all.some((row) => row.id === id));
   const toggle = (id: string) =>
-    setChosen((before) => {
-      // Masters delete old runs, and the user could not deselect one that is no longer listed.
-      const others = before.filter((known) => known !== id && listed.value?.some((row) => row.id === known));
-      return before.includes(id) ? others : [...others.slice(1 - CHOSEN_MAX), id];
-    });
-  const deleted = (id: string) => {
-    setChosen((before) => before.filter((known) => known !== id));
-    setChanges((before) => before + 1);
-    if (selectedRun() === id && currentAddress().page === "runs") {
-      location.replace(linkTo("runs", { run: null }));
-    }
-    // The button that had the focus goes with its run.
-    document.getElementById("main")?.focus();
-  };
-  const choice: Column<RunListed> = {
+    setTicked(chosen.includes(id) ? chosen.filter((one) => one !== id) : [...chosen.slice(1 - CHOSEN_MAX), id]);
+  const choice: Column<TrendRun> = {
     key: "choose",
-    title: "Show",
+    title: "Compare",
     show: (row) => (
-      <input
-        type="checkbox"
-        aria-label={`Show the run of ${dateTime(row.started_unix_ms)}`}
-        checked={chosen.includes(row.id)}
-        onChange={() => toggle(row.id)}
-      />
+      <label class="choose">
+        <input
+          type="checkbox"
+          aria-label={`Compare the run of ${dateTime(row.started_unix_ms)}`}
+          checked={chosen.includes(row.id)}
+          onChange={() => toggle(row.id)}
+        />
+      </label>
     ),
     isText: true,
     isTight: true,
   };
-  const words = text.toLowerCase().split(/\s+/);
-  const rows = (listed.value ?? []).filter((row) => words.every((word) => has(row, word)));
-  const chosenRows = (listed.value ?? []).filter((row) => chosen.includes(row.id));
-  // An active run has more requests with each poll of the list, and its statistics must be from the same moment.
-  const requests = chosenRows.map((row) => row.requests);
-  const isFiltered = rows.length < (listed.value?.length ?? 0);
-  const isForgotten = listed.value !== null && chosenRows.length < chosen.length;
+  const rows = all.filter((row) => isSelected(row, filter));
+  const scenarios = [...new Set([...all.map((row) => row.scenario), filter.scenario])].filter(Boolean);
   return (
     <>
-      <div class="filters">
+      <div class={chosen.length > 1 ? "filters pinned" : "filters"}>
         <label class="search">
-          Filter
+          Search
           <input
             type="search"
-            value={text}
+            value={filter.text}
             placeholder="scenario, label, owner, notes, date"
-            onInput={(event) => setText(event.currentTarget.value)}
+            onInput={(event) => changeFilter({ q: event.currentTarget.value })}
           />
         </label>
-        <span class="muted">Select one run to view it, or up to {CHOSEN_MAX} to compare them.</span>
+        <select
+          aria-label="Scenario"
+          value={filter.scenario}
+          onChange={(event) => changeFilter({ scenario: event.currentTarget.value })}
+        >
+          <option value="">all scenarios</option>
+          {scenarios.sort(NAMES.compare).map((name) => (
+            <option key={name} value={name}>
+              {name}
+            </option>
+          ))}
+        </select>
+        <select
+          aria-label="Result"
+          value={filter.result}
+          onChange={(event) => changeFilter({ result: event.currentTarget.value })}
+        >
+          <option value="">all results</option>
+          {Object.entries(RESULT_FILTERS).map(([key, title]) => (
+            <option key={key} value={key}>
+              {title}
+            </option>
+          ))}
+        </select>
+        {filter.scenario !== "" && rows[0] && (
+          <a href={linkTo("trend", { scenario: filter.scenario, of: rows[0].id })}>Trend of this scenario</a>
+        )}
+        {chosen.length > 1 ? (
+          <a class="compare" href={linkTo(`runs/${chosen.join(",")}`)}>
+            Compare {chosen.length} runs
+          </a>
+        ) : (
+          <span class="muted compare">Tick 2 to {CHOSEN_MAX} runs to compare them.</span>
+        )}
       </div>
       {listed.problem !== null && <Waiting looked={listed} />}
       <Table
         label="Runs"
-        columns={[choice, ...COLUMNS]}
+        columns={[...COLUMNS, choice]}
         rows={rows}
+        rowsMax={limit}
         rowKey={(row) => row.id}
-        empty={emptyText(listed.value, isFiltered)}
+        rowLink={runLink}
+        empty={listed.value === null ? ASKING : all.length > 0 ? "No runs match the filter." : "No runs yet."}
       />
-      {isForgotten && <Notice kind="hint">This link names a run that is unknown or was deleted.</Notice>}
-      {chosenRows.length > 0 && (
-        <ChosenRuns
-          ids={chosenRows.map((row) => row.id)}
-          again={`${again} ${requests}`}
-          changed={() => setChanges(changes + 1)}
-          deleted={deleted}
-          theme={theme}
-        />
+      {rows.length > limit && (
+        <p>
+          <button type="button" onClick={() => setLimit(limit + ROWS_STEP)}>
+            Show more
+          </button>{" "}
+          <span class="muted">
+            {count(limit)} of {count(rows.length)} runs
+          </span>
+        </p>
       )}
     </>
   );
 }
 
-function emptyText(listed: RunListed[] | null, isFiltered: boolean): string {
-  if (listed === null) {
-    return ASKING;
-  }
-  return isFiltered ? "No runs match the filter." : "No runs yet.";
-}
-
-/** The pattern of search terms that are matched against dates: "release 12" must not match every run in December. */
-const OF_DATES = /^\d{4}$|[-:]/;
-
-/** Whether the filter finds a run by this word. */
-function has(row: RunListed, word: string): boolean {
-  const missed = row.thresholds_missed > 0 ? "failed missed" : "";
-  const date = OF_DATES.test(word) ? dateTime(row.started_unix_ms) : "";
-  const words = [
-    row.scenario,
-    row.verdict && (row.verdict.passed ? "passed" : "failed"),
-    row.headline?.word,
-    row.profile,
-    row.owner,
-    row.notes,
-    date,
-    row.validity,
-    row.status,
-    missed,
-    row.is_baseline ? "baseline" : "",
-  ];
-  return words.join(" ").toLowerCase().includes(word);
+/** The filter of the address, and how to change its keys without a step in the history. */
+function useFilter(): [RunFilter, (changes: Record<string, string>) => void] {
+  const [, setChanges] = useState(0);
+  const read = (key: string) => currentAddress().query.get(key) ?? "";
+  const change = (changes: Record<string, string>) => {
+    const entries = Object.entries(changes).map(([key, value]) => [key, value || null]);
+    history.replaceState(null, "", linkWith(Object.fromEntries(entries)));
+    setChanges((before) => before + 1);
+  };
+  return [{ text: read("q"), scenario: read("scenario"), result: read("result") }, change];
 }
 
 function firstLine(notes: string): string {
@@ -186,10 +181,14 @@ function firstLine(notes: string): string {
   return line.length > 60 ? `${line.slice(0, 59)}…` : line;
 }
 
-function failRatio(row: RunListed): number {
+function failRatio(row: TrendRun): number {
   return row.requests === 0 ? 0 : row.failures / row.requests;
 }
 
-function lengthOf(row: RunListed): string {
-  return row.ended_unix_ms === null ? row.status : duration(row.ended_unix_ms - row.started_unix_ms);
+function lengthOf(row: TrendRun) {
+  return row.ended_unix_ms === null ? (
+    <Badge word={row.status} tone="calm" />
+  ) : (
+    duration(row.ended_unix_ms - row.started_unix_ms)
+  );
 }

@@ -3,6 +3,7 @@ import { count, dateTime, requestName } from "../format";
 import { Breadcrumb } from "../parts/breadcrumb";
 import { Facts } from "../parts/facts";
 import { Notice } from "../parts/notice";
+import { WholeRun } from "../parts/period_bar";
 import { SampleList } from "../parts/sample_list";
 import { UPGRADE_NEEDED, useIsOutdated } from "../sharing";
 import type { Run } from "../types";
@@ -33,7 +34,9 @@ export function SamplesPage({ run, ...query }: Props) {
     <>
       <Breadcrumb parent="failures" title={requestName(failure)} />
       <section class="card failure" aria-label="Failure">
-        <p class="bad">{failure.error}</p>
+        <p class="bad">
+          {failure.error} <WholeRun />
+        </p>
         <Facts
           of={[
             ["Occurrences", count(failure.occurrences)],

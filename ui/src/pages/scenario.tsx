@@ -1,16 +1,19 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 
-import { linkTo } from "../address";
+import { linkTo, manualLink } from "../address";
 import { act, look, problemOf } from "../api";
-import { useDraft } from "../draft";
-import { count, many } from "../format";
+import { type Draft, useDraft } from "../draft";
+import type { Position } from "../editor/code_editor";
+import { importFile } from "../editor/import_file";
+import { Outline } from "../editor/outline";
+import { TryUser } from "../editor/try_user";
 import { SaveForm } from "../forms/save_form";
 import { StartForm } from "../forms/start_form";
 import { mayChange, useIdentity, useIsOperator, useMayAct } from "../identity";
+import { Deferred } from "../parts/deferred";
 import { Dialog } from "../parts/dialog";
-import { Editor } from "../parts/editor";
+import { LongList } from "../parts/long_list";
 import { Notice, Waiting } from "../parts/notice";
-import { Thresholds } from "../parts/verdict";
 import {
   type NamedScenario,
   outlineOf,
@@ -21,7 +24,7 @@ import {
   useCluster,
   useScenario,
 } from "../sharing";
-import type { Run, Scenario } from "../types";
+import type { Problem, Run, Scenario } from "../types";
 
 /** The debounce delay before the masters validate the text. */
 const PAUSE_MS = 300;
@@ -47,6 +50,10 @@ users:
 /** Why a text is not kept at once. */
 const CHANGED = "Someone else changed this scenario. Save again to overwrite their version, or discard your changes.";
 
+const NO_PROBLEMS: Problem[] = [];
+
+const loadEditor = () => import("../editor/code_editor");
+
 interface Props {
   /** Null for the default scenario. */
   name: string | null;
@@ -62,47 +69,75 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
   const cluster = useCluster();
   const ofMasters = useScenario(scenarioPath(name), changes);
   const isOperator = useIsOperator();
-  const maySave = name === null ? isOperator : mayChange(identity, scenarios.find((one) => one.name === name)?.owner);
-  const isKnown = ofMasters.value !== null || ofMasters.refusal === "no_scenario";
+  const mayAct = useMayAct();
+  const stored = scenarios.find((one) => one.name === name);
+  const maySave = name === null ? isOperator : stored === undefined || mayChange(identity, stored.owner);
+  const isAbsent = ofMasters.value === null && ["no_scenario", "no_such_scenario"].includes(String(ofMasters.refusal));
+  const isKnown = ofMasters.value !== null || isAbsent;
   const original = ofMasters.value?.text ?? null;
   const [draft, setDraft] = useDraft(ofMasters.value, name);
-  const text = draft ?? original ?? FIRST;
-  const mayAct = useMayAct();
-  const isCode = CODE.includes(ofMasters.value?.format ?? "");
+  const text = draft?.text ?? original ?? FIRST;
+  const base = draft?.base ?? ofMasters.value?.text_version ?? "";
+  const format = ofMasters.value?.format ?? "yaml";
+  const isCode = CODE.includes(format);
   const [ofText, checkProblem] = useChecked(mayAct && isKnown && !isCode ? text : null, name);
   const checked = mayAct ? ofText : ofMasters.value;
   const [isStarting, setIsStarting] = useState(false);
+  const [isSaved, setIsSaved] = useState(false);
   const [isNaming, setIsNaming] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
-  const [takenBack, setTakenBack] = useState<string | null>(null);
+  const [notes, setNotes] = useState<string[]>([]);
+  const [takenBack, setTakenBack] = useState<Draft | null>(null);
+  const [revealed, setRevealed] = useState<Position | null>(null);
+  const picker = useRef<HTMLInputElement>(null);
   const edit = (next: string) => {
     setProblem(null);
-    setDraft(next === original ? null : next);
+    setDraft(next === original ? null : { text: next, base });
   };
   const takeBack = () => {
     setProblem(null);
+    setNotes([]);
     setDraft(null);
     setTakenBack(draft);
   };
   const save = async () => {
     setProblem(null);
-    // Without an answer, it is sent until there is one.
-    const theirs = await look<ScenarioResponse>(scenarioPath(name)).then(outlineOf, () => ofMasters.value);
-    if ((theirs?.text ?? null) !== original) {
-      // Theirs may have another name, and yours is to stay on the screen.
-      setDraft(text, theirs);
-      setProblem(CHANGED);
-      setChanges(changes + 1);
-      return;
-    }
     try {
-      await (name === null ? act("api/v1/scenario", { text }) : act("api/v1/scenarios", { name, text }));
+      const body = { text, replaces: base };
+      await (name === null ? act("api/v1/scenario", body) : act("api/v1/scenarios", { name, ...body }));
       saved();
       setDraft(null);
       setTakenBack(null);
-      setChanges(changes + 1);
+      setIsSaved(true);
     } catch (error) {
-      setProblem(problemOf(error));
+      const isChanged = (error as Error).cause === "scenario_changed";
+      const theirs = isChanged ? await look<ScenarioResponse>(scenarioPath(name)).then(outlineOf, () => null) : null;
+      setProblem(theirs ? CHANGED : problemOf(error));
+      if (theirs) {
+        // Theirs may have another name, and yours is to stay on the screen.
+        setDraft({ text, base: theirs.text_version ?? "" }, theirs);
+      }
+    }
+    setChanges(changes + 1);
+  };
+  const mayImport = mayAct && format === "yaml";
+  const take = (file: File | undefined) => {
+    if (file !== undefined && mayImport) {
+      setProblem(null);
+      importFile(file).then(
+        (imported) => {
+          edit(imported.text);
+          setNotes(imported.notes);
+        },
+        (error: unknown) => setProblem(problemOf(error)),
+      );
+    }
+  };
+  const drop = (event: DragEvent) => {
+    // Otherwise the browser would leave the page to show the file.
+    if (event.dataTransfer?.types.includes("Files")) {
+      event.preventDefault();
+      take(event.dataTransfer.files[0]);
     }
   };
   const savedAs = (newName: string) => {
@@ -119,17 +154,25 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
     return <Waiting looked={ofMasters} />;
   }
   if (ofMasters.value === null && !mayAct) {
-    return <p class="muted">No scenario is stored.</p>;
+    return (
+      <p class="muted">
+        {name === null ? "No default scenario is stored." : "This scenario is unknown, or was deleted."}
+      </p>
+    );
   }
   const isBlocked = run !== null && run.run.status !== "stopped" && !takesConcurrentRuns(cluster);
   const isGood = checked !== null && checked.problem === null;
   const isDraft = mayAct && (draft !== null || original === null);
   return (
-    <div class="scenario">
+    // biome-ignore lint/a11y/noStaticElementInteractions: the button Import does the same.
+    <div class="scenario" onDragOver={drop} onDrop={drop}>
       <section aria-label="Scenario text">
         <header class="tools">
           <h2>
-            {name ?? ofMasters.value?.name ?? "New scenario"} {isDraft && <span class="muted">unsaved</span>}
+            {name === null ? `Default scenario${ofMasters.value ? `: ${ofMasters.value.name}` : ""}` : "Text"}{" "}
+            <span class="muted" role="status">
+              {isDraft ? (isAbsent ? "new, unsaved" : "unsaved") : isSaved && "saved"}
+            </span>
           </h2>
           {mayAct ? (
             <>
@@ -152,6 +195,24 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
                   Save as…
                 </button>
               )}
+              {mayImport && (
+                <button
+                  type="button"
+                  title="Or drop a file here: HAR, OpenAPI or Postman"
+                  onClick={() => picker.current?.click()}
+                >
+                  Import…
+                </button>
+              )}
+              <input
+                ref={picker}
+                type="file"
+                hidden
+                onChange={({ currentTarget }) => {
+                  take(currentTarget.files?.[0]);
+                  currentTarget.value = "";
+                }}
+              />
             </>
           ) : (
             <span class="muted">Your role cannot edit or run scenarios.</span>
@@ -162,13 +223,29 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
             </button>
           )}
           {mayAct && draft === null && takenBack !== null && (
-            <button type="button" onClick={() => edit(takenBack)}>
+            <button type="button" onClick={() => setDraft(takenBack)}>
               Restore changes
             </button>
           )}
         </header>
         {mayAct ? (
-          <Editor text={text} edit={edit} problems={checked?.problems ?? []} />
+          <>
+            <Deferred load={loadEditor}>
+              {({ CodeEditor }) => (
+                <CodeEditor
+                  text={text}
+                  format={format}
+                  edit={edit}
+                  problems={checked?.problems ?? NO_PROBLEMS}
+                  revealed={revealed}
+                />
+              )}
+            </Deferred>
+            <p class="muted hint">
+              Ctrl+Space completes a key. See <a href={manualLink("reference/scenarios")}>Scenario files</a> in the
+              manual.
+            </p>
+          </>
         ) : (
           <p class="muted">Viewers cannot read the scenario's text, because it may contain credentials.</p>
         )}
@@ -176,7 +253,27 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
       <aside aria-label="Validation">
         {problem !== null && <Notice kind="problem">{problem}</Notice>}
         {checkProblem !== null && <Notice kind="problem">{checkProblem}</Notice>}
-        {checked !== null && <Outline scenario={checked} name={name} run={isDraft ? null : run} />}
+        {problem === CHANGED && (
+          <details class="card theirs">
+            <summary>Their version</summary>
+            <pre>{original}</pre>
+          </details>
+        )}
+        {checked !== null && (
+          <Outline
+            scenario={checked}
+            name={name}
+            run={isDraft ? null : run}
+            reveal={(one) => setRevealed({ ...one })}
+          />
+        )}
+        {notes.length > 0 && (
+          <section class="card" aria-label="Notes of the import">
+            <h2>Notes of the import</h2>
+            <LongList kind="reasons" lines={notes.map((note) => <li key={note}>{note}</li>)} />
+          </section>
+        )}
+        {mayAct && <TryUser name={name} text={text} scenario={isGood ? checked : null} />}
       </aside>
       {isStarting && checked !== null && (
         <Dialog title="Run this scenario" close={() => setIsStarting(false)}>
@@ -230,98 +327,4 @@ function useChecked(text: string | null, name: string | null): [Scenario | null,
     };
   }, [text]);
   return [checked, problem];
-}
-
-function Outline({ scenario, name, run }: { scenario: Scenario; name: string | null; run: Run | null }) {
-  if (scenario.problem !== null) {
-    const { problems } = scenario;
-    return (
-      <section class="card">
-        <h2>{problems.length === 0 ? "Invalid scenario" : many(problems.length, "error")}</h2>
-        {problems.length === 0 && <p>{scenario.problem}</p>}
-        <ul class="problems">
-          {problems.map((one) => (
-            <li key={`${one.file}:${one.line}:${one.column} ${one.message}`}>
-              {one.file === null ? (
-                <a href={`#line-${one.line}`} onClick={(event) => goTo(event, one.line, one.column)}>
-                  Line {one.line}, column {one.column}
-                </a>
-              ) : (
-                <span>
-                  {one.file}, line {one.line}, column {one.column}
-                </span>
-              )}
-              {one.path !== "" && <code>{one.path}</code>}
-              <span>{one.message}</span>
-            </li>
-          ))}
-        </ul>
-      </section>
-    );
-  }
-  // The run of this scenario already has threshold results. It may have had another text, or more thresholds.
-  const ofRun = run?.run.scenario === (name ?? scenario.name) ? run.thresholds : [];
-  const judged = ofRun.filter(({ text }) => scenario.thresholds.includes(text));
-  const others = scenario.thresholds.filter((text) => judged.every((threshold) => threshold.text !== text));
-  return (
-    <section class="card">
-      <h2>Valid scenario</h2>
-      <dl class="outline">
-        <dt>Host</dt>
-        <dd>{scenario.host ?? "set per user class"}</dd>
-        {scenario.users.map((known) => (
-          <ClassOutline key={known.name} known={known} />
-        ))}
-        {scenario.files.length > 0 && (
-          <>
-            <dt>Files</dt>
-            <dd>{scenario.files.join(", ")}</dd>
-          </>
-        )}
-      </dl>
-      {scenario.warnings.map((warning) => (
-        <Notice key={warning} kind="hint">
-          {warning}
-        </Notice>
-      ))}
-      <h2>Thresholds</h2>
-      {scenario.thresholds.length === 0 && <p class="muted">None: any failed request fails the run.</p>}
-      {judged.length > 0 && <Thresholds thresholds={judged} isOver={run?.run.status === "stopped"} />}
-      {others.length > 0 && (
-        <ul class="thresholds">
-          {others.map((text) => (
-            <li key={text}>
-              <code>{text}</code>
-            </li>
-          ))}
-        </ul>
-      )}
-    </section>
-  );
-}
-
-function ClassOutline({ known }: { known: Scenario["users"][number] }) {
-  const share = known.fixed_count > 0 ? `fixed count ${count(known.fixed_count)}` : `weight ${known.weight}`;
-  return (
-    <>
-      <dt>
-        {known.name} <span class="muted">{share}</span>
-      </dt>
-      <dd>{known.tasks.map((task) => (task.weight === 1 ? task.name : `${task.name} × ${task.weight}`)).join(", ")}</dd>
-    </>
-  );
-}
-
-/** Puts the caret where something is wrong, and shows that line. */
-function goTo(event: Event, line: number, column: number) {
-  event.preventDefault();
-  const editor = document.querySelector<HTMLTextAreaElement>(".editor textarea");
-  if (editor !== null) {
-    const before = editor.value.split("\n").slice(0, line - 1);
-    const at = before.reduce((sum, text) => sum + text.length + 1, 0) + column - 1;
-    editor.focus({ preventScroll: true });
-    editor.setSelectionRange(at, at);
-    // The text is as high as all its lines, and browsers do not scroll to a caret that was put there.
-    document.querySelector(`.editor li:nth-child(${line})`)?.scrollIntoView({ block: "center" });
-  }
 }

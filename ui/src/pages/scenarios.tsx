@@ -7,45 +7,72 @@ import { StartForm } from "../forms/start_form";
 import { mayChange, useIdentity, useMayAct } from "../identity";
 import { Confirmation } from "../parts/confirmation";
 import { Dialog } from "../parts/dialog";
+import { Field, useAction } from "../parts/form";
 import { Notice } from "../parts/notice";
+import { ScenarioHeader } from "../parts/scenario_header";
 import { type Column, Table } from "../parts/table";
 import { type NamedScenario, useNamedScenarios } from "../sharing";
 import type { Run } from "../types";
 import { ScenarioEditor } from "./scenario";
 
-/** The named scenarios, above the editor of one of them, or with a null `name` of the default scenario. */
+/** The named scenarios above the default one, or with a `name` the editor of that one. */
 export function ScenariosPage({ name, run }: { name: string | null; run: Run | null }) {
   const [changes, setChanges] = useState(0);
   const scenarios = useNamedScenarios(changes);
   const changed = () => setChanges((before) => before + 1);
   return (
     <>
-      {scenarios.length > 0 && <ScenarioList scenarios={scenarios} opened={name} run={run} changed={changed} />}
+      {name === null ? (
+        <ScenarioList scenarios={scenarios} run={run} changed={changed} />
+      ) : (
+        <ScenarioHeader name={name} isNamed={scenarios.some((one) => one.name === name)} page="scenario" />
+      )}
       <ScenarioEditor key={name} name={name} scenarios={scenarios} run={run} saved={changed} />
     </>
   );
 }
 
+/** Asks for a name, and opens the editor for it. Nothing is stored until its text is saved. */
+function NewScenario({ close }: { close: () => void }) {
+  const [, , submit] = useAction(async (form) => {
+    location.hash = linkTo("scenario", { name: String(form.get("name")) });
+  });
+  return (
+    <Dialog title="New scenario" close={close}>
+      <form onSubmit={submit}>
+        <Field
+          label="Name (letters, digits, dots, dashes and underscores)"
+          name="name"
+          pattern="[A-Za-z0-9][\w.\-]*"
+          required
+        />
+        <button type="submit" class="main">
+          Open the editor
+        </button>
+      </form>
+    </Dialog>
+  );
+}
+
+const trendLink = ({ name }: NamedScenario) => linkTo("trend", { scenario: name });
+
 interface ListProps {
   scenarios: NamedScenario[];
-  opened: string | null;
   run: Run | null;
   changed: () => void;
 }
 
-function ScenarioList({ scenarios, opened, run, changed }: ListProps) {
+function ScenarioList({ scenarios, run, changed }: ListProps) {
   const identity = useIdentity();
   const mayAct = useMayAct();
   const [starting, setStarting] = useState<string | null>(null);
+  const [isCreating, setIsCreating] = useState(false);
   const [deleting, setDeleting] = useState<string | null>(null);
   const [problem, setProblem] = useState<string | null>(null);
   const remove = async (name: string) => {
     setProblem(null);
     try {
       await act("api/v1/scenarios/delete", { name });
-      if (name === opened) {
-        location.hash = linkTo("scenario");
-      }
     } catch (error) {
       setProblem(problemOf(error));
     }
@@ -55,11 +82,7 @@ function ScenarioList({ scenarios, opened, run, changed }: ListProps) {
     {
       key: "name",
       title: "Name",
-      show: ({ name }) => (
-        <a href={linkTo("scenario", { name })} aria-current={name === opened ? "true" : undefined}>
-          {name}
-        </a>
-      ),
+      show: (row) => <a href={trendLink(row)}>{row.name}</a>,
       sort: ({ name }) => name,
       isText: true,
       isWide: true,
@@ -79,7 +102,11 @@ function ScenarioList({ scenarios, opened, run, changed }: ListProps) {
       title: "Actions",
       show: ({ name, owner }) => (
         <div class="buttons">
-          <a href={linkTo("trend", { scenario: name })}>Trend</a>
+          {mayAct && (
+            <a href={linkTo("scenario", { name })} aria-label={`Edit ${name}`}>
+              Edit
+            </a>
+          )}
           {mayAct && (
             <button type="button" aria-label={`Start ${name}`} onClick={() => setStarting(name)}>
               Start…
@@ -100,11 +127,25 @@ function ScenarioList({ scenarios, opened, run, changed }: ListProps) {
   return (
     <section class="library">
       <header class="tools">
-        <h2>Named scenarios</h2>
-        {opened !== null && <a href={linkTo("scenario")}>Open the default scenario</a>}
+        <h2>Named scenarios {scenarios.length === 0 && <span class="muted">none yet</span>}</h2>
+        {mayAct && (
+          <button type="button" onClick={() => setIsCreating(true)}>
+            New scenario…
+          </button>
+        )}
       </header>
       {problem !== null && <Notice kind="problem">{problem}</Notice>}
-      <Table label="Named scenarios" columns={columns} rows={scenarios} rowKey={({ name }) => name} sortedBy="name" />
+      {scenarios.length > 0 && (
+        <Table
+          label="Named scenarios"
+          columns={columns}
+          rows={scenarios}
+          rowKey={({ name }) => name}
+          rowLink={trendLink}
+          sortedBy="name"
+        />
+      )}
+      {isCreating && <NewScenario close={() => setIsCreating(false)} />}
       {starting !== null && (
         <Dialog title="Start a new run" close={() => setStarting(null)}>
           <StartForm last={run?.run ?? null} named={starting} done={() => setStarting(null)} />

@@ -1,17 +1,12 @@
 import { endpointLink, linkTo } from "../address";
 import { count, ms, percent, rate, requestName } from "../format";
 import { useLasting } from "../lasting";
-import { BaselineLink } from "../parts/comparison_result";
-import { Findings } from "../parts/findings";
-import { HooksView } from "../parts/hooks";
-import { LoadView } from "../parts/load";
 import { Metrics } from "../parts/metrics";
-import { Notices } from "../parts/notices";
 import { Path } from "../parts/path";
+import { WholeRun } from "../parts/period_bar";
 import { SearchSteps } from "../parts/search";
 import { type Column, NAMES, Table } from "../parts/table";
-import { UnansweredView } from "../parts/unanswered";
-import { Badge, Thresholds, toneOf, ValidityBadge, ValidityView, VerdictView } from "../parts/verdict";
+import { usePeriod } from "../period";
 import type { Line, Run } from "../types";
 
 /** A row of the table. The aggregate has no page of its own. */
@@ -63,6 +58,9 @@ const MEAN_RATES: Column<Line>[] = [
   perSecond("failures_per_s", "Failures/s", (line) => line.failures_per_s),
 ];
 
+/** Windows keep no minimum, sizes or service times. */
+const PERIOD_COLUMNS = [...COLUMNS.filter(({ key }) => key !== "min" && key !== "size"), ...MEAN_RATES];
+
 /** The columns of a run: service times stand beside the latencies. */
 function columnsOf({ run: { status }, arrivals, is_k6_script: isScript }: Run): Column<Row>[] {
   const end = COLUMNS.findIndex((column) => column.key === "average");
@@ -102,25 +100,14 @@ function perSecond(key: string, title: string, of: (line: Line) => number): Colu
   return { key, title, show: (line) => rate(of(line)), sort: of };
 }
 
-/** How the run stands, in two words. */
-function Verdicts({ run: { run, thresholds, validity } }: { run: Run }) {
-  const tones = thresholds.map(({ verdict }) => toneOf(verdict, run.status === "stopped"));
-  const kept = `${count(tones.filter((tone) => tone === "good").length)} of ${count(tones.length)} thresholds passed`;
-  const worst = (["bad", "calm"] as const).find((tone) => tones.includes(tone)) ?? "good";
-  return (
-    <>
-      <ValidityBadge verdict={validity.verdict} />
-      {thresholds.length > 0 && <Badge word={kept} tone={worst} />}
-    </>
-  );
-}
-
-/** Locust's table, with what the run is held to. */
+/** Locust's table, of the run or of the selected period. */
 export function Statistics({ run }: { run: Run }) {
   const [text, setText] = useLasting("statistics.text", "");
   const words = text.toLowerCase().split(/\s+/);
   const isFound = (line: Line) => words.every((word) => requestName(line).toLowerCase().includes(word));
-  const columns = columnsOf(run);
+  const period = usePeriod();
+  const { endpoints, groups, totals } = period ?? run;
+  const columns = period ? PERIOD_COLUMNS : columnsOf(run);
   const notFound = "No rows match the filter.";
   return (
     <>
@@ -128,11 +115,11 @@ export function Statistics({ run }: { run: Run }) {
       <Table<Row>
         label="Requests"
         columns={columns}
-        rows={failingFirst(run.endpoints.filter(isFound))}
+        rows={failingFirst(endpoints.filter(isFound))}
         rowKey={requestName}
         rowLink={endpointLink}
-        last={{ ...run.totals, method: "", name: "Aggregated", isAggregate: true }}
-        empty={run.endpoints.length === 0 ? "No completed requests yet." : notFound}
+        last={{ ...totals, method: "", name: "Aggregated", isAggregate: true }}
+        empty={endpoints.length === 0 ? `No completed requests ${period ? "in this period" : "yet"}.` : notFound}
         choiceKept="requests"
         head={
           <>
@@ -140,18 +127,17 @@ export function Statistics({ run }: { run: Run }) {
               Filter
               <input type="search" value={text} onInput={(event) => setText(event.currentTarget.value)} />
             </label>
-            <Verdicts run={run} />
             <a href={linkTo("phases")}>Request phases</a>
           </>
         }
       />
-      {run.groups.length > 0 && (
+      {groups.length > 0 && (
         <>
           <h2>Transactions</h2>
           <Table
             label="Transactions"
             columns={columns}
-            rows={failingFirst(run.groups.filter(isFound))}
+            rows={failingFirst(groups.filter(isFound))}
             rowKey={requestName}
             rowLink={endpointLink}
             empty={notFound}
@@ -160,7 +146,9 @@ export function Statistics({ run }: { run: Run }) {
       )}
       {run.metrics !== undefined && (
         <>
-          <h2>Metrics</h2>
+          <h2>
+            Metrics <WholeRun />
+          </h2>
           <Metrics
             label="Metrics"
             metrics={run.metrics.filter(({ name }) => words.every((word) => name.toLowerCase().includes(word)))}
@@ -168,38 +156,11 @@ export function Statistics({ run }: { run: Run }) {
           />
         </>
       )}
-      <div class="cards">
-        {run.verdict && (
-          <section class="card">
-            <h2>Verdict</h2>
-            <VerdictView verdict={run.verdict} headline={run.headline} />
-            <Findings run={run} />
-            <BaselineLink run={run} />
-          </section>
-        )}
-        <section class="card">
-          <h2>Validity</h2>
-          <ValidityView validity={run.validity} />
-        </section>
-        {run.notices && run.notices.length > 0 && (
-          <section class="card">
-            <h2>Notices</h2>
-            <Notices notices={run.notices} />
-          </section>
-        )}
-        <UnansweredView rows={run.unanswered ?? []} />
-        <LoadView run={run} />
-        <HooksView run={run} />
-        {run.thresholds.length > 0 && (
-          <section class="card">
-            <h2>Thresholds</h2>
-            <Thresholds thresholds={run.thresholds} isOver={run.run.status === "stopped"} />
-          </section>
-        )}
-      </div>
       {run.builtin_metrics && (
         <details>
-          <summary>Built-in metrics</summary>
+          <summary>
+            Built-in metrics <WholeRun />
+          </summary>
           <Metrics label="Built-in metrics" metrics={run.builtin_metrics} empty={notFound} />
         </details>
       )}

@@ -1,17 +1,18 @@
 import { useMemo, useState } from "preact/hooks";
 
 import { linkTo } from "../address";
-import { count, dateTime, many, ms, NONE, percent, rate, shortVersion } from "../format";
+import { count, dateTime, ms, NONE, percent, rate, shortVersion } from "../format";
 import { useLook } from "../hooks";
 import { BaselineButton } from "../parts/baseline";
-import { Breadcrumb } from "../parts/breadcrumb";
 import type { Curve } from "../parts/chart";
 import { showMs, toMs } from "../parts/curves";
 import { Notice, Waiting } from "../parts/notice";
+import { ScenarioHeader } from "../parts/scenario_header";
 import { type Column, Table } from "../parts/table";
 import { TrendChart } from "../parts/trend_chart";
-import { Badge, VerdictBadge } from "../parts/verdict";
-import { supportsSharing, type Trend, type TrendRun, UPGRADE_NEEDED, useCluster } from "../sharing";
+import { Badge, ResultCell } from "../parts/verdict";
+import { resultOf } from "../run_result";
+import { supportsSharing, type Trend, type TrendRun, UPGRADE_NEEDED, useCluster, useNamedScenarios } from "../sharing";
 
 const P95: Curve<TrendRun> = { label: "p95", color: "--curve-2", of: (run) => toMs(run.p95_us), show: showMs };
 const RPS: Curve<TrendRun> = { label: "RPS", color: "--curve-1", of: (run) => run.rps, show: rate };
@@ -23,10 +24,10 @@ const FAILURES: Curve<TrendRun> = {
   show: (value) => percent(value / 100),
 };
 
+/** Without p99, whose outliers would flatten the others. */
 const LATENCIES: Curve<TrendRun>[] = [
   { label: "Median", color: "--curve-1", of: (run) => toMs(run.p50_us), show: showMs },
   P95,
-  { label: "p99", color: "--curve-3", of: (run) => toMs(run.p99_us), show: showMs },
 ];
 
 /** Each chart, and the curve whose baseline it marks. */
@@ -60,10 +61,11 @@ const COLUMNS: Column<Row>[] = [
     isWide: true,
   },
   {
-    key: "verdict",
-    title: "Verdict",
-    show: ({ verdict, headline }) => (verdict ? <VerdictBadge verdict={verdict} headline={headline} /> : NONE),
+    key: "result",
+    title: "Result",
+    show: (run) => <ResultCell result={resultOf(run)} isBrief />,
     isText: true,
+    isPrimary: true,
   },
   { key: "version", title: "Version", show: (run) => <code>{shortVersion(run.version)}</code>, isText: true },
   { key: "users", title: "Users", show: (run) => count(run.users_max) },
@@ -94,6 +96,7 @@ function toRows({ runs, evicted = [] }: Trend): Row[] {
 export function TrendPage({ scenario, of, runsKey, theme }: Props) {
   const [changes, setChanges] = useState(0);
   const cluster = useCluster();
+  const isNamed = useNamedScenarios().some(({ name }) => name === scenario);
   const query = new URLSearchParams(of === null ? { scenario } : { scenario, run: of });
   const path = supportsSharing(cluster) ? `api/v1/trend?${query}` : null;
   const looked = useLook<Trend>(path, "until answered", `${runsKey} ${changes}`);
@@ -121,7 +124,10 @@ export function TrendPage({ scenario, of, runsKey, theme }: Props) {
   };
   return (
     <>
-      <Breadcrumb parent="runs" title={`Trend of ${scenario}`} detail={many(runs.length, "run")} />
+      <ScenarioHeader name={scenario} isNamed={isNamed} page="trend" />
+      {runs.length > 1 && !baseline && (
+        <p class="muted caption">No baseline is pinned, so runs of this scenario are not checked for regressions.</p>
+      )}
       {runs.length > 0 && (
         <div class="side-by-side">
           {CHARTS.map(({ title, curves, marked }) => (
@@ -142,6 +148,7 @@ export function TrendPage({ scenario, of, runsKey, theme }: Props) {
         columns={[...COLUMNS, actions]}
         rows={[...runs].reverse()}
         rowKey={(run) => run.id}
+        rowLink={(run) => (run.isEvicted ? null : linkTo("overview", { run: run.id }))}
         empty="No run of this scenario has ended."
       />
     </>

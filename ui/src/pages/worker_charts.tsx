@@ -36,7 +36,7 @@ const MEASURES: Measure[] = [
 ];
 
 /** A group of workers over time, against all workers of the run. */
-export function WorkerCharts({ run: { run, incidents }, group, workerCount, theme }: Props) {
+export function WorkerCharts({ run: { run }, group, workerCount, theme }: Props) {
   const own = useRunResource<Series>(run, "series/worker", { [group.kind]: group.name });
   const all = useRunResource<Series>(run, "series/worker");
   const legends = useMemo(
@@ -72,7 +72,6 @@ export function WorkerCharts({ run: { run, incidents }, group, workerCount, them
           data={data[index] ?? [[]]}
           curves={legends[index] ?? []}
           points={own.value?.points.length ?? 0}
-          incidents={incidents}
           theme={theme}
           height={200}
         />

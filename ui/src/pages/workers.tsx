@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 
-import { currentAddress, linkTo } from "../address";
+import { linkTo } from "../address";
 import { act, problemOf } from "../api";
 import { bytes, count, duration, many, NONE, percent, runTitle } from "../format";
 import type { Looked } from "../hooks";
@@ -10,11 +10,8 @@ import { Share } from "../parts/share";
 import { type Column, Table } from "../parts/table";
 import { Badge } from "../parts/verdict";
 import { isPresent } from "../presence";
-import { useRunResource, type WorkerBreakdown, type WorkerTotals } from "../series";
-import { isDistributed, supportsSharing } from "../sharing";
-import type { Cluster, Run, RunListed, Worker } from "../types";
-import { WorkerCharts, type WorkerGroup } from "./worker_charts";
-import { statColumns } from "./worker_stats";
+import { isDistributed } from "../sharing";
+import type { Cluster, RunHead, RunListed, Worker } from "../types";
 
 /** Workers that run users report every second. */
 const SILENT_FROM_MS = 3_000;
@@ -29,9 +26,15 @@ const NAME: Column<Worker> = {
   isPrimary: true,
 };
 
-const STATE: Column<Worker> = { key: "state", title: "State", show: stateOf, sort: (row) => row.state, isText: true };
+export const STATE: Column<Worker> = {
+  key: "state",
+  title: "State",
+  show: stateOf,
+  sort: (row) => row.state,
+  isText: true,
+};
 
-const RESOURCES: Column<Worker>[] = [
+export const RESOURCES: Column<Worker>[] = [
   {
     key: "users",
     title: "#\u00a0Users",
@@ -82,7 +85,7 @@ function memory({ memory_bytes: used, memory_limit_bytes: limit }: Worker) {
   return <Share of={used / limit} text={`${bytes(used)} of ${bytes(limit)}`} />;
 }
 
-const NO_WORKER = "No workers are connected. On each load generator, run: akrida --worker --master-host m1,m2,m3";
+const NO_WORKER = "No workers are connected. The tab Masters has the command that adds one.";
 
 function toneOf(state: string) {
   switch (state) {
@@ -126,22 +129,9 @@ function LockedOut({ worker: { name, losses } }: { worker: Worker }) {
   );
 }
 
-/** Statistics are listed for this many workers, the slowest first. */
-const LISTED_MAX = 2_000;
-
-interface Props {
-  cluster: Looked<Cluster>;
-  run: Run | null;
-  theme: string;
-}
-
-/** The workers as the leader knows them, with what each measured in the shown run. */
-export function Workers({ cluster, run, theme }: Props) {
+/** The workers as the leader knows them. `last` is the current run, or else the last one. */
+export function Workers({ cluster, last }: { cluster: Looked<Cluster>; last: RunHead | null }) {
   const workers = cluster.value?.workers ?? [];
-  const resource = supportsSharing(cluster.value) ? "workers" : null;
-  const query = { sort: "latency", limit: String(LISTED_MAX) };
-  const breakdown = useRunResource<WorkerBreakdown>(run?.run ?? null, resource, query).value;
-  const state = [STATE, ...runColumns(cluster.value?.active_runs ?? [])];
   const quarantined = workers.filter((worker) => worker.state === "quarantined");
   return (
     <>
@@ -149,20 +139,18 @@ export function Workers({ cluster, run, theme }: Props) {
       {quarantined.map((worker) => (
         <LockedOut key={worker.name} worker={worker} />
       ))}
-      {run !== null && breakdown !== null && breakdown.workers.length > 0 ? (
-        <WorkersOfRun key={run.run.id} workers={workers} state={state} run={run} breakdown={breakdown} theme={theme} />
-      ) : (
-        <>
-          {breakdown?.unavailable && <p class="muted caption">{breakdown.unavailable}</p>}
-          <Table
-            label="Workers"
-            columns={[NAME, ...state, ...RESOURCES]}
-            rows={workers}
-            rowKey={(row) => row.name}
-            empty={isDistributed(cluster.value) ? NO_WORKER : ASKING}
-            sortedBy="name"
-          />
-        </>
+      <Table
+        label="Workers"
+        columns={[NAME, STATE, ...runColumns(cluster.value?.active_runs ?? []), ...RESOURCES]}
+        rows={workers}
+        rowKey={(row) => row.name}
+        empty={isDistributed(cluster.value) ? NO_WORKER : ASKING}
+        sortedBy="name"
+      />
+      {last && (
+        <p>
+          <a href={linkTo("workers", { run: last.id })}>What each worker measured in {runTitle(last)}</a>
+        </p>
       )}
     </>
   );
@@ -175,90 +163,4 @@ function runColumns(active: RunListed[]): Column<Worker>[] {
   return active.length > 1
     ? [{ key: "run", title: "Run", show: titleOf, sort: titleOf, isText: true, isWide: true }]
     : [];
-}
-
-/** A worker of the run that has since left the cluster. */
-function departed(name: string, tags: string[]): Worker {
-  const unknown = { cpu_percent: null, memory_bytes: null, memory_limit_bytes: null, version: NONE };
-  return { name, tags, state: "left", users: 0, losses: 0, heard_ms_ago: 0, ...unknown };
-}
-
-interface RunProps {
-  workers: Worker[];
-  /** The columns for what each worker is doing. */
-  state: Column<Worker>[];
-  run: Run;
-  breakdown: WorkerBreakdown;
-  theme: string;
-}
-
-function WorkersOfRun({ workers, state, run, breakdown, theme }: RunProps) {
-  const stats = new Map(breakdown.workers.map((worker) => [worker.name, worker]));
-  const names = new Set(workers.map((worker) => worker.name));
-  const gone = breakdown.workers.filter(({ name }) => !names.has(name)).map(({ name, tags }) => departed(name, tags));
-  // The ranking may change with every poll, and the charts should not.
-  const [slowest] = useState(breakdown.workers[0]?.name ?? "");
-  const group = selectedGroup(breakdown) ?? { kind: "name", name: slowest, size: 1 };
-  const link = (kind: WorkerGroup["kind"], name: string) => linkTo("workers", { [kind]: name });
-  const anchor = (kind: WorkerGroup["kind"], name: string) => (
-    <a href={link(kind, name)} aria-current={group.kind === kind && group.name === name ? "true" : undefined}>
-      {name}
-    </a>
-  );
-  const columns: Column<Worker>[] = [
-    { ...NAME, show: ({ name }) => (stats.has(name) ? anchor("name", name) : name) },
-    ...state,
-    ...statColumns<Worker>(breakdown.total, ({ name }) => stats.get(name)),
-    ...RESOURCES,
-  ];
-  const tagColumns: Column<WorkerBreakdown["tags"][number]>[] = [
-    {
-      key: "name",
-      title: "Tag",
-      show: ({ name }) => anchor("tag", name),
-      sort: ({ name }) => name,
-      isText: true,
-      isWide: true,
-      isPrimary: true,
-    },
-    { key: "workers", title: "Workers", show: (tag) => count(tag.worker_count), sort: (tag) => tag.worker_count },
-    ...statColumns<WorkerTotals>(breakdown.total, (tag) => tag),
-  ];
-  return (
-    <>
-      <p class="muted caption">
-        Response times, RPS and failures are those of {runTitle(run.run)}. Select a row to chart it.
-      </p>
-      <Table
-        label="Workers"
-        columns={columns}
-        rows={[...workers, ...gone]}
-        rowKey={({ name }) => name}
-        rowLink={({ name }) => (stats.has(name) ? link("name", name) : null)}
-        sortedBy="name"
-      />
-      <WorkerCharts run={run} group={group} workerCount={breakdown.worker_count} theme={theme} />
-      {breakdown.tags.length > 0 && (
-        <Table
-          label="Worker tags"
-          columns={tagColumns}
-          rows={breakdown.tags}
-          rowKey={({ name }) => name}
-          rowLink={({ name }) => link("tag", name)}
-          sortedBy="name"
-        />
-      )}
-    </>
-  );
-}
-
-/** The tag or worker that the address names. */
-function selectedGroup({ workers, tags }: WorkerBreakdown): WorkerGroup | null {
-  const { query } = currentAddress();
-  const tag = tags.find(({ name }) => name === query.get("tag"));
-  if (tag !== undefined) {
-    return { kind: "tag", name: tag.name, size: tag.worker_count };
-  }
-  const worker = workers.find(({ name }) => name === query.get("name"));
-  return worker ? { kind: "name", name: worker.name, size: 1 } : null;
 }

@@ -1,4 +1,4 @@
-import { linkTo } from "../address";
+import { linkTo, manualLink } from "../address";
 import { NONE } from "../format";
 import { Dialog } from "./dialog";
 import { Facts } from "./facts";
@@ -13,8 +13,10 @@ export function About({ version, close }: { version: string | null; close: () =>
     <Dialog title="About Akrida" close={close}>
       <p>Highly available load testing with Locust's workflow.</p>
       <Facts of={facts} />
-      <p>The manual is in the docs directory of each release.</p>
-      <a href={linkTo("api")}>API reference</a>
+      <div class="buttons">
+        <a href={manualLink("reference/web-ui")}>How to use these pages</a>
+        <a href={linkTo("api")}>API reference</a>
+      </div>
     </Dialog>
   );
 }

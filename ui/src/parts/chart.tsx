@@ -3,13 +3,16 @@ import { useMemo, useRef } from "preact/hooks";
 import type uPlot from "uplot";
 
 import { date, NONE, time, timeSince } from "../format";
-import type { Incidents, Interval, RunHead } from "../types";
-import { axisOf, colorOf, type Options, Plot } from "./plot";
+import type { Interval, RunHead } from "../types";
+import { colorOf, drawLine, type Spot } from "./canvas";
+import { axisOf, type Options, Plot } from "./plot";
 
 interface CurveStyle {
   label: string;
   /** The name of a CSS variable. */
   color: string;
+  /** In pixels; 2 by default. */
+  width?: number;
   dash?: number[];
   /** The CSS border style that stands for the dash in the legend. */
   border?: string;
@@ -32,7 +35,6 @@ export interface Limit {
 interface Props {
   title: string;
   run: RunHead;
-  incidents: Incidents;
   limits?: Limit[];
   theme: string;
   height?: number;
@@ -64,14 +66,13 @@ interface TimeChartProps extends Props {
   formatTick?: (value: number) => string;
 }
 
-/** Curves over the time of a run. All charts of a run share one cursor and one zoom. */
+/** Curves over the time of a run. All charts of a run share one cursor and one period. */
 export function TimeChart({
   title,
   run,
   data,
   points,
   curves,
-  incidents,
   limits = NO_LIMITS,
   theme,
   height,
@@ -79,8 +80,8 @@ export function TimeChart({
   formatTick,
   children,
 }: TimeChartProps) {
-  const drawn = useRef({ run, incidents, limits });
-  drawn.current = { run, incidents, limits };
+  const drawn = useRef({ run, limits });
+  drawn.current = { run, limits };
   const options = (element: HTMLElement): Options => {
     return {
       ...timeOptions(element),
@@ -102,7 +103,7 @@ export function TimeChart({
         ...curves.map((curve) => ({
           label: curve.label,
           stroke: colorOf(element, curve.color),
-          width: 2,
+          width: curve.width ?? 2,
           dash: (curve.dash ?? []).map((length) => length * devicePixelRatio),
           points: { show: false, size: 4, fill: colorOf(element, curve.color), filter: isolatedPoints },
           // Without a cursor, the latest value is shown.
@@ -111,12 +112,7 @@ export function TimeChart({
         })),
       ],
       hooks: {
-        draw: [
-          (made) => {
-            drawIncidents(made, drawn.current.run, drawn.current.incidents);
-            drawLimits(made, drawn.current.limits);
-          },
-        ],
+        draw: [(made) => drawLimits(made, drawn.current.limits)],
       },
     };
   };
@@ -128,7 +124,7 @@ export function TimeChart({
       height={height}
       data={data}
       options={options}
-      of={run.id}
+      run={run}
       remade={[theme, curves, run.id]}
       isLinked={isLinked}
     >
@@ -221,26 +217,6 @@ export function dataOf<P extends Span>(
   return [times, ...values];
 }
 
-/** Seconds from the start of a run to where its statistics begin: the end of the warm-up, or a reset. */
-export function countedFromS(run: RunHead): number {
-  return (run.statistics_since_unix_ms - run.started_unix_ms) / 1_000;
-}
-
-/** Vertical lines where something happened to the cluster, and where the statistics begin if that is not the start. */
-export function drawIncidents(made: uPlot, run: RunHead, { leader_changes_s, lost_workers }: Incidents) {
-  const begins = countedFromS(run);
-  const marks = [
-    ...(begins > 0 ? [{ second: begins, color: "--muted", dash: [] }] : []),
-    ...leader_changes_s.map((second) => ({ second, color: "--mark-election", dash: [6, 4] })),
-    ...lost_workers.map((lost) => ({ second: lost.at_s, color: "--mark-loss", dash: [2, 4] })),
-  ];
-  const { top, height } = made.bbox;
-  for (const { second, color, dash } of marks) {
-    const x = made.valToPos(run.started_unix_ms / 1_000 + second, "x", true);
-    line(made, color, dash, [x, top], [x, top + height]);
-  }
-}
-
 /** Where a text begins, and the middle of its height. */
 interface Written {
   left: number;
@@ -260,7 +236,7 @@ function drawLimit(made: uPlot, { text, value }: Limit, place: number, written: 
   const isAbove = value > (made.scales.y?.max ?? 0);
   const y = isAbove ? top + place * 16 * devicePixelRatio : made.valToPos(value, "y", true);
   if (!isAbove) {
-    line(made, "--limit", [10, 5], [left, y], [left + width, y]);
+    drawLine(made, "--limit", [10, 5], [left, y], [left + width, y]);
   }
   const { ctx } = made;
   ctx.save();
@@ -283,23 +259,6 @@ function drawLimit(made: uPlot, { text, value }: Limit, place: number, written: 
   const begin = right - ctx.measureText(words).width;
   ctx.restore();
   return { left: begin, middle };
-}
-
-type Spot = [number, number];
-
-function line({ ctx, bbox, root }: uPlot, color: string, dash: number[], from: Spot, to: Spot) {
-  if (from[0] < bbox.left || to[0] > bbox.left + bbox.width) {
-    return;
-  }
-  ctx.save();
-  ctx.setLineDash(dash.map((length) => length * devicePixelRatio));
-  ctx.lineWidth = 1.5 * devicePixelRatio;
-  ctx.strokeStyle = colorOf(root, color);
-  ctx.beginPath();
-  ctx.moveTo(...from);
-  ctx.lineTo(...to);
-  ctx.stroke();
-  ctx.restore();
 }
 
 export function shownOr(value: number | null | undefined, show: (value: number) => string): string {

@@ -1,4 +1,4 @@
-import { linkTo } from "../address";
+import { linkTo, manualLink } from "../address";
 import { figureKey, figureTitle, formatChange, formatInterval, formatValue, linesBySubject } from "../comparison";
 import { count } from "../format";
 import { useLasting } from "../lasting";
@@ -112,6 +112,12 @@ export function ComparedFigures({ comparison, run, isComplete }: Props) {
           rowKey={figureKey}
           empty="No figures match the filter."
         />
+      )}
+      {rows.some(({ result }) => result === "inconclusive") && (
+        <p class="muted caption">
+          Inconclusive: there are too few requests, or they vary too much, to tell the change from chance.{" "}
+          <a href={manualLink("reference/comparisons", "results")}>Manual</a>
+        </p>
       )}
       {rows.length > ROWS_MAX && (
         <p class="muted">

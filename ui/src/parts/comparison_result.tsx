@@ -6,11 +6,11 @@ import { LongList } from "./long_list";
 import { Notice } from "./notice";
 import { ResultBadge } from "./verdict";
 
-/** The result of a run's comparison with its baseline, if it had one. */
+/** The way to a run's comparison, if it had one. */
 export function BaselineLink({ run: { run, comparison } }: { run: Run }) {
   return comparison ? (
     <a class="baseline-link" href={linkTo("comparison", { run: run.id })} title={comparison.message}>
-      Against {comparison.is_paired ? "old side" : "baseline"} <ResultBadge result={comparison.result} />
+      Comparison with the {comparison.is_paired ? "old side" : "baseline"}
     </a>
   ) : null;
 }

@@ -20,14 +20,15 @@ function percentile(label: string, color: string, of: (point: Interval) => numbe
   return { label, color, of: (point) => toMs(of(point)), show: showMs };
 }
 
-export const P95 = percentile("p95", "--curve-2", (point) => point.p95_us);
+/** Thresholds are mostly on it, so it is wider than p99, which covers it at low rates. */
+export const P95 = { ...percentile("p95", "--curve-2", (point) => point.p95_us), width: 3 };
 
 export const RATES = [RPS, FAILURES];
 
 export const LATENCIES = [
   percentile("Median", "--curve-1", (point) => point.p50_us),
   P95,
-  percentile("p99", "--curve-3", (point) => point.p99_us),
+  { ...percentile("p99", "--curve-3", (point) => point.p99_us), width: 1 },
 ];
 
 /** Only arrivals have a scheduled start. The model cannot decide this: that of a k6 script is "mixed". */

@@ -1,9 +1,10 @@
 import { useState } from "preact/hooks";
 
+import { linkTo } from "../address";
 import { DRILLS, type DrillName, drill } from "../drill";
 import { describeLimits, describeVerdict } from "../drill_text";
 import type { Feed } from "../feed";
-import { count, dateTime, ms, NONE, percent } from "../format";
+import { count, dateTime, ms, NONE, percent, runTitle } from "../format";
 import { useIsOperator } from "../identity";
 import { quorumOf } from "../quorum";
 import type { Cluster, DrillDone, Run } from "../types";
@@ -52,15 +53,20 @@ export function Drills({ feed, run, cluster, isLed }: Props) {
       ) : (
         mayAct && cluster !== null && <DrillForm feed={feed} obstacle={obstacleOf(cluster, isLed)} />
       )}
-      <Table
-        label="Drills"
-        columns={COLUMNS}
-        rows={run?.drills ?? []}
-        rowKey={(row) => `${row.began_at} ${row.name}`}
-        empty="No drills during this run."
-      />
+      {run && run.drills.length > 0 && (
+        <>
+          <p class="muted">
+            During the run <a href={linkTo("details", { run: run.run.id })}>{runTitle(run.run)}</a>:
+          </p>
+          <DrillTable drills={run.drills} />
+        </>
+      )}
     </>
   );
+}
+
+export function DrillTable({ drills }: { drills: DrillDone[] }) {
+  return <Table label="Drills" columns={COLUMNS} rows={drills} rowKey={(row) => `${row.began_at} ${row.name}`} />;
 }
 
 /** Why the cluster would not survive a drill; null if it would. */

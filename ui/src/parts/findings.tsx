@@ -1,5 +1,6 @@
 import { linkTo } from "../address";
 import { linesBySubject, subjectOf } from "../comparison";
+import { duration } from "../format";
 import type { Finding, Run } from "../types";
 
 type Evidence = [title: string, page: string, query?: Record<string, string | null>];
@@ -21,12 +22,20 @@ export function Findings({ run, findings = run.findings ?? [], base = null }: Pr
     <ul class="findings" aria-label="Findings">
       {findings.map((finding) => {
         const [title, page, query] = evidenceOf(finding, run, base);
+        const { from_s: from, to_s: to } = finding;
+        const period = from === null || to === null ? { from: null, to: null } : { from: String(from), to: String(to) };
         return (
           <li key={finding.text} data-finding={finding.kind}>
             {finding.text}{" "}
-            <a href={linkTo(page, { run: run.run.id, ...query })} onClick={() => scrollTo(0, 0)}>
+            <a href={linkTo(page, { run: run.run.id, ...period, ...query })} onClick={() => scrollTo(0, 0)}>
               {title}
             </a>
+            {period.from !== null && " · "}
+            {period.from !== null && (
+              <a href={linkTo("statistics", { run: run.run.id, ...period })}>
+                Statistics from {duration((from ?? 0) * 1_000)}
+              </a>
+            )}
           </li>
         );
       })}

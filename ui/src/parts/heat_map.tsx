@@ -2,23 +2,23 @@ import { useMemo, useRef } from "preact/hooks";
 import type uPlot from "uplot";
 
 import { count, milliseconds, NONE } from "../format";
-import type { HeatColumn, HeatMap, Incidents, RunHead } from "../types";
-import { drawIncidents, momentOf, shownOr, timeAxis, timeOptions } from "./chart";
-import { colorOf, latencyAxis, type Options, Plot } from "./plot";
+import type { HeatColumn, HeatMap, RunHead } from "../types";
+import { colorOf } from "./canvas";
+import { momentOf, shownOr, timeAxis, timeOptions } from "./chart";
+import { latencyAxis, type Options, Plot } from "./plot";
 
 interface Props {
   run: RunHead;
   heat: HeatMap;
   /** Where the other charts end. */
   endMs: number;
-  incidents: Incidents;
   theme: string;
 }
 
 /** How many requests took how long, over the time of a run: the darker a field, the more. */
-export function HeatMapChart({ run, heat, endMs, incidents, theme }: Props) {
-  const drawn = useRef({ run, heat, incidents });
-  drawn.current = { run, heat, incidents };
+export function HeatMapChart({ run, heat, endMs, theme }: Props) {
+  const drawn = useRef({ run, heat });
+  drawn.current = { run, heat };
   const data = useMemo((): uPlot.AlignedData => {
     const times = heat.columns.map((column) => column.unix_ms / 1_000).filter((time) => time < endMs / 1_000);
     // The values only span the scale.
@@ -50,7 +50,6 @@ export function HeatMapChart({ run, heat, endMs, incidents, theme }: Props) {
       drawClear: [(made) => drawCells(made, drawn.current.heat)],
       // What is under the cursor depends on how high it is, too.
       setCursor: [(made) => made.setLegend({}, false)],
-      draw: [(made) => drawIncidents(made, drawn.current.run, drawn.current.incidents)],
     },
   });
   return (
@@ -59,7 +58,7 @@ export function HeatMapChart({ run, heat, endMs, incidents, theme }: Props) {
       label={`Latencies over time: ${heat.columns.length} columns`}
       data={data}
       options={options}
-      of={run.id}
+      run={run}
       remade={[theme, run.id]}
     />
   );

@@ -2,7 +2,7 @@
 
 import type uPlot from "uplot";
 
-import { colorOf } from "./plot";
+import { colorOf } from "./canvas";
 
 interface Looks {
   color: string;

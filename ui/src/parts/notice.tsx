@@ -3,7 +3,13 @@ import type { ComponentChildren } from "preact";
 import type { Looked } from "../hooks";
 
 /** Something that went wrong, or that is worth knowing; read out when it appears. */
-export function Notice({ kind, children }: { kind: "problem" | "warning" | "hint"; children: ComponentChildren }) {
+export function Notice({
+  kind,
+  children,
+}: {
+  kind: "problem" | "warning" | "hint" | "good";
+  children: ComponentChildren;
+}) {
   return (
     <p class={`notice ${kind}`} role={kind === "problem" ? "alert" : "status"}>
       {children}

@@ -1,3 +1,4 @@
+import { manualLink } from "../address";
 import type { Notice } from "../types";
 import { LongList } from "./long_list";
 import { Badge } from "./verdict";
@@ -23,10 +24,11 @@ export function Notices({ notices }: { notices: Notice[] }) {
     <li key={`${code} ${message}`}>
       <details>
         <summary>
-          <Badge {...LEVELS[level]} /> {message} <code class="muted">{code}</code>
+          <Badge {...LEVELS[level]} /> {message} <code class="muted">[{code}]</code>
         </summary>
         <p class="muted">
-          <Help text={meaning} /> <Help text={remedy} />
+          <Help text={meaning} /> <Help text={remedy} />{" "}
+          <a href={manualLink("reference/checks", `level-${level}`)}>Manual</a>
         </p>
       </details>
     </li>

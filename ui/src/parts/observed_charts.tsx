@@ -3,7 +3,7 @@ import uPlot from "uplot";
 
 import { significant } from "../format";
 import { useRunResource } from "../series";
-import type { Incidents, ObservedQuery, RunHead } from "../types";
+import type { ObservedQuery, RunHead } from "../types";
 import { TimeChart } from "./chart";
 import { seriesLooks } from "./looks";
 import { Notice } from "./notice";
@@ -15,7 +15,6 @@ interface Props {
   /** The time axis of the run's other charts, in Unix milliseconds. */
   startMs: number;
   endMs: number;
-  incidents: Incidents;
   theme: string;
 }
 

@@ -66,14 +66,14 @@ interface Props {
 }
 
 /** Both sides of a paired run, and the difference of their medians with its confidence interval. */
-export function PairedCharts({ run: { run, incidents, thresholds, totals }, old, ...looks }: Props) {
+export function PairedCharts({ run: { run, thresholds, totals }, old, ...looks }: Props) {
   const { median, series } = old;
   const points = useMemo(() => {
     const bounds = median?.is_relative ? selectBounds(median) : [];
     const [low = null, high = null] = bounds.map((bound) => (bound === null ? null : bound * 100));
     return settled(run, series).map((point) => ({ ...point, low, high }));
   }, [run.status, series, median]);
-  const chart = { run, points, incidents, ...looks };
+  const chart = { run, points, ...looks };
   const interval = median ? formatInterval(median) : NONE;
   const failed = old.failures > 0 ? `; ${count(old.failures)} of its ${count(old.requests)} requests failed` : "";
   return (

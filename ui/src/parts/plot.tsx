@@ -1,11 +1,16 @@
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 
 import { milliseconds } from "../format";
+import { MarksContext } from "../marks";
+import { usePeriod } from "../period";
+import type { RunHead } from "../types";
+import { colorOf } from "./canvas";
 import { save } from "./picture";
 import { heedKey } from "./plot_keys";
+import { withSelection } from "./time_selection";
 
 export type Options = Omit<uPlot.Options, "width" | "height" | "padding">;
 
@@ -19,8 +24,8 @@ interface Props {
   remade: unknown[];
   points?: number;
   height?: number | undefined;
-  /** The key under which the zoom range persists while the user visits other pages. */
-  of?: string;
+  /** The run whose time it shows. Dragging then selects a period, instead of zooming. */
+  run?: RunHead;
   /** Whether a link led to this chart, which then takes the focus. */
   isLinked?: boolean;
   /** Beside the title. */
@@ -34,36 +39,28 @@ interface Part {
 
 const HEIGHT = 260;
 
-/** The zoom range of each chart, by its key. */
-const parts = new Map<string, Part>();
-
 /** A chart with a title that can be saved as an image. */
-export function Plot({ title, label, data, options, remade, points, height = HEIGHT, of, isLinked, children }: Props) {
+export function Plot({ title, label, data, options, remade, points, height = HEIGHT, run, isLinked, children }: Props) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const [isPart, setIsPart] = useState(false);
+  const [period, marks] = [usePeriod(), useContext(MarksContext)];
+  const overlay = useRef({ period, marks });
+  overlay.current = { period, marks };
 
   useEffect(() => {
     const element = box.current;
     if (element === null) {
       return;
     }
-    const size = { width: element.clientWidth, height };
-    const wanted = options(element);
-    const scaled = (changed: uPlot) => {
-      const shown = partShown(changed);
-      setIsPart(shown !== null);
-      if (of !== undefined) {
-        shown === null ? parts.delete(of) : parts.set(of, shown);
-      }
-    };
-    // A new picture shows all there is, and would have the part forgotten.
-    const part = of === undefined ? undefined : parts.get(of);
-    const hooks = { ...wanted.hooks, setScale: [scaled] };
-    const made = new uPlot({ ...wanted, ...size, hooks, padding: [8, 28, 0, 0] }, data, element);
-    if (part !== undefined) {
-      made.setScale("x", part);
-    }
+    const own = options(element);
+    const legend = { ...own.legend, markers: { fill: fillMarker, ...own.legend?.markers } };
+    const wanted: uPlot.Options = { ...own, legend, width: element.clientWidth, height, padding: [8, 28, 0, 0] };
+    const setScale = [(changed: uPlot) => setIsPart(partShown(changed) !== null)];
+    const whole = run
+      ? withSelection(wanted, run, () => overlay.current)
+      : { ...wanted, hooks: { ...wanted.hooks, setScale } };
+    const made = new uPlot(whole, data, element);
     plot.current = made;
     const fit = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height }));
     fit.observe(element);
@@ -77,9 +74,15 @@ export function Plot({ title, label, data, options, remade, points, height = HEI
   useEffect(() => {
     // A picture that was just made has them already.
     if (plot.current !== null && plot.current.data !== data) {
-      setData(plot.current, data);
+      run ? plot.current.setData(data) : setData(plot.current, data);
     }
   }, [data]);
+
+  useEffect(() => {
+    if (run) {
+      plot.current?.setData(plot.current.data);
+    }
+  }, [period?.fromUnixMs, period?.toUnixMs, marks.length]);
 
   useEffect(() => {
     if (isLinked) {
@@ -92,7 +95,7 @@ export function Plot({ title, label, data, options, remade, points, height = HEI
   }, [isLinked]);
 
   return (
-    <figure class="chart" data-points={points}>
+    <figure class="chart" data-points={points} data-period={run && period ? "" : undefined}>
       <figcaption>
         <span>{title}</span>
         {children}
@@ -124,6 +127,12 @@ export function Plot({ title, label, data, options, remade, points, height = HEI
   );
 }
 
+/** An empty frame would look like a checkbox. That of a dashed curve shows its dash. */
+function fillMarker(plot: uPlot, index: number): string {
+  const { stroke, dash } = plot.series[index] ?? {};
+  return typeof stroke === "function" && !dash?.length ? String(stroke(plot, index)) : "transparent";
+}
+
 /** Replaces the data, and keeps the zoom range if the user has zoomed in. */
 function setData(plot: uPlot, data: uPlot.AlignedData) {
   const part = partShown(plot);
@@ -143,11 +152,6 @@ function partShown({ data: [places], scales }: uPlot): Part | null {
 /** Does what a double click does, which all charts with the same cursor follow. */
 function showAll(plot: uPlot | null) {
   plot?.over.dispatchEvent(new MouseEvent("dblclick"));
-}
-
-/** The value of a colour of the page. */
-export function colorOf(element: HTMLElement, name: string): string {
-  return getComputedStyle(element).getPropertyValue(name).trim();
 }
 
 /** The style of all axes. */

@@ -1,3 +1,4 @@
+import { manualLink } from "../address";
 import type { Readiness as Judged } from "../schemas.generated";
 import { Notice } from "./notice";
 
@@ -19,13 +20,16 @@ export function Readiness({ readiness, warnings, isQuorumLost }: Props) {
   }
   const isWell = problems.length + lines.length === 0;
   return (
-    <Notice kind={isQuorumLost ? "problem" : isWell ? "hint" : "warning"}>
-      {readiness && <strong class="warning-line">{readiness.summary}</strong>}
-      {lines.map((line) => (
-        <span class="warning-line" key={line}>
-          {line}
-        </span>
-      ))}
-    </Notice>
+    <section class="readiness" aria-label="Readiness">
+      <Notice kind={isQuorumLost ? "problem" : isWell ? "good" : "warning"}>
+        {readiness && <strong class="warning-line">{readiness.summary}</strong>}
+        {lines.map((line) => (
+          <span class="warning-line" key={line}>
+            {line}
+          </span>
+        ))}
+        <a href={manualLink("recipes/operating/operations", "readiness")}>What readiness checks</a>
+      </Notice>
+    </section>
   );
 }

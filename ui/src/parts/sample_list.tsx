@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 
 import { count, dateTime, many, ms } from "../format";
+import { usePeriod } from "../period";
 import { type Message, type Sample, type SampleQuery, useSamples } from "../samples";
 import type { RunHead } from "../types";
 import { Facts } from "./facts";
@@ -19,6 +20,9 @@ interface Props {
 export function SampleList({ title, run, query, opensFirst = false }: Props) {
   const [looked, reload] = useSamples(run, query);
   const samples = looked.value;
+  const period = usePeriod();
+  const all = samples?.list ?? [];
+  const within = period ? all.filter(({ unix_ms: at }) => at >= period.fromUnixMs && at < period.toUnixMs) : all;
   return (
     <section class="samples" aria-label={title}>
       <header class="tools">
@@ -37,7 +41,14 @@ export function SampleList({ title, run, query, opensFirst = false }: Props) {
             : "Samples are not recorded for this run: it was started with --no-samples."}
         </p>
       )}
-      {samples?.list.map((sample, index) => (
+      {within.length < all.length && (
+        <p class="muted">
+          {within.length > 0
+            ? `${count(within.length)} of the run's ${count(all.length)} samples are from this period.`
+            : "No sample is from this period. These are of the whole run."}
+        </p>
+      )}
+      {(within.length > 0 ? within : all).map((sample, index) => (
         <SampleView
           key={`${sample.unix_ms} ${sample.worker} ${sample.user} ${sample.latency_us}`}
           sample={sample}

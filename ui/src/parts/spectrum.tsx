@@ -1,10 +1,10 @@
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import uPlot from "uplot";
-
 import { milliseconds, NONE } from "../format";
 import type { Spectrum } from "../types";
 import { LEGEND, looksOf } from "./looks";
+import { WholeRun } from "./period_bar";
 import { axisOf, latencyAxis, type Options, Plot } from "./plot";
 
 export interface Shape {
@@ -67,6 +67,7 @@ export function SpectrumChart({ shapes, theme, children }: Props) {
       options={options}
       remade={[theme, labels.join("\n")]}
     >
+      <WholeRun />
       {children}
     </Plot>
   );

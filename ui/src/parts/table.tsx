@@ -27,6 +27,8 @@ interface Props<Row> {
   rowKey: (row: Row) => string;
   /** Where a click on a row leads. One of its cells has the same link, for the keyboard. */
   rowLink?: (row: Row) => string | null;
+  /** How many rows are shown, after sorting; all by default. */
+  rowsMax?: number;
   /** The row that always stands last. */
   last?: Row;
   empty?: string;
@@ -60,7 +62,7 @@ export function Table<Row>(props: Props<Row>) {
     // Numeric columns sort in descending order first, because the highest values matter most.
     setOrder({ key: column.key, isDown: isSame ? !order.isDown : !column.isText });
   };
-  const sorted = inOrder(rows, columns, order);
+  const sorted = inOrder(rows, columns, order).slice(0, props.rowsMax);
   const table = (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached with the keyboard.
     <section class="scroll" tabIndex={0} aria-label={label}>
@@ -120,7 +122,7 @@ export function primaryFirst<C extends { isPrimary?: boolean }>(columns: C[]): C
 
 /** Follows a row's link, unless the click was on a control or selected text. */
 function follow(event: MouseEvent, link: string) {
-  if ((event.target as Element).closest("a, button") === null && getSelection()?.isCollapsed !== false) {
+  if ((event.target as Element).closest("a, button, label, dialog") === null && getSelection()?.isCollapsed !== false) {
     location.hash = link;
   }
 }

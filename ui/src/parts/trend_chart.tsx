@@ -3,8 +3,9 @@ import type uPlot from "uplot";
 
 import { date, dateTime, time } from "../format";
 import type { TrendRun } from "../sharing";
+import { colorOf } from "./canvas";
 import { type Curve, drawLimits, figureAxis, type Limit, shownOr, topOf } from "./chart";
-import { axisOf, colorOf, type Options, Plot } from "./plot";
+import { axisOf, type Options, Plot } from "./plot";
 
 /** With more runs, their dots would hide the line. */
 const MARKED_RUNS_MAX = 100;

@@ -15,21 +15,23 @@ export function Badge({ word, tone }: { word: string; tone: "good" | "warning" |
   return <span class={`badge ${tone}`}>{word}</span>;
 }
 
-interface VerdictProps {
-  verdict: Verdict;
-  headline?: Headline | null | undefined;
+function toneOfResult({ level }: Headline) {
+  return level === "good" || level === "warning" || level === "bad" ? level : "calm";
 }
 
-export function HeadlineBadge({ headline: { word, level } }: { headline: Headline }) {
-  return <Badge word={word} tone={level === "good" || level === "warning" || level === "bad" ? level : "calm"} />;
+export function HeadlineBadge({ headline }: { headline: Headline }) {
+  return <Badge word={headline.word} tone={toneOfResult(headline)} />;
 }
 
-/** That of a compared run is its headline, since it can pass with a regression or without an answer. */
-export function VerdictBadge({ verdict: { passed }, headline }: VerdictProps) {
-  return headline ? (
-    <HeadlineBadge headline={headline} />
-  ) : (
-    <Badge word={passed ? "Passed" : "Failed"} tone={passed ? "good" : "bad"} />
+/** The result of a run in a list. What is wrong is said at once. */
+export function ResultCell({ result, isBrief }: { result: Headline | null; isBrief?: boolean }) {
+  return (
+    result && (
+      <span class="result-cell" title={result.sentence}>
+        <HeadlineBadge headline={result} />
+        {result.level !== "good" && !isBrief && <span class="muted">{result.sentence}</span>}
+      </span>
+    )
   );
 }
 
@@ -53,25 +55,20 @@ const EVIDENCE = {
   failed: { word: "failed", tone: "bad" },
 } as const;
 
-/** Whether a run has passed, and its evidence. */
-export function VerdictView({ verdict, headline }: VerdictProps) {
+/** What was checked before the verdict. */
+export function Evidence({ verdict }: { verdict: Verdict }) {
   return (
-    <div>
-      <VerdictBadge verdict={verdict} headline={headline} /> <span class="muted">exit code {verdict.exit_code}</span>
-      {verdict.accounts && verdict.accounts.length > 0 && (
-        <ul class="thresholds" aria-label="Evidence">
-          {verdict.accounts.map(({ name, status, text }) => (
-            <li key={name}>
-              <Badge {...EVIDENCE[status]} /> {text}
-            </li>
-          ))}
-        </ul>
-      )}
-    </div>
+    <ul class="thresholds" aria-label="Evidence">
+      {verdict.accounts?.map(({ name, status, text }) => (
+        <li key={name}>
+          <Badge {...EVIDENCE[status]} /> {text}
+        </li>
+      ))}
+    </ul>
   );
 }
 
-export function ValidityBadge({ verdict }: { verdict: string }) {
+function ValidityBadge({ verdict }: { verdict: string }) {
   const tone = verdict === "VALID" ? "good" : verdict === "DEGRADED" ? "warning" : "bad";
   return <Badge word={verdict} tone={tone} />;
 }
@@ -104,7 +101,7 @@ function wordFor(verdict: Threshold["verdict"], isOver: boolean): string {
 }
 
 /** The colour of a threshold. During a run, missing data is not a failure. */
-export function toneOf(verdict: Threshold["verdict"], isOver: boolean) {
+function toneOf(verdict: Threshold["verdict"], isOver: boolean) {
   if (verdict === "passed") {
     return "good";
   }

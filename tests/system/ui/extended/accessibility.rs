@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::support::browser::{Browser, ENTER, ESCAPE, TAB};
 use crate::support::cluster::Options;
-use crate::system::ui::{PAGES, SHOWN, Site, TOTAL, await_growth, open_page, shows_status};
+use crate::system::ui::{PAGES, SHOWN, Site, TOTAL, await_growth, shows_status};
 
 /// A tool that finds what people with a screen reader, a keyboard or weak eyes cannot use.
 const AXE: &str = include_str!("../../../../ui/node_modules/axe-core/axe.min.js");
@@ -42,6 +42,7 @@ fn assert_all_are_usable(browser: &Browser) {
         show(browser, page);
         assert_usable(browser, page);
     }
+    browser.visit("Overview");
     for button in ["Edit", "New run", "?"] {
         browser.press(button);
         browser.await_that("document.querySelector('dialog') !== null");
@@ -69,7 +70,8 @@ fn every_page_is_usable_on_a_large_screen() {
     PAGES.iter().for_each(|page| show(&browser, page));
     // The first place of the page.
     browser.click(".brand");
-    tab_to(&browser, ".actions .danger");
+    browser.await_that(&shows_status("RUNNING"));
+    tab_to(&browser, ".controls .danger");
     browser.type_keys(" ");
     browser.await_that(&shows_status("STOPPED"));
     browser.press("New run");
@@ -89,10 +91,11 @@ fn on_a_small_screen_the_figures_of_the_run_stand_in_one_line() {
 }
 
 #[test]
-fn in_a_low_window_the_bar_does_not_stay_above_the_page() {
-    let site = Site::start();
+fn in_a_low_window_the_header_does_not_stay_above_the_page() {
+    let site = super::returning::site_with_a_run();
     let browser = site.browse(0);
-    let position = "getComputedStyle(document.querySelector('.bar')).position";
+    browser.await_that(&shows_status("STOPPED"));
+    let position = "getComputedStyle(document.querySelector('.run-header')).position";
     browser.await_that(&format!("{position} === 'sticky'"));
     // What is left of a small screen at 200 %.
     browser.resize(800, 450);
@@ -121,7 +124,7 @@ fn tab_to(browser: &Browser, selector: &str) {
 
 /// Shows a page, which must not be wider than the window.
 fn show(browser: &Browser, page: &str) {
-    open_page(browser, page);
+    browser.visit(page);
     browser.await_that(SHOWN);
     let fits = browser.value("document.documentElement.scrollWidth <= innerWidth");
     assert_eq!(fits, true, "{page} is wider than the window");

@@ -16,9 +16,8 @@ pub(super) const DRAG: &str = "
     [['mousemove', 0.3], ['mousedown', 0.3], ['mousemove', 0.6], ['mouseup', 0.6]].forEach(step => mouse(...step));
 ";
 
-/// How many charts are zoomed in.
-pub(super) const ZOOMED: &str =
-    "[...document.querySelectorAll('figure button')].filter(one => one.innerText === 'Reset zoom').length";
+/// How many charts show a period.
+pub(super) const ZOOMED: &str = "document.querySelectorAll('figure[data-period]').length";
 
 /// Tells which time the heat map names when the mouse is at this part of its width.
 const TIME_AT: &str = "
@@ -54,7 +53,7 @@ fn browse_charts(site: &Site) -> Browser {
     site.summary(0);
     let browser = site.browse(0);
     browser.await_that(&shows_status("STOPPED"));
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that(ALL_DRAWN);
     browser
 }
@@ -66,7 +65,7 @@ fn charts_say_that_they_show_a_part_and_leave_it_together() {
     assert_eq!(browser.value(ZOOMED), 0);
     browser.run(DRAG);
     browser.await_that(&format!("{ZOOMED} === 4"));
-    browser.press("Reset zoom");
+    browser.press("Show the whole run");
     browser.await_that(&format!("{ZOOMED} === 0"));
 }
 
@@ -80,9 +79,9 @@ fn charts_show_the_same_part_and_endpoint_after_a_look_at_another_page() {
         "const choice = document.querySelector('figure select'); choice.value = 'GET /';
          choice.dispatchEvent(new Event('change', { bubbles: true }));",
     );
-    browser.press("Failures");
+    browser.visit("Failures");
     browser.await_that("document.querySelector('figure') === null");
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that(ALL_DRAWN);
     browser.await_that(&format!("{ZOOMED} === 4"));
     assert_eq!(browser.value("document.querySelector('figure select').value"), "GET /");
@@ -152,7 +151,7 @@ fn charts_are_in_sight_although_many_workers_were_lost() {
     let site = Site::start();
     let browser = site.browse(0);
     start_run(&browser, 2);
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that("document.querySelector('figure') !== null");
     browser.run(SIXTY_LOST);
     browser.await_that("document.querySelectorAll('.marks .loss').length === 60");

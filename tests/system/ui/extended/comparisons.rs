@@ -47,7 +47,7 @@ fn a_finding_of_a_past_run_leads_to_its_samples() {
     browser.await_that("document.querySelector('.sample[open] .exchange') !== null");
     assert_eq!(browser.text(".breadcrumb h2"), format!("GET {NAME}"));
 
-    browser.press("Downloads");
+    browser.visit("Downloads");
     browser.await_that("document.querySelector('.downloads') !== null");
     let link = browser.value("document.querySelector('.downloads [href$=\".md\"]').pathname");
     let path = link.as_str().expect("a path");
@@ -65,8 +65,8 @@ fn a_regression_leads_from_the_verdict_to_every_figure() {
     assert!(pinned.status < 300, "{}", pinned.text());
     let (new, summary) = run(&site, "/delay/200", 100, 8);
 
-    let browser = Browser::open(&format!("{url}/"));
-    await_text(&browser, ".headline .baseline-link", &json!("regressed"));
+    let browser = Browser::open(&format!("{url}/#overview"));
+    await_text(&browser, ".headline > .badge", &json!("Regressed"));
     assert_eq!(browser.text(".headline > .badge.bad"), "Regressed");
     assert_eq!(browser.text(".time-lost tbody a"), format!("GET {NAME}"));
     assert!(browser.text("[data-tile=median] .base").ends_with("ms baseline"));
@@ -93,7 +93,8 @@ fn a_regression_leads_from_the_verdict_to_every_figure() {
     }
     assert_usable(&browser, "all figures");
 
-    browser.press("Statistics");
+    browser.open_run(1);
+    browser.visit("Statistics");
     browser.click(".head a");
     await_text(&browser, "tfoot .change", &json!("was"));
     assert_usable(&browser, "the request phases");
@@ -119,10 +120,9 @@ fn a_paired_run_draws_both_sides_and_leads_to_its_comparison() {
     let text = json!({"users": {"U": {"wait_time": "20ms", "tasks": {"t": "GET /"}}}}).to_string();
     let load = json!({"text": text, "host": host, "against": against, "users": 8, "spawn_rate_per_s": 100, "run_time_ms": 6000});
     site.start_by_api(&load.to_string());
-    let browser = Browser::open(&format!("{}/", site.cluster.url(0)));
+    let browser = Browser::open(&format!("{}/#overview", site.cluster.url(0)));
     await_text(&browser, ".overview", &json!(format!("Old: {against}")));
     await_text(&browser, ".overview", &json!("Difference of the medians"));
-    await_text(&browser, ".headline .baseline-link", &json!("regressed"));
     await_text(&browser, ".headline > .badge.bad", &json!("Regressed"));
     await_text(&browser, ".overview", &json!("Requests per second of both sides"));
     let summary = site.summary(0);
@@ -143,7 +143,7 @@ fn a_paired_run_without_an_answer_never_reads_passed() {
     site.start_by_api(
         &json!({"text": text, "host": host, "against": against, "users": 1, "spawn_rate_per_s": 1}).to_string(),
     );
-    let browser = Browser::open(&format!("{}/", site.cluster.url(0)));
+    let browser = Browser::open(&format!("{}/#overview", site.cluster.url(0)));
     await_text(&browser, ".headline .answer", &json!("so far, all requests: median"));
     assert_eq!(browser.text(".headline > .badge.calm"), "Comparing");
 
@@ -156,7 +156,7 @@ fn a_paired_run_without_an_answer_never_reads_passed() {
     await_text(&browser, ".compared thead", &json!("Old"));
     assert!(!browser.text(".compared").contains(['∞']), "{}", browser.text(".compared"));
 
-    browser.press("Runs");
+    browser.visit("Runs");
     await_text(&browser, "[aria-label=Runs] .badge.warning", &json!("Inconclusive"));
     assert!(!browser.text("main").contains("Passed"));
 }

@@ -42,7 +42,7 @@ fn site_with_failures() -> (Site, Value) {
 }
 
 pub(super) fn assert_inert(browser: &Browser) {
-    assert_eq!(browser.value("document.title"), "Akrida");
+    assert_eq!(browser.value("document.title.endsWith(' · Akrida')"), true);
     assert_eq!(browser.value("document.querySelectorAll('main script, main img').length"), 0);
 }
 
@@ -53,7 +53,7 @@ fn shown_count(browser: &Browser, selector: &str) -> Value {
 #[test]
 fn the_overview_leads_to_an_endpoint_and_its_samples_which_stay_text() {
     let (site, summary) = site_with_failures();
-    let browser = Browser::open(&format!("{}/", site.cluster.url(0)));
+    let browser = Browser::open(&format!("{}/#overview", site.cluster.url(0)));
     browser.await_that("document.querySelectorAll('.overview canvas').length === 2");
     assert_eq!(browser.text(".headline > .badge"), "Failed", "all thresholds pass, but none of them limits failures");
     assert_eq!(shown_count(&browser, "[data-tile=requests] strong"), summary["totals"]["requests"]);
@@ -75,10 +75,11 @@ fn the_overview_leads_to_an_endpoint_and_its_samples_which_stay_text() {
     assert_eq!(browser.text(".breadcrumb h2"), format!("POST {NAME}"));
     let endpoints = summary["endpoints"].as_array().expect("a list");
     let endpoint = endpoints.iter().find(|line| line["name"] == NAME).expect("the endpoint");
-    assert_eq!(shown_count(&browser, "[data-tile=requests] strong"), endpoint["requests"]);
     browser.await_that(&format!("{ZOOMED} === 2"));
-    browser.press("Reset zoom");
+    assert!(shown_count(&browser, "[data-tile=requests] strong").as_u64() < endpoint["requests"].as_u64());
+    browser.press("Show the whole run");
     browser.await_that(&format!("{ZOOMED} === 0"));
+    assert_eq!(shown_count(&browser, "[data-tile=requests] strong"), endpoint["requests"]);
     browser.await_that("document.querySelector('[aria-label=\"Slowest requests\"] .sample') !== null");
     assert_usable(&browser, "an endpoint");
     assert_inert(&browser);
@@ -105,7 +106,7 @@ fn the_overview_leads_to_an_endpoint_and_its_samples_which_stay_text() {
     browser.resize(390, 844);
     assert_usable(&browser, "samples on a phone");
     assert_eq!(browser.value("document.documentElement.scrollWidth <= innerWidth"), true);
-    browser.press("Statistics");
+    browser.visit("Statistics");
     // A window may refuse to become that narrow.
     browser.run("document.body.style.width = '390px';");
     browser.await_that(
@@ -118,12 +119,13 @@ fn the_overview_leads_to_an_endpoint_and_its_samples_which_stay_text() {
 fn each_worker_has_its_own_statistics_and_charts() {
     let (site, summary) = site_with_failures();
     let browser = Browser::open(&format!("{}/#workers", site.cluster.url(0)));
+    browser.press("What each worker measured");
     browser.await_that(&shows_status("STOPPED"));
     browser.await_that("document.querySelectorAll('figure canvas').length === 3");
     let path = format!("/api/v1/runs/{}/workers?sort=name", summary["run"]["id"].as_str().expect("an id"));
     let expected = site.cluster.try_get(0, &path).expect("a response").json();
     for (row, name) in [(1, "worker-1"), (2, "worker-2")] {
-        let rps = browser.text(&format!("[aria-label=Workers] tbody tr:nth-child({row}) td:nth-child(5)"));
+        let rps = browser.text(&format!("[aria-label=Workers] tbody tr:nth-child({row}) td:nth-child(4)"));
         let difference =
             rps.parse::<f64>().expect("a rate") - expected["workers"][row - 1]["rps"].as_f64().expect("a rate");
         assert!(difference.abs() < 0.051, "{rps} in {expected}");

@@ -14,10 +14,10 @@ fn ready_for_a_drill(options: Options) -> (Site, usize, Browser) {
     let own = (site.cluster.leader() + 1) % 3;
     let browser = site.browse(own);
     start_run(&browser, 4);
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that("document.querySelector('figure') !== null");
     await_growth(&browser, POINTS, 3);
-    browser.press("Cluster");
+    browser.visit("Cluster");
     browser.await_that("document.querySelectorAll('[aria-label=Masters] tbody tr').length === 3");
     browser.await_that("document.querySelector('[aria-label=Masters] tbody .bad') === null");
     (site, own, browser)
@@ -26,14 +26,13 @@ fn ready_for_a_drill(options: Options) -> (Site, usize, Browser) {
 #[test]
 fn a_drill_is_done_in_the_browser_and_noted_in_the_run() {
     let (mut site, own, browser) = ready_for_a_drill(Options::default());
-    let leader = browser.text("[data-item=leader] dd");
-    let leader = leader.split(' ').next().expect("a name");
+    let leader = &*browser.text("[data-fact=Leader] dd");
     browser.press("Run drill");
     browser.await_that("document.querySelector('form.drill button').disabled");
     // Somebody watches the charts meanwhile.
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that("document.querySelector('figure') !== null");
-    browser.press("Cluster");
+    browser.visit("Cluster");
     browser.await_that(SHOWS_DRILL);
     assert!(browser.text("[aria-label=Drills] tbody").contains(leader), "{leader}");
     assert!(browser.text("[aria-label=Drills] tbody").contains("without leader 2 s, workers back 15 s, load 98 %"));
@@ -45,6 +44,8 @@ fn a_drill_is_done_in_the_browser_and_noted_in_the_run() {
     let refusal = format!("Cannot run a drill while master-{} is unreachable", third + 1);
     browser.await_that(&format!("document.querySelector('form.drill').innerText.includes('{refusal}')"));
     assert_eq!(browser.value("document.querySelector('form.drill button').disabled"), true);
+    browser.visit("Charts");
+    browser.await_that("document.querySelector('.marks .drill')?.innerText.includes('pause-leader') === true");
     browser.press("Stop");
     let summary = site.summary(own);
     let drill = &summary["drills"][0];
@@ -59,6 +60,7 @@ fn a_drill_fails_if_nobody_replaces_a_leader_that_stands_still() {
     let (site, own, browser) = ready_for_a_drill(Options { election_timeout: "6s", ..Options::default() });
     browser.press("Run drill");
     browser.await_that(SHOWS_DRILL);
+    browser.visit("Overview");
     browser.press("Stop");
     let drill = &site.summary(own)["drills"][0];
     assert!(drill["leaderless_ms"].as_u64() >= Some(4_000), "it stood still for so long: {drill}");

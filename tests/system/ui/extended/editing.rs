@@ -25,7 +25,7 @@ fn the_first_form_keeps_what_was_typed_and_shows_the_scenario_of_now() {
     browser.await_that("document.querySelector('.start')?.innerText.includes('Visitor') === true");
     browser.fill("[name=users]", "7");
     browser.fill("[name=label]", "mine");
-    browser.press("Workers");
+    browser.visit("Workers");
     browser.await_that("document.querySelector('tbody')?.innerText.includes('worker-1') === true");
     assert_eq!(browser.value("document.querySelector('.start').offsetParent"), json!(null), "it is not on other pages");
 
@@ -33,7 +33,7 @@ fn the_first_form_keeps_what_was_typed_and_shows_the_scenario_of_now() {
     let json = [("content-type", "application/json")];
     let kept = send(&site.cluster.url(0), "POST", "/api/v1/scenario", &json, other.as_bytes()).expect("an answer");
     assert!(kept.status < 300, "{}", kept.text());
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that("document.querySelector('.start').innerText.includes('Buyer')");
     let typed = "['label', 'users'].map(name => document.querySelector(`.start [name=${name}]`).value)";
     assert_eq!(browser.value(typed), json!(["mine", "7"]));
@@ -66,7 +66,7 @@ fn what_was_typed_outlives_the_session() {
     browser.await_that("window.isSignedIn === true");
     browser.press("Start");
     browser.await_that(&shows_status("RUNNING"));
-    browser.await_that("document.querySelector('[data-item=users] dd').innerText === '7'");
+    browser.await_that("document.querySelector('[data-item=users] dd')?.innerText === '7'");
 }
 
 #[test]
@@ -166,7 +166,7 @@ fn the_form_says_what_an_option_of_a_locustfile_is_for() {
     let browser = site.browse(0);
     browser.await_that("document.querySelector('form') !== null");
     browser.run(WITH_AN_OPTION);
-    browser.press("Runs");
-    browser.press("Statistics");
+    browser.visit("Runs");
+    browser.visit("Statistics");
     browser.await_that("document.querySelector('.start').innerText.includes('Products that each buyer takes')");
 }

@@ -16,7 +16,7 @@ export default function () { sleep(0.1); }
 
 const FIELDS: &str = "[...document.querySelectorAll('form [name]')].map(field => field.name)";
 
-const CONTROLS: &str = "[...document.querySelectorAll('.actions button:not(.plain)')].map(button => button.innerText)";
+const CONTROLS: &str = "[...document.querySelectorAll('.controls button')].map(button => button.innerText)";
 
 const OFFERED: [&str; 14] = [
     "label",
@@ -45,7 +45,7 @@ fn a_k6_script_is_only_started_and_stopped() {
         assert_eq!(browser.value(FIELDS), json!(OFFERED));
         browser.press("Start");
         browser.await_that(&shows_status("RUNNING"));
-        browser.await_that("document.querySelector('[data-item=users] dd').innerText === '2'");
+        browser.await_that("document.querySelector('[data-item=users] dd')?.innerText === '2'");
         assert_eq!(browser.value(CONTROLS), json!(["Stop"]));
         // Neither holds for k6, which measures from the start of a request and has its own verdict.
         let overview = browser.text("main");

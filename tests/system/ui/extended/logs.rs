@@ -5,7 +5,7 @@ use crate::support::raw_http::send;
 use crate::system::ui::{Site, sign_in};
 
 /// How many warnings nobody has looked at, in the page; `undefined` without any.
-const MARK: &str = "document.querySelector('nav [href=\"#logs\"] .count')?.innerText";
+const MARK: &str = "document.querySelector('[aria-label=Sections] a:last-child .count')?.innerText";
 
 /// Until the page is loaded again, it gets the log of another leader.
 const ANOTHER_LEADS: &str = "
@@ -33,7 +33,7 @@ fn warnings_are_marked_until_somebody_looks_at_the_logs() {
     let browser = site.browse(leader);
     sign_in(&browser, "ann", "of-ann");
     browser.await_that(&format!("{MARK} !== undefined"));
-    browser.press("Logs");
+    browser.visit("Logs");
     browser.await_that("document.querySelector('.log pre .warning') !== null");
     // The worker tells of its start a moment later.
     browser.await_that("document.querySelectorAll('.log').length === 2");
@@ -41,11 +41,11 @@ fn warnings_are_marked_until_somebody_looks_at_the_logs() {
     browser.click(".log:not([open]) summary");
     browser.await_that("document.querySelectorAll('.log[open] pre span').length > 1");
     browser.await_that("document.querySelectorAll('.log pre').length === 2");
-    browser.press("Statistics");
+    browser.visit("Statistics");
     browser.run(ANOTHER_LEADS);
-    browser.press("Logs");
+    browser.visit("Logs");
     browser.await_that("document.querySelector('.log pre .warning')?.innerText.includes('of another master') === true");
-    browser.press("Statistics");
+    browser.visit("Statistics");
     // The one that was seen is not new, though another log was looked at since.
     guess_password("nobody");
     browser.reload();

@@ -12,19 +12,19 @@ pub(super) fn site_with_a_run() -> Site {
 }
 
 #[test]
-fn a_chosen_run_and_what_is_typed_of_it_are_still_there() {
+fn what_is_typed_of_a_run_is_still_there() {
     let site = site_with_a_run();
     let browser = site.browse(0);
-    browser.press("Runs");
-    browser.click("tbody input");
+    browser.open_run(1);
+    browser.visit("Details");
     browser.press("Label and notes");
     browser.fill("[name=notes]", "slower than before");
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that("document.querySelector('[name=notes]') === null");
-    browser.press("Runs");
+    browser.visit("Details");
     browser.await_that("document.querySelector('[name=notes]')?.value === 'slower than before'");
     browser.press("Save");
-    browser.await_that("document.querySelector('tbody').innerText.includes('slower than before')");
+    browser.await_that("document.querySelector('.notes')?.innerText === 'slower than before'");
 }
 
 #[test]
@@ -33,9 +33,9 @@ fn a_table_is_still_sorted_and_searched() {
     let browser = site.browse(0);
     browser.press("Max (ms)");
     browser.fill("main [type=search]", "script");
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that("document.querySelector('figure') !== null");
-    browser.press("Statistics");
+    browser.visit("Statistics");
     browser.await_that("document.querySelector('[aria-sort=descending]')?.innerText.startsWith('Max') === true");
     browser.await_that("document.querySelectorAll('[aria-label=Requests] tbody tr').length === 1");
 }

@@ -5,35 +5,30 @@ use crate::support::browser::Browser;
 use crate::system::ui::shows_status;
 
 #[test]
-fn the_address_of_chosen_runs_shows_them_to_others() {
+fn the_released_address_of_one_run_leads_to_its_page() {
     let site = site_with_a_run();
-    let browser = site.browse(0);
-    browser.press("Runs");
-    browser.click("tbody input");
-    browser.await_that("location.hash.startsWith('#runs/')");
-    let address = browser.value("location.href");
-    drop(browser);
-    let other = Browser::open(address.as_str().expect("a text"));
-    other.await_that("document.querySelector('[aria-label=Run]') !== null");
-    assert_eq!(other.value("document.querySelector('tbody input').checked"), true);
-    other.click("tbody input");
-    other.await_that("location.hash === '#runs'");
+    let id = site.summary(0)["run"]["id"].as_str().expect("an id").to_owned();
+    let browser = Browser::open(&format!("{}/#runs/{id}", site.cluster.url(0)));
+    browser.await_that(&format!("location.hash === '#overview?run={id}'"));
+    browser.await_that(&shows_status("STOPPED"));
 }
 
 #[test]
 fn an_address_of_a_forgotten_run_says_so() {
     let site = site_with_a_run();
     let browser = Browser::open(&format!("{}/#runs/0123456789abcdef", site.cluster.url(0)));
-    browser.await_that("document.querySelector('main').innerText.includes('unknown or was deleted')");
+    browser.await_that("document.querySelector('main').innerText.includes('unknown, or was deleted')");
+    browser.run("location.hash = 'runs/0123456789abcdef,0123456789abcdee';");
+    browser.await_that("document.querySelector('main').innerText.includes('names a run that is unknown')");
 }
 
 #[test]
 fn a_number_is_searched_in_what_people_wrote_and_not_in_dates() {
     let site = site_with_a_run();
     let browser = site.browse(0);
-    browser.press("Runs");
+    browser.visit("Runs");
     browser.await_that("document.querySelectorAll('tbody input').length === 1");
-    let date = browser.text("tbody td:nth-child(2)");
+    let date = browser.text("tbody td:nth-child(3)");
     // Every date of this century has it.
     browser.fill("main [type=search]", "20");
     browser.await_that("document.querySelectorAll('tbody input').length === 0");
@@ -48,11 +43,9 @@ fn an_older_run_is_run_again_with_its_own_load() {
     site.summary(0);
     let browser = site.browse(0);
     browser.await_that(&shows_status("STOPPED"));
-    browser.press("Runs");
-    browser.click("tbody tr:nth-child(2) input");
+    browser.open_run(2);
     browser.press("Run again");
     browser.click("dialog .main");
-    browser.await_that("location.hash.startsWith('#overview')");
     site.cluster.await_that("a third run", || site.cluster.try_get(0, "/api/v1/runs")?.json().get(2).cloned());
     let run = &site.summary(0)["run"];
     assert_eq!((&run["target_users"], run["run_time_s"].as_f64()), (&2.into(), Some(1.0)));

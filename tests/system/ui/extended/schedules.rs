@@ -77,7 +77,6 @@ fn add_schedule(browser: &Browser) {
     await_text(browser, "tbody", LABEL);
 }
 
-/// Leaves the schedule's run selected.
 fn pause_resume_and_delete_schedule(browser: &Browser) {
     await_text(browser, "tbody", "was still active");
     browser.click("[aria-label='Pause often']");
@@ -85,8 +84,8 @@ fn pause_resume_and_delete_schedule(browser: &Browser) {
     browser.click("tbody summary");
     assert_usable(browser, "schedules");
     browser.click("tbody details a");
-    await_text(browser, ".headline h2", LABEL);
-    browser.press("Schedules");
+    await_text(browser, ".run-header h1", LABEL);
+    browser.visit("Schedules");
     browser.click("[aria-label='Resume often']");
     await_count(browser, "[aria-label='Pause often']", 1);
     browser.click("[aria-label='Delete often']");
@@ -95,32 +94,34 @@ fn pause_resume_and_delete_schedule(browser: &Browser) {
 }
 
 fn stop_and_delete_run(browser: &Browser) {
+    browser.click(".active-runs");
     browser.await_that(&shows_status("RUNNING"));
     browser.press("Stop");
     browser.await_that(&shows_status("STOPPED"));
-    browser.press("Runs");
+    browser.visit("Runs");
     // Only a run with a verdict can be deleted.
     browser.await_that("/passed|failed/i.test(document.querySelector('[aria-label=Runs] tbody')?.innerText)");
-    browser.click("tbody input");
+    browser.open_run(1);
+    browser.visit("Details");
     browser.press("Delete…");
     await_text(browser, "dialog", LABEL);
     assert_usable(browser, "the deletion of a run");
     browser.press("Delete run");
     await_text(browser, "tbody", "No runs yet");
     browser.await_that("location.hash === '#runs'");
-    browser.await_that(&shows_status("READY"));
 }
 
 /// Without a default run, Overview is the start form again.
 fn queue_for_absent_workers(browser: &Browser) {
-    browser.press("Overview");
+    browser.visit("Overview");
     await_text(browser, ".start:not([hidden])", "Visitor");
     await_text(browser, ".queue-choice", "0 runs active");
     browser.fill("[name=workers]", "5");
     browser.fill("[name=tags]", "eu, large");
+    browser.run("document.querySelector('[name=queue]').focus();");
     browser.click("[name=queue]:not(:checked)");
     browser.click(".start .main");
     await_text(browser, ".card.queued", "0 of 5 found");
-    browser.press("Queue");
+    browser.visit("Queue");
     await_text(browser, "[aria-label='Queued runs']", "0 of 5 found");
 }

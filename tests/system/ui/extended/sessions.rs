@@ -30,14 +30,10 @@ fn a_viewer_sees_every_page_and_is_offered_nothing_that_is_refused() {
          };",
     );
     for page in PAGES {
-        open_page(&browser, page);
+        browser.visit(page);
         browser.await_that(SHOWN);
-        if page == "Runs" {
-            browser.click("tbody input");
-            browser.await_that("document.querySelector('[aria-label=Run]') !== null");
-        }
         let offered = "[...document.querySelectorAll('button:enabled')].map(button => button.innerText)\
-             .filter(text => /^(edit|stop|reset|new run|start$|transfer|run…|run again|save$|save as|pin |label and|delete|add schedule)/i.test(text))";
+             .filter(text => /^(edit|stop|reset|new run|start$|transfer|run…|run again|save$|save as|pin |label and|delete|add |try one|import|new scenario)/i.test(text))";
         assert_eq!(browser.value(offered), serde_json::json!([]), "{page}");
     }
     assert_eq!(browser.value("window.refused"), serde_json::json!([]));
@@ -50,17 +46,14 @@ fn a_page_of_a_follower_goes_on_when_the_leader_is_killed() {
     let follower = (leader + 1) % 3;
     let browser = site.browse(follower);
     start_run(&browser, 4);
-    browser.press("Charts");
+    browser.visit("Charts");
     browser.await_that("document.querySelector('figure') !== null");
     await_growth(&browser, POINTS, 2);
     browser.value("window.isSamePage = true");
-    let old_one_leads = leads(&format!("master-{}", leader + 1));
-    browser.await_that(&old_one_leads);
     site.cluster.kill_master(leader);
     // An action while nobody leads is held, and repeated with its key.
     edit_run(&browser, 6);
-    browser.await_that(&format!("!{old_one_leads}"));
-    browser.await_that("document.querySelector('[data-item=leader] dd')?.innerText.startsWith('master-')");
+    browser.await_that("document.querySelectorAll('.marks .edit').length === 1");
     await_growth(&browser, POINTS, 4);
     browser.await_that("document.querySelectorAll('.marks .election').length === 1");
 
@@ -97,5 +90,5 @@ fn whoever_signs_in_gets_to_the_page_that_was_asked_for() {
     let site = Site::start_as(&[], Options { login, ..Options::default() });
     let browser = Browser::open(&format!("{}/#workers", site.cluster.url(0)));
     sign_in(&browser, "ann", "of-ann");
-    browser.await_that("document.querySelector('nav [aria-current]')?.innerText === 'Workers'");
+    browser.await_that("[...document.querySelectorAll('nav [aria-current]')].at(-1)?.firstChild.data === 'Workers'");
 }

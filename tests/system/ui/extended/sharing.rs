@@ -7,7 +7,7 @@ use crate::support::balancer::{Balancer, Kind};
 use crate::support::browser::Browser;
 use crate::support::cluster::Options;
 use crate::support::raw_http::send;
-use crate::system::ui::{PAGES, SHOWN, Site, open_page, shows_status, sign_in, write_scenario};
+use crate::system::ui::{PAGES, SHOWN, Site, shows_status, sign_in, write_scenario};
 
 /// The credentials of bob, a tester.
 pub(super) const BOB: [(&str, &str); 2] =
@@ -43,17 +43,14 @@ fn start_on_one_worker(browser: &Browser, label: &str) {
 }
 
 fn shows_run(label: &str) -> String {
-    format!("document.querySelector('.headline h2')?.innerText.includes('({label})') === true")
+    format!("document.querySelector('.run-header h1')?.innerText.includes('({label})') === true")
 }
 
 fn switch_to(browser: &Browser, label: &str) {
-    let option =
-        format!("[...document.querySelectorAll('.switcher option')].find(one => one.text.includes('({label})'))");
-    browser.await_that(&format!("{option} !== undefined"));
-    browser.run(&format!(
-        "const select = document.querySelector('.switcher'); select.value = {option}.value;
-         select.dispatchEvent(new Event('change', {{ bubbles: true }}));"
-    ));
+    browser.visit("Runs");
+    browser.fill("main [type=search]", label);
+    browser.await_that(&format!("document.querySelector('[aria-label=Runs] tbody .label')?.innerText === '{label}'"));
+    browser.click("[aria-label=Runs] tbody a");
     browser.await_that(&shows_run(label));
 }
 
@@ -79,7 +76,7 @@ fn a_browser_drives_the_queue_and_two_runs_through_nginx() {
         browser.await_that(&format!("document.querySelector('.card.queued')?.innerText.includes('{text}') === true"));
     }
     assert_usable(&browser, "a queued run");
-    browser.press("Queue");
+    browser.visit("Queue");
     browser.await_that("document.querySelectorAll('[aria-label=\"Queued runs\"] tbody button').length === 2");
     assert!(browser.text("[aria-label='Active runs']").contains("bob"), "the owner");
     assert_usable(&browser, "the queue");
@@ -116,10 +113,10 @@ fn a_browser_drives_the_queue_and_two_runs_through_nginx() {
     browser.await_that("document.querySelector('.actions [title=\"bob, tester\"]') !== null");
     browser.await_that(&shows_run("fourth"));
     for page in PAGES {
-        open_page(&browser, page);
+        browser.visit(page);
         browser.await_that(SHOWN);
         let offered = "[...document.querySelectorAll('button:enabled')].map(button => button.innerText)\
-             .filter(text => /^(edit|stop|reset|new run|transfer|suspend|save$)/i.test(text))";
+             .filter(text => /^(edit|stop|reset|new run|transfer|suspend|add a |save$)/i.test(text))";
         browser.await_that(&format!("{offered}.join() === 'New run'"));
     }
 }
@@ -142,22 +139,23 @@ fn a_named_scenario_is_run_repeated_exactly_and_shown_as_a_trend() {
     browser.fill("dialog [name=name]", "checkout");
     browser.fill("dialog [name=time]", "2s");
     browser.click("dialog .main");
-    browser.await_that("document.querySelector('.scenario h2')?.innerText.trim() === 'checkout'");
+    browser.await_that("document.querySelector('.scenario-header h2')?.innerText === 'checkout'");
+    browser.visit("Scenarios");
     browser.click("[aria-label='Start checkout']");
     browser.await_that("document.querySelector('dialog [name=time]')?.value === '2s'");
     assert_usable(&browser, "the start of a named scenario");
     browser.click("dialog .main");
     browser.await_that(&shows_status("STOPPED"));
 
-    browser.press("Scenarios");
-    browser.click("[aria-label='Named scenarios'] tbody a");
+    browser.visit("Scenarios");
+    browser.click("[aria-label='Edit checkout']");
     browser.await_that("document.querySelector('.outline')?.innerText.includes('Buyer') === true");
     edit(&site.text, "Seller");
     // By its text, the column "Saved" would be found first.
     browser.click(".scenario .tools button:nth-of-type(2)");
     browser.await_that("!document.querySelector('.scenario h2').innerText.includes('unsaved')");
     assert_usable(&browser, "named scenarios");
-    browser.press("Overview");
+    browser.visit("Overview");
     browser.press("Run again");
     browser.click("dialog .main");
     let runs = site.cluster.await_that("the second run", || {
@@ -166,8 +164,8 @@ fn a_named_scenario_is_run_repeated_exactly_and_shown_as_a_trend() {
     assert_eq!(runs[0]["version"], runs[1]["version"]);
     assert_ne!(runs[0]["version"], get(&site, "/api/v1/scenarios")[0]["version"], "not what was saved since");
 
-    browser.press("Scenarios");
-    browser.press("Trend");
+    browser.visit("Scenarios");
+    browser.click("[aria-label='Named scenarios'] tbody a");
     browser.await_that("document.querySelectorAll('figure[data-points=\"2\"] canvas').length === 3");
     browser.press("Pin as baseline");
     browser.await_that("document.querySelector('tbody .badge')?.innerText === 'baseline'");
@@ -177,9 +175,9 @@ fn a_named_scenario_is_run_repeated_exactly_and_shown_as_a_trend() {
     browser.await_that("document.querySelector('[aria-label=\"Run 2\"]') !== null");
     assert!(browser.text("[aria-label='Run 1'] h2").contains("baseline"), "it comes first, although it is newer");
 
-    browser.press("Scenarios");
+    browser.visit("Scenarios");
     browser.click("[aria-label='Delete checkout']");
     browser.press("Delete scenario");
-    browser.await_that("document.querySelector('.library') === null");
+    browser.await_that("document.querySelector('.library table') === null");
     assert_eq!(get(&site, "/api/v1/scenarios"), json!([]));
 }

@@ -51,7 +51,7 @@ fn a_person_signs_in_although_the_leader_is_killed_meanwhile(kind: Kind) {
     let leader = site.cluster.leader();
     site.cluster.kill_master(leader);
     browser.press("Continue");
-    browser.await_that("document.querySelector('nav [aria-current]')?.innerText === 'Statistics'");
+    browser.await_that("location.hash === '#statistics' && document.querySelector('.start') !== null");
     start_run(&browser, 2);
     let read = |path: &str| site.cluster.try_get((leader + 1) % 3, path).expect("an answer").json();
     assert_eq!(read("/api/v1/runs")[0]["owner"], "sso:ann@shop.test");
@@ -91,7 +91,7 @@ fn a_person_without_a_role_is_told_why_and_a_password_works_without_the_provider
     browser.press("Use single sign-on");
     browser.await_that(&shows("the identity provider is unavailable"));
     sign_in(&browser, "root", "of-root");
-    browser.await_that("document.querySelector('nav [aria-current]')?.innerText === 'Workers'");
+    browser.await_that("[...document.querySelectorAll('nav [aria-current]')].at(-1)?.firstChild.data === 'Workers'");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! What pages say while no master answers, and that they go on by themselves.
 
+use crate::system::ui::editor::await_scenario;
 use crate::system::ui::{Site, TOTAL, await_growth, edit_run, shows_status, start_run};
 
 /// From now on nothing that the page asks for is answered.
@@ -41,14 +42,14 @@ const OF_THE_TRUE_LOG: &str = "window.WebSocket = window.ownSocket; dispatchEven
 const HAS_JUMPED: &str = "(() => {
     const observer = new PerformanceObserver(() => {});
     observer.observe({ type: 'layout-shift', buffered: true });
-    return observer.takeRecords().flatMap(shift => shift.sources).some(moved => moved.node?.nodeName === 'NAV');
+    return observer.takeRecords().flatMap(shift => shift.sources).some(moved => moved.node?.nodeName === 'MAIN');
 })()";
 
 #[test]
 fn a_page_that_is_loaded_misses_no_connection_yet() {
     let site = Site::start();
     let browser = site.browse(0);
-    browser.await_that(&shows_status("READY"));
+    browser.await_that("document.querySelector('.start') !== null");
     assert_eq!(browser.value(HAS_JUMPED), false);
 }
 
@@ -74,19 +75,17 @@ fn pages_say_that_no_master_answers_and_go_on_when_one_does() {
     browser.await_that(&shows_status("STOPPED"));
 
     browser.run(CUT_OFF);
-    browser.press("Scenarios");
+    browser.visit("Scenarios");
     browser.await_that(SAYS_SO);
     assert_eq!(browser.value("document.querySelector('.editor')"), serde_json::Value::Null, "no text is made up");
     browser.run(CONNECT);
-    browser.await_that("document.querySelector('.editor textarea')?.value.includes('Visitor') === true");
+    await_scenario(&browser, "Visitor");
 
-    browser.press("Runs");
-    browser.await_that("document.querySelectorAll('tbody tr input').length === 1");
     browser.run(CUT_OFF);
-    browser.click("tbody input");
+    browser.visit("Runs");
     browser.await_that(SAYS_SO);
     browser.run(CONNECT);
-    browser.await_that("document.querySelector('[aria-label=Run]') !== null");
+    browser.await_that("document.querySelectorAll('tbody tr input').length === 1");
 }
 
 #[test]
@@ -98,9 +97,9 @@ fn pages_say_that_figures_stand_still_while_no_master_leads() {
     site.cluster.kill_master(leader);
     site.cluster.kill_master((leader + 2) % 3);
     browser.await_that("document.querySelector('.connection').innerText.startsWith('No leader')");
-    browser.press("Workers");
+    browser.visit("Workers");
     browser.await_that("document.querySelector('[aria-label=Workers] tbody')?.innerText.includes('unknown') === true");
-    browser.press("Cluster");
+    browser.visit("Cluster");
     browser.await_that("document.querySelector('.reigns') !== null && document.querySelector('.reigns .now') === null");
     site.cluster.start_master(leader);
     browser.await_that("document.querySelector('.connection').dataset.connected === 'true'");

@@ -4,11 +4,7 @@ use serde_json::{Value, json};
 
 use crate::support::browser::Browser;
 use crate::support::raw_http::send;
-use crate::system::ui::{Site, await_growth, edit_run, shows_status, start_run};
-
-/// Requests of the run that is shown in full.
-const OF_CHOSEN: &str =
-    "Number(document.querySelector('[aria-label=Comparison] tfoot td:nth-child(2)').innerText.replaceAll(',', ''))";
+use crate::system::ui::{Site, edit_run, shows_status, start_run};
 
 /// From now on the page hears that the masters no longer let the worker in.
 const LOCKED_OUT: &str = "
@@ -37,24 +33,22 @@ pub(in crate::system::ui) fn await_marks_of_masters(site: &Site, browser: &Brows
 }
 
 #[test]
-fn a_run_that_goes_on_does_so_among_all_runs() {
+fn a_run_that_goes_on_is_listed_with_how_it_stands() {
     let site = Site::start();
     let browser = site.browse(0);
     start_run(&browser, 2);
-    browser.press("Runs");
-    browser.click("tbody input");
-    browser.await_that("document.querySelector('[aria-label=Comparison] tfoot') !== null");
-    await_growth(&browser, OF_CHOSEN, 1);
-    browser.await_that(&shows_status("RUNNING"));
+    browser.visit("Runs");
+    browser.await_that("/Failing[^]*running/.test(document.querySelector('[aria-label=Runs] tbody').innerText)");
 }
 
 #[test]
 fn a_worker_that_is_locked_out_does_not_count() {
     let site = Site::start();
     let browser = site.browse(0);
-    browser.await_that("document.querySelector('[data-item=workers] dd')?.innerText === '1'");
+    browser.visit("Cluster");
+    browser.await_that("document.querySelector('[data-fact=Workers] dd')?.innerText === '1'");
     browser.run(LOCKED_OUT);
-    browser.await_that("document.querySelector('[data-item=workers] dd')?.innerText === '0'");
+    browser.await_that("document.querySelector('[data-fact=Workers] dd')?.innerText === '0'");
 }
 
 #[test]
@@ -64,9 +58,8 @@ fn a_threshold_without_figures_is_no_alarm_while_the_run_goes_on() {
     let text = format!("{}{load}\n", site.text);
     site.start_by_api(&json!({ "text": text, "thresholds": ["failures == 0", "p95 < 1s"] }).to_string());
     let browser = site.browse(0);
-    let shows = |tone: &str| {
-        format!("document.querySelector('.with-columns .{tone}')?.innerText.startsWith('1 of 2 thresholds') === true")
-    };
+    browser.visit("Overview");
+    let shows = |tone: &str| format!("document.querySelector('.thresholds .{tone}')?.innerText === 'no data'");
     browser.await_that(&shows("badge.calm"));
     browser.press("Stop");
     browser.await_that(&shows_status("STOPPED"));
@@ -92,11 +85,10 @@ fn a_run_that_was_made_smaller_tells_how_many_users_it_had() {
     let site = Site::start();
     let browser = site.browse(0);
     start_run(&browser, 6);
-    browser.await_that("document.querySelector('[data-item=users] dd').innerText === '6'");
+    browser.await_that("document.querySelector('[data-item=users] dd')?.innerText === '6'");
     edit_run(&browser, 1);
-    browser.press("Runs");
-    browser.click("tbody input");
-    browser.await_that("document.querySelector('[aria-label=Run]')?.innerText.includes(' 6 users') === true");
+    browser.press("Stop");
+    browser.await_that("document.querySelector('[data-item=\"peak users\"] dd')?.innerText === '6'");
 }
 
 #[test]
@@ -104,7 +96,7 @@ fn a_worker_that_says_nothing_is_not_shown_as_running() {
     let site = Site::start();
     let browser = site.browse(0);
     start_run(&browser, 2);
-    browser.press("Workers");
+    browser.visit("Workers");
     browser.await_that("document.querySelector('tbody').innerText.includes('running')");
     site.cluster.pause_worker(0);
     browser.await_that("document.querySelector('tbody').innerText.includes('no heartbeat for')");
@@ -121,7 +113,8 @@ fn a_run_has_the_ratios_of_its_own_scenario_and_not_of_another_one_with_its_name
     site.start_by_api(&json!({ "text": text, "run_time_ms": 1000 }).to_string());
     site.summary(0);
     let browser = site.browse(0);
-    browser.press("Ratios");
+    browser.visit("Ratios");
     browser.await_that("document.querySelector('main').innerText.includes('Buyer')");
     assert_eq!(browser.value("document.querySelector('main').innerText.includes('Visitor')"), false);
+    assert!(browser.text(".card:last-child .share").contains("100"), "the only class, although no user is left");
 }
