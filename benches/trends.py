@@ -5,64 +5,34 @@ Exits with 1 if they add more than 64 MiB or a second.
 """
 
 import argparse
-import http.client
-import json
-import socket
 import statistics
-import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
+
+from measure.restored import restore, start_master
 
 ROOT = Path(__file__).resolve().parents[1]
 ADDED_MIB_MAX, ADDED_S_MAX = 64, 1
 STARTS = 3
 
 
-def find_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
-
-
-def is_leader(port: int) -> bool:
-    connection = http.client.HTTPConnection("127.0.0.1", port)
-    try:
-        connection.request("GET", "/leader")
-        return connection.getresponse().status == 200
-    except ConnectionError:
-        return False
-    finally:
-        connection.close()
-
-
 def measure_start(akrida: Path, directory: Path, port: int) -> tuple[float, float, float]:
     """Seconds until the master leads, and its resident and peak memory in MiB some time later."""
     began = time.monotonic()
-    with subprocess.Popen([akrida, "--config", "master.yml"], cwd=directory, stderr=subprocess.DEVNULL) as master:
-        try:
-            while not is_leader(port):
-                if master.poll() is not None:
-                    sys.exit("the master has ended")
-                time.sleep(0.01)
-            seconds = time.monotonic() - began
-            time.sleep(3)
-            status = dict(line.split(":") for line in Path(f"/proc/{master.pid}/status").read_text().splitlines())
-            resident, peak = (int(status[key].split()[0]) / 1024 for key in ("VmRSS", "VmHWM"))
-            return seconds, resident, peak
-        finally:
-            master.terminate()
+    with start_master(akrida, directory, port) as master:
+        seconds = time.monotonic() - began
+        time.sleep(3)
+        status = dict(line.split(":") for line in Path(f"/proc/{master.pid}/status").read_text().splitlines())
+        resident, peak = (int(status[key].split()[0]) / 1024 for key in ("VmRSS", "VmHWM"))
+        return seconds, resident, peak
 
 
 def measure(akrida: Path, generator: Path, runs: int) -> list[float]:
     with tempfile.TemporaryDirectory() as name:
-        directory, port, loopback = Path(name), find_port(), {"host": "127.0.0.1"}
-        nodes = [{"name": "master", "port": find_port(), "web_port": port, **loopback}]
-        settings = {"bind": loopback, "web": loopback, "data_dir": "data"}
-        (directory / "master.yml").write_text(json.dumps({"master_cluster": {"nodes": nodes}, "master": settings}))
-        subprocess.run([generator, "backup", str(runs)], cwd=directory, check=True)
-        restore = ["cluster", "restore", "backup", "--config", "master.yml"]
-        subprocess.run([akrida, *restore], cwd=directory, check=True, capture_output=True)
+        directory = Path(name)
+        port = restore(akrida, directory, [generator, "backup", str(runs)])
         starts = [measure_start(akrida, directory, port) for _ in range(STARTS)]
         return [statistics.median(values) for values in zip(*starts, strict=True)]
 

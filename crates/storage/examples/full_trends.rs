@@ -2,62 +2,41 @@
 //!
 //! usage: full_trends FILE RUNS
 
-use std::error::Error;
-use std::path::Path;
+mod backups;
+
 use std::sync::Arc;
 
 use akrida_model::bundle::{Bundle, BundleKind, BundleSelection};
-use akrida_model::ids::{ClusterId, Incarnation, LogIndex, RunId, WorkerId};
+use akrida_model::ids::RunId;
 use akrida_model::plan::Plan;
 use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stop_reason::StopReason;
-use akrida_replica::stored::StoredSnapshot;
 use akrida_state::command::{Command, RunSpec};
 use akrida_state::library::{LibraryChange, SavedScenario};
+use akrida_state::limits;
 use akrida_state::owner::Owner;
 use akrida_state::provenance::{Content, Provenance, Recipe, Source, Version};
 use akrida_state::retention::Retention;
 use akrida_state::trends::TrendRecord;
-use akrida_state::{ClusterState, Entry, cluster_version, limits};
-use akrida_storage::store::backup::{self, Origin};
+use backups::{Backup, Outcome, UNIX_MS};
 
-const UNIX_MS: u64 = 1_800_000_000_000;
-
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() -> Outcome {
     let [_, file, runs] = &Vec::from_iter(std::env::args())[..] else {
         return Err("usage: full_trends FILE RUNS".into());
     };
-    let mut state = ClusterState::default();
-    let mut apply = |command| {
-        let entry = Entry { index: LogIndex(state.applied().0 + 1), time_ms: UNIX_MS, request: None, command };
-        state.apply(&entry).reply.map_err(|refusal| refusal.to_string())
-    };
-    apply(Command::RaiseVersion(cluster_version::NEWEST))?;
-    apply(Command::Library(LibraryChange::SetRetention(Retention { runs: 2, ..Retention::default() })))?;
-    apply(Command::RegisterWorker {
-        worker: WorkerId("w".into()),
-        incarnation: Incarnation(1),
-        profile: Default::default(),
-    })?;
+    let mut backup = Backup::new(Retention { runs: 2, ..Retention::default() })?;
     for name in (0..limits::NAMED_SCENARIOS_MAX).map(|number| Arc::<str>::from(format!("scenario-{number}"))) {
         let scenario = make_scenario(&name);
         let version = scenario.version;
-        apply(Command::Library(LibraryChange::Save { name: Arc::clone(&name), scenario }))?;
+        backup.apply(Command::Library(LibraryChange::Save { name: Arc::clone(&name), scenario }))?;
         for number in 0..runs.parse()? {
             let run = RunId(fastrand::u64(..));
-            apply(Command::StartRun { run, spec: Box::new(make_spec(&name, version)) })?;
-            apply(Command::StopRun { run, at_us: 0, reason: StopReason::Requested })?;
-            apply(Command::Library(LibraryChange::RecordRun(Box::new(make_record(run, number, version)))))?;
+            backup.apply(Command::StartRun { run, spec: Box::new(make_spec(&name, version)) })?;
+            backup.apply(Command::StopRun { run, at_us: 0, reason: StopReason::Requested })?;
+            backup.apply(Command::Library(LibraryChange::RecordRun(Box::new(make_record(run, number, version)))))?;
         }
     }
-    let (index, data) = (state.applied().0, state.to_bytes().into());
-    let origin =
-        Origin { cluster: ClusterId(1), master: "master".to_owned(), made_unix_ms: UNIX_MS, members: Vec::new() };
-    Ok(backup::write(
-        Path::new(file),
-        &StoredSnapshot { index, term: 1, conf_state: Default::default(), data },
-        &origin,
-    )?)
+    backup.write(file)
 }
 
 fn make_scenario(name: &Arc<str>) -> SavedScenario {
