@@ -8,7 +8,7 @@ use akrida_model::stats::endpoint::EndpointKey;
 use akrida_model::stats::measurements::Measurements;
 use akrida_model::stats::run::MergedIntervals;
 use akrida_state::ClusterState;
-use akrida_state::cluster_version::RELEASE_0_2;
+use akrida_state::cluster_version::{RELEASE_0_2, RELEASE_0_4, RELEASE_0_5};
 use akrida_state::command::{Command, DeltaBatch, DeltaPart, RunSpec};
 use akrida_state::worker::WorkerProfile;
 use akrida_wire::body::unpack;
@@ -45,4 +45,18 @@ fn series_keep_their_bytes() {
     let state: ClusterState = unpack(&known[1].1).unwrap();
     let series = state.find_run(RUN).unwrap().breakdown().unwrap().endpoint_series(|_| true);
     assert_eq!(series[0].1[0].counts.requests, 3);
+}
+
+#[test]
+fn edits_of_the_load_keep_their_bytes_and_are_recorded_from_version_8() {
+    let edit = |version| {
+        let mut commands = commands();
+        commands[0] = Command::RaiseVersion(version);
+        commands.push(Command::EditRun { run: RUN, at_us: 1_500_000, users: 4, rate: SpawnRate::ONE_PER_SECOND });
+        state_after(commands)
+    };
+    let known = compare("load-edits", &[sample_of("state", &edit(RELEASE_0_5))]);
+    let state: ClusterState = unpack(&known[0].1).unwrap();
+    assert_eq!(state.find_run(RUN).unwrap().edits(), [(1_500_000, 4)]);
+    assert_eq!(edit(RELEASE_0_4).find_run(RUN).unwrap().edits(), []);
 }
