@@ -251,6 +251,16 @@ fn an_endpoint_that_always_fails_and_an_outage_of_another_do_not_hide_each_other
 }
 
 #[test]
+fn an_outage_between_two_others_does_not_get_their_message() {
+    let found = find(&Traffic::default(), |endpoint, at_s| match (endpoint, at_s) {
+        (0, 8.0..12.0 | 48.0..52.0) => Answer::Fails("status was 500"),
+        (0, 25.0..35.0) => Answer::Fails("status was 503"),
+        _ => Answer::Slower(1.0),
+    });
+    assert!(found[0].from_s == Some(25) && found[0].text.contains("all \"status was 503\""), "{found:#?}");
+}
+
+#[test]
 fn an_outage_has_its_own_message_beside_the_usual_failures() {
     let found = find(&Traffic::default(), |endpoint, at_s| match (endpoint, at_s) {
         (0, 20.0..50.0) => Answer::Fails(["no row 1234567", "no row 7654321"][at_s as usize % 2]),
@@ -258,7 +268,7 @@ fn an_outage_has_its_own_message_beside_the_usual_failures() {
         _ => Answer::Slower(1.0),
     });
     assert_eq!(headlines(&found), ["GET /a failed from 0:20 to 0:49", "GET /a failed throughout the run"]);
-    assert!(found[0].text.contains("mostly \"no row ") && !found[0].text.contains("567"), "{found:#?}");
+    assert!(found[0].text.contains("all \"no row ") && !found[0].text.contains("567"), "{found:#?}");
     assert!(found[1].text.contains("all \"status was 409\""), "{found:#?}");
 }
 

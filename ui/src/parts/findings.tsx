@@ -1,5 +1,6 @@
 import { linkTo } from "../address";
 import { linesBySubject, subjectOf } from "../comparison";
+import { listCauses } from "../failure_causes";
 import { duration } from "../format";
 import type { Finding, Run } from "../types";
 
@@ -43,10 +44,11 @@ export function Findings({ run, findings = run.findings ?? [], base = null }: Pr
   );
 }
 
-function evidenceOf({ evidence, subject }: Finding, run: Run, base: string | null): Evidence {
+function evidenceOf(finding: Finding, run: Run, base: string | null): Evidence {
+  const { evidence, subject } = finding;
   switch (evidence) {
     case "failures":
-      return failureEvidence(run, subject);
+      return failureEvidence(run, finding);
     case "phases":
       return ["Request phases", "phases", { base }];
     case "workers":
@@ -62,11 +64,16 @@ function evidenceOf({ evidence, subject }: Finding, run: Run, base: string | nul
   }
 }
 
-/** The samples of the subject's most frequent failure, or else all failures. */
-function failureEvidence({ errors }: Run, subject: string | null): Evidence {
-  const own = errors.filter((failure) => subjectOf(failure) === subject);
-  const [top] = own.sort((one, other) => other.occurrences - one.occurrences);
-  return top
-    ? ["Samples", "samples", { method: top.method, name: top.name, error: top.error }]
+/** The samples of a finding's failure, if only one can be meant; otherwise all failures. */
+function failureEvidence(run: Run, { subject, from_s, to_s }: Finding): Evidence {
+  const toMs = (second: number | null, open: number) => run.run.started_unix_ms + (second ?? open) * 1_000;
+  const [only, ...others] = listCauses(run).filter(
+    (cause) =>
+      subjectOf(cause) === subject &&
+      cause.first_seen_unix_ms < toMs(to_s, Infinity) &&
+      cause.last_seen_unix_ms >= toMs(from_s, 0),
+  );
+  return only && others.length === 0
+    ? ["Samples", "samples", { method: only.method, name: only.name, error: only.examples?.[0] ?? only.error }]
     : ["Failures", "failures"];
 }

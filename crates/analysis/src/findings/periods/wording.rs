@@ -12,7 +12,7 @@ use akrida_text::numbers::{count_of, grouped, percent};
 use akrida_text::one_line::one_line;
 
 use super::series::{RunSeries, length_us, overlap_us};
-use super::{Explanation, Group, Shape, Symptom};
+use super::{Explanation, Group, Message, Period, Shape, Symptom};
 use crate::findings::generator::{Delay, Generator};
 use crate::findings::{AffectedEndpoint, Evidence, Finding, FindingKind, clock, format_us};
 
@@ -129,17 +129,27 @@ fn describe_failures(group: &Group<'_>) -> String {
     format!("{} of {} ({}{usual})", grouped(own.failures), count_of(own.requests, "request"), percent(own.fail_ratio()))
 }
 
-/// The most frequent message in a period. Only its first and last time are known, so it is taken to be
-/// spread evenly between them.
+/// The messages of an endpoint in a period, and how often each occurred there. Only their first and last times are known.
+/// Those that reach beyond the period share the failures that the others leave, as if each were spread evenly.
+fn count_messages<'a>(period: &Period<'a>, during_us: &Range<u64>) -> Vec<(&'a str, f64)> {
+    let (mut within, mut beyond) = (Vec::new(), Vec::new());
+    for Message { text, occurrences, seen_us } in &period.messages {
+        let share = overlap_us(seen_us, during_us) as f64 / length_us(seen_us).max(1) as f64;
+        if share < 1.0 { &mut beyond } else { &mut within }.push((*text, share * *occurrences as f64));
+    }
+    let sum = |some: &[(&str, f64)]| some.iter().map(|(_, count)| count).sum::<f64>();
+    let scale = (period.count_failures().failures as f64 - sum(&within)) / sum(&beyond).max(f64::EPSILON);
+    within.extend(beyond.into_iter().map(|(text, count)| (text, count * scale)).filter(|(_, count)| *count > 0.0));
+    within
+}
+
+/// The most frequent message in a period.
 fn describe_message(group: &Group<'_>, during_us: &Range<u64>) -> String {
     let mut patterns: BTreeMap<String, (f64, BTreeSet<&str>)> = BTreeMap::new();
-    for message in group.periods.iter().flat_map(|period| &period.messages) {
-        let share = overlap_us(&message.seen_us, during_us) as f64 / length_us(&message.seen_us).max(1) as f64;
-        if share > 0.0 {
-            let (occurrences, texts) = patterns.entry(collapse(message.text)).or_default();
-            *occurrences += share * message.occurrences as f64;
-            texts.insert(message.text);
-        }
+    for (text, count) in group.periods.iter().flat_map(|period| count_messages(period, during_us)) {
+        let (occurrences, texts) = patterns.entry(collapse(text)).or_default();
+        *occurrences += count;
+        texts.insert(text);
     }
     let all: f64 = patterns.values().map(|(occurrences, _)| occurrences).sum();
     let named = patterns.iter().filter(|(pattern, _)| *pattern != OTHER);
