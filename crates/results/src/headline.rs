@@ -94,7 +94,8 @@ impl Headline {
         let has_doubts = !view.verdict.warnings.is_empty() || view.validity.verdict != validity::Verdict::Valid;
         if headline.level == Level::Good && has_doubts {
             headline.level = Level::Warning;
-            headline.sentence.push_str("; see the warnings");
+            let first = view.verdict.warnings.first().map_or("the run was disturbed", String::as_str);
+            headline.sentence = format!("{}; {first}", headline.sentence);
         }
         headline
     }
