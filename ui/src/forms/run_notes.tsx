@@ -15,19 +15,25 @@ interface Annotations {
   notes: string;
 }
 
+/** What is typed, and what the form was opened with. */
+type Typed = Annotations & { opened: Annotations };
+
 /** The notes of a run, and the form for them and its label. The children are further buttons. */
 export function RunNotes({ run, children }: { run: RunHead; children: ComponentChildren }) {
   const mayAct = mayChange(useIdentity(), run.owner);
   // The draft persists, because the user may check statistics on other pages while writing. Null when not editing.
-  const [typed, setTyped] = useLasting<Annotations | null>(`notes of ${run.id}`, null);
+  const [typed, setTyped] = useLasting<Typed | null>(`notes of ${run.id}`, null);
   const button = useRef<HTMLButtonElement>(null);
-  const toggle = () => setTyped(typed === null ? { label: run.profile ?? "", notes: run.notes ?? "" } : null);
+  const opened = typed?.opened ?? { label: run.profile ?? "", notes: run.notes ?? "" };
+  const toggle = () => setTyped(typed === null ? { ...opened, opened } : null);
   const typing = (event: TargetedInputEvent<HTMLFormElement>) => {
     const form = new FormData(event.currentTarget);
-    setTyped({ label: String(form.get("label")), notes: String(form.get("notes")) });
+    setTyped({ label: String(form.get("label")), notes: String(form.get("notes")), opened });
   };
   const [isBusy, problem, submit] = useAction(async (form) => {
-    await act(`api/v1/runs/${run.id}/describe`, Object.fromEntries(form));
+    // Someone else may have changed the other field meanwhile.
+    const changes = [...form].filter(([key, value]) => value !== opened[key as keyof Annotations]);
+    await act(`api/v1/runs/${run.id}/describe`, Object.fromEntries(changes));
     // The form takes the focus along when it goes.
     button.current?.focus();
     setTyped(null);
