@@ -12,6 +12,7 @@ use akrida_api::{ClassRequest, StartRun, paths};
 use akrida_config::limits::WEB_HOLD;
 use akrida_import::{ImportOptions, decoded, format_notes};
 use akrida_model::bundle::Bundle;
+use akrida_text::url_credentials::without_login;
 use akrida_wire::debug_user::DebugOrder;
 use serde::Deserialize;
 use serde_json::Value;
@@ -35,6 +36,10 @@ pub(super) fn configure(config: &mut ServiceConfig) {
 
 async fn try_user(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let (relayed, _permit) = app.with_bundle(&request, payload).await?;
+    let TryUser { scenario, host, .. } = relayed.parsed()?;
+    let against = host.map(|host| format!(" against {}", without_login(&host))).unwrap_or_default();
+    let subject = format!("{}{against}", scenario.name.as_deref().unwrap_or("the default scenario"));
+    let relayed = Relayed { subject, ..relayed };
     app.at_leader(&relayed, WEB_START_WAIT, async || app.try_user(&relayed).await).await
 }
 
@@ -77,7 +82,11 @@ impl AppState {
             host,
             // Only the new side of a paired scenario is tried.
             against: Some(String::new()),
-            classes: Vec::from_iter(class.map(|name| ClassRequest { name, ..ClassRequest::default() })),
+            classes: Vec::from_iter(class.map(|name| ClassRequest {
+                name,
+                weight: Some(1.0),
+                ..ClassRequest::default()
+            })),
             ..StartRun::default()
         };
         let bundle: Arc<Bundle> = start.wanted_bundle().map_err(Failure::bad_request)?;

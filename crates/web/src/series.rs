@@ -71,7 +71,9 @@ async fn period(id: Path<String>, query: Query<PeriodQuery>, app: Data<AppState>
     if !(0.0..to_s).contains(&from_s) {
         return Err(Failure::bad_request("a period needs 0 <= from_s < to_s"));
     }
-    let reason = view.series_unavailable().unwrap_or("the run has no statistics in this period; a warm-up has none");
+    let reason = view
+        .series_unavailable()
+        .unwrap_or("the run has no statistics in this period; a warm-up and the time before a reset have none");
     let period = off_thread(move || PeriodStatistics::select(&view, from_s, to_s)).await?;
     Ok(HttpResponse::Ok().json(period.ok_or_else(|| Failure::new(StatusCode::NOT_FOUND, "no_such_period", reason))?))
 }

@@ -223,8 +223,11 @@ impl MasterControl for Control {
 
     fn start_debug_user(&self, order: DebugOrder) -> Answering<'_, ()> {
         Box::pin(async {
-            let none =
-                || ControlError::Impossible("no idle worker of version 0.5.0 or later can try a user".to_owned());
+            let none = || {
+                ControlError::Impossible(
+                    "no idle worker can try a user: all are in a run, absent, or older than 0.5.0".to_owned(),
+                )
+            };
             answered(self.coordinator.send(StartDebugUser(order))).await?.then_some(()).ok_or_else(none)
         })
     }
