@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 
+import { useIdentity } from "./identity";
 import { forget, keep, kept } from "./kept";
 import type { Scenario } from "./types";
 
@@ -22,6 +23,9 @@ type Change = (draft: Draft | null, of?: Scenario | null) => void;
 
 /** The draft that was made from a scenario, and how to change it. What is served at an address may be another one later. */
 export function useDraft(scenario: Scenario | null, name: string | null): [Draft | null, Change] {
+  const identity = useIdentity();
+  // Several people may sign in at one browser. Earlier releases kept no account.
+  const own = (place: string) => (identity?.may_sign_out ? `${place} of ${identity.name}` : place);
   const place = placeOf(scenario, name);
   // Without storage they last as long as the page.
   const [drafts, setDrafts] = useState<Record<string, Draft | null>>({});
@@ -29,14 +33,15 @@ export function useDraft(scenario: Scenario | null, name: string | null): [Draft
   const change: Change = (draft, of = scenario) => {
     const changed = placeOf(of, name);
     setDrafts((before) => ({ ...before, [changed]: draft }));
+    forget(changed);
     if (draft === null) {
-      [changed, `base.${changed}`].forEach(forget);
+      [own(changed), `base.${own(changed)}`].forEach(forget);
     } else {
-      keep(changed, draft.text);
-      keep(`base.${changed}`, draft.base);
+      keep(own(changed), draft.text);
+      keep(`base.${own(changed)}`, draft.base);
     }
   };
-  return [known === undefined ? readDraft(place) : known, change];
+  return [known === undefined ? (readDraft(own(place)) ?? readDraft(place)) : known, change];
 }
 
 function readDraft(place: string): Draft | null {
