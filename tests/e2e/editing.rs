@@ -93,3 +93,23 @@ fn of_two_saves_from_one_version_the_second_is_refused() {
         assert_eq!(read()["classes"][0], "B");
     }
 }
+
+#[test]
+fn a_copy_keeps_the_host_and_the_selection_of_its_source() {
+    let target = Target::start(&[]);
+    let akrida = start(&target, &["Second"]);
+    let text = format!("host: http://127.0.0.1:1\n{SCENARIO}");
+    let load = json!({"users": 7});
+    for (name, body) in
+        [("one", json!({"copy_of": "", "text": text, "load": load})), ("two", json!({"copy_of": "one"}))]
+    {
+        let mut body: Value = body;
+        body["name"] = name.into();
+        let saved = post(&akrida, "/api/v1/scenarios", name, &body);
+        assert_eq!(saved.0, 200, "{}", saved.1);
+        let outline = &akrida.get(&format!("/api/v1/scenarios/show?name={name}"))["outline"];
+        assert_eq!((&outline["host"], &outline["classes"]), (&json!(target.url()), &json!(["Second"])), "{name}");
+        assert_eq!(outline["load"]["users"], 7);
+    }
+    assert_eq!(post(&akrida, "/api/v1/scenarios", "none", &json!({"name": "three", "copy_of": "none"})).0, 404);
+}

@@ -476,6 +476,7 @@ export type RunVerdict = {
 
 export type SaveScenario = {
   "bundle"?: object | null;
+  "copy_of"?: string | null;
   "load"?: {
     "accept_gaps"?: Array<string>;
     "arrival_rate_per_s"?: number | null;

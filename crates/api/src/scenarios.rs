@@ -51,6 +51,10 @@ pub struct SaveScenario {
     /// The text, in place of that of the bundle or of the current version; their data files stay.
     #[serde(default)]
     pub text: Option<String>,
+    /// Without a bundle: the named scenario to copy, or "" for the default one. The copy has its data files, host and
+    /// selection of tasks, and a named one's load.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copy_of: Option<String>,
     /// The `text_version` that was edited, or "" for none. If the scenario has another one, the answer is 409.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,

@@ -149,13 +149,20 @@ impl AppState {
         // A new text builds on the current version.
         let _turn = self.scenario_turn().await?;
         let current = current_version(library, &name).await?;
-        let params = match (&request.load, &current) {
-            (None, Some(current)) => Arc::clone(&current.params),
-            (load, _) => json!(load.clone().unwrap_or_default()).to_string().into(),
+        let (base, base_params) = match request.copy_of.as_deref() {
+            None => current.clone().map(|current| (current.bundle, current.params)).unzip(),
+            Some("") => (self.cluster().scenario().await?, None),
+            Some(source) => {
+                let source = library.named_scenario(parse_name(source)?).await?.0.saved;
+                (Some(source.bundle), Some(source.params))
+            }
         };
-        let current = current.map(|current| current.bundle);
-        let bundle = self.valid_bundle(&name, request.bundle.or(current.clone()), request.text).await?;
-        check_replaced(request.replaces.as_deref(), current.as_deref(), &bundle)?;
+        let params = match (request.load, base_params) {
+            (None, Some(params)) => params,
+            (load, _) => json!(load.unwrap_or_default()).to_string().into(),
+        };
+        let bundle = self.valid_bundle(&name, request.bundle.or(base), request.text).await?;
+        check_replaced(request.replaces.as_deref(), current.as_ref().map(|current| &*current.bundle), &bundle)?;
         let content = Content::from_bundle(&bundle);
         let version = self.made_apart(move || content.version()).await?;
         let scenario =

@@ -21,7 +21,7 @@ pub(super) async fn save(
     options: &RunOptions,
 ) -> Exit {
     let (name, load) = (name.to_owned(), Some(options.params.clone()));
-    let request = SaveScenario { name, bundle: Some(bundle), text: None, replaces: None, load, user: local_user() };
+    let request = SaveScenario { name, bundle: Some(bundle), load, user: local_user(), ..SaveScenario::default() };
     match upload::after_files(client, files, async || client.save_scenario(&request).await).await {
         Ok(saved) => {
             print_to_stderr(&format!("saved scenario {}, version {}\n", saved.name, short_version(&saved.version)));

@@ -10,17 +10,20 @@ import { LoadFields } from "./load_fields";
 
 interface Props {
   scenario: Scenario;
+  /** The stored scenario whose text it is: a name, empty for the default one, or null if there is none. */
+  source: string | null;
   existing: NamedScenario[];
   done: (name: string) => void;
 }
 
-/** Saves a text as a named scenario, with the load that its runs default to. */
-export function SaveForm({ scenario: { text, load, says_load }, existing, done }: Props) {
+/** Saves a text as a named scenario: a copy of its source, with the load that its runs default to. */
+export function SaveForm({ scenario: { text, load, says_load }, source, existing, done }: Props) {
   const [name, setName] = useState("");
   const replaced = existing.find((scenario) => scenario.name === name);
   const [isBusy, problem, submit] = useAction(async (form) => {
     const time = String(form.get("time") ?? "").trim();
     const defaults = {
+      ...load,
       users: Number(form.get("users")),
       spawn_rate_per_s: Number(form.get("rate")),
       run_time_ms: time === "" ? null : spanMs(time),
@@ -28,8 +31,9 @@ export function SaveForm({ scenario: { text, load, says_load }, existing, done }
     await act("api/v1/scenarios", {
       name,
       text,
+      copy_of: source,
       ...(replaced ? {} : { replaces: "" }),
-      ...(says_load ? {} : { load: defaults }),
+      load: says_load ? load : defaults,
     });
     done(name);
   });

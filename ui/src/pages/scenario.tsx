@@ -92,6 +92,7 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
   const picker = useRef<HTMLInputElement>(null);
   const edit = (next: string) => {
     setProblem(null);
+    setIsSaved(false);
     setDraft(next === original ? null : { text: next, base });
   };
   const takeBack = () => {
@@ -289,7 +290,12 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
       )}
       {isNaming && checked !== null && (
         <Dialog title="Save as a named scenario" close={() => setIsNaming(false)}>
-          <SaveForm scenario={{ ...checked, text }} existing={scenarios} done={savedAs} />
+          <SaveForm
+            scenario={{ ...checked, text, load: ofMasters.value?.load ?? checked.load }}
+            source={ofMasters.value && (name ?? "")}
+            existing={scenarios}
+            done={savedAs}
+          />
         </Dialog>
       )}
     </div>
