@@ -22,7 +22,8 @@ const LOCUST_CHANGES: [(&str, &str); 7] = [
 
 /// Changes that a tester may make whoever owns the active run.
 const OPEN_TO_TESTERS: &str = "/schedules /schedules/pause /schedules/resume /schedules/delete \
-    /runs /runs/{id}/again /scenarios/start /scenario/check /chunks/lacking /chunks/{hash} /swarm";
+    /runs /runs/{id}/again /scenarios/start /scenario/check /scenario/try /scenario/import \
+    /chunks/lacking /chunks/{hash} /swarm";
 
 /// Changes that a tester may make only to what they own.
 const FOR_OWNERS: &str = "/runs/{id}/delete \
@@ -89,6 +90,7 @@ fn a_tester_starts_runs_and_changes_only_their_own() {
             }
             _ if lists("/tokens /tokens/revoke /login/device/show /login/device/confirm", path) => continue,
             true if lists(SECRET_READS, path) => ["role", "role"],
+            true if lists("/scenario/try/{id}", path) => ["", "role"],
             true => ["", ""],
             false if lists(OPEN_TO_TESTERS, path) => ["", "role"],
             false if lists(FOR_OWNERS, path) => ["not_owner", "role"],
