@@ -95,6 +95,26 @@ fn of_two_saves_from_one_version_the_second_is_refused() {
 }
 
 #[test]
+fn a_past_run_has_the_ratios_of_its_own_version_or_none() {
+    let target = Target::start(&[]);
+    let akrida = start(&target, &[]);
+    let save = |key: &str, class: &str| {
+        let text = format!("host: {}\n{}", target.url(), SCENARIO.replace("First", class));
+        assert_eq!(post(&akrida, "/api/v1/scenarios", key, &json!({"name": "shop", "text": text})).0, 200);
+    };
+    save("first", "A");
+    let [past, _] = ["past", "last"].map(|key| {
+        let start = json!({"name": "shop", "users": 2, "spawn_rate_per_s": 100, "run_time_ms": 200});
+        let id = post(&akrida, "/api/v1/scenarios/start", key, &start).1["run"].clone();
+        assert!(eventually(|| akrida.get("/api/v1/runs")[0]["verdict"].is_object()), "{}", akrida.log());
+        format!("/api/v1/runs/{}/ratios", id.as_str().expect("an id"))
+    });
+    assert_eq!(akrida.get(&past)["total"]["A"]["ratio"], 0.5);
+    save("second", "B");
+    assert_eq!(akrida.get(&past)["total"], json!({}));
+}
+
+#[test]
 fn a_copy_keeps_the_host_and_the_selection_of_its_source() {
     let target = Target::start(&[]);
     let akrida = start(&target, &["Second"]);

@@ -11,7 +11,11 @@ export function RatioPage({ run }: { run: RunHead }) {
   return (
     <>
       {(value === null || problem !== null) && <Waiting looked={{ problem }} />}
-      {isEmpty && <p class="muted">This run's scenario is not stored, so its task ratios are unavailable.</p>}
+      {isEmpty && (
+        <p class="muted">
+          The ratios of a past run are shown only while a stored scenario has the version that it ran.
+        </p>
+      )}
       {value !== null && !isEmpty && (
         <div class="cards">
           <Tree title="Per class" hint="share within the class or task set" tree={value.per_class} />

@@ -23,6 +23,7 @@ use akrida_state::access::{Access, AccessChange};
 use akrida_state::audit::{Audited, Author};
 use akrida_state::command::Command;
 use akrida_state::drill::DrillNote;
+use akrida_state::provenance::Content;
 use akrida_state::request::{Reply, RequestKey};
 use akrida_storage::status::Phase;
 use akrida_storage::store::StoredSnapshot;
@@ -283,14 +284,28 @@ impl MasterControl for Control {
             if let Some((_, bundle)) = of_open_run {
                 return Ok(Some(self.keys.decrypt_bundle(&bundle)));
             }
-            self.inspect(move |snapshot| {
-                let spec = snapshot.state.find_run(run)?.spec();
-                // Of an older run, this is the best guess.
-                let of_masters = || snapshot.state.scenario().filter(|bundle| bundle.name == spec.scenario);
-                spec.bundle.as_ref().or_else(of_masters).cloned()
+            let found = self.inspect(move |snapshot| {
+                let (state, spec) = (&snapshot.state, snapshot.state.find_run(run)?.spec());
+                if let Some(own) = &spec.bundle {
+                    return Some((Arc::clone(own), None));
+                }
+                let source = match spec.scenario_name() {
+                    Some(name) => &state.library().scenario(name)?.saved.bundle,
+                    None => state.scenario().filter(|bundle| bundle.name == spec.scenario)?,
+                };
+                Some((Arc::clone(source), spec.provenance.clone()))
+            });
+            let Some((bundle, provenance)) = found.await? else { return Ok(None) };
+            let bundle = self.keys.decrypt_bundle(&bundle);
+            let Some(provenance) = provenance else { return Ok(Some(bundle)) };
+            // An archived run has that of its source, as long as this is the version that it ran.
+            apart(move || {
+                let is_same = Content::from_bundle(&bundle).version() == provenance.version;
+                is_same.then(|| {
+                    Arc::new(Bundle { selection: provenance.recipe.selection, ..Arc::unwrap_or_clone(bundle) })
+                })
             })
             .await
-            .map(|found| found.map(|bundle| self.keys.decrypt_bundle(&bundle)))
         })
     }
 
