@@ -41,8 +41,9 @@ export function Outline({ scenario, name, run, reveal }: Props) {
   }
   // The run of this scenario already has threshold results. It may have had another text, or more thresholds.
   const ofRun = run?.run.scenario === (name ?? scenario.name) ? run.thresholds : [];
-  const judged = ofRun.filter(({ text }) => scenario.thresholds.includes(text));
-  const others = scenario.thresholds.filter((text) => judged.every((threshold) => threshold.text !== text));
+  const thresholds = [...new Set([...scenario.thresholds, ...scenario.load.thresholds])];
+  const judged = ofRun.filter(({ text }) => thresholds.includes(text));
+  const others = thresholds.filter((text) => judged.every((threshold) => threshold.text !== text));
   return (
     <section class="card">
       <h2>Valid scenario</h2>
@@ -65,7 +66,7 @@ export function Outline({ scenario, name, run, reveal }: Props) {
         </Notice>
       ))}
       <h2>Thresholds</h2>
-      {scenario.thresholds.length === 0 && <p class="muted">None: any failed request fails the run.</p>}
+      {thresholds.length === 0 && <p class="muted">None: by default, any failed request fails the run.</p>}
       {judged.length > 0 && <Thresholds thresholds={judged} isOver={run?.run.status === "stopped"} />}
       {others.length > 0 && (
         <ul class="thresholds">

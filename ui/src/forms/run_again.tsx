@@ -46,7 +46,7 @@ function RunAgainForm({ run, done }: { run: RunHead; done: () => void }) {
         of={[
           ["Host", run.host ?? "from the scenario"],
           ["Version", shortVersion(run.version)],
-          ["This run's peak", many(run.users_max, "user")],
+          ["Load", `at most ${many(run.users_max, "user")}`],
         ]}
       />
       <QueueChoice />

@@ -19,6 +19,7 @@ interface Props {
 /** Saves a text as a named scenario: a copy of its source, with the load that its runs default to. */
 export function SaveForm({ scenario: { text, load, says_load }, source, existing, done }: Props) {
   const [name, setName] = useState("");
+  const asksForLoad = !says_load && load.arrival_rate_per_s === undefined;
   const replaced = existing.find((scenario) => scenario.name === name);
   const [isBusy, problem, submit] = useAction(async (form) => {
     const time = String(form.get("time") ?? "").trim();
@@ -33,7 +34,7 @@ export function SaveForm({ scenario: { text, load, says_load }, source, existing
       text,
       copy_of: source,
       ...(replaced ? {} : { replaces: "" }),
-      load: says_load ? load : defaults,
+      load: asksForLoad ? defaults : load,
     });
     done(name);
   });
@@ -43,7 +44,7 @@ export function SaveForm({ scenario: { text, load, says_load }, source, existing
         Name (letters, digits, dots, dashes and underscores)
         <input name="name" required autocomplete="off" onInput={(event) => setName(event.currentTarget.value.trim())} />
       </label>
-      {!says_load && (
+      {asksForLoad && (
         <>
           <LoadFields least={1} users={load.users} rate={load.spawn_rate_per_s} />
           <Field

@@ -119,7 +119,7 @@ function RunCard({ run: summary, number }: { run: Summary; number: number }) {
       <p class="muted">
         {dateTime(run.started_unix_ms)}
         {run.owner && ` by ${run.owner}`}
-        {run.ended_unix_ms !== null && `, ${duration(run.ended_unix_ms - run.started_unix_ms)}`},{" "}
+        {run.ended_unix_ms !== null && `, ${duration(run.ended_unix_ms - run.started_unix_ms)}`}, at most{" "}
         {many(run.users_max, "user")}
         {run.host !== null && `, against ${run.host}`}
         {run.version && `, version ${shortVersion(run.version)}`}

@@ -81,7 +81,8 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
   const format = ofMasters.value?.format ?? "yaml";
   const isCode = CODE.includes(format);
   const [ofText, checkProblem] = useChecked(mayAct && isKnown && !isCode ? text : null, name);
-  const checked = mayAct ? ofText : ofMasters.value;
+  // A run of the text has the options that its scenario was saved with.
+  const checked = mayAct ? ofText && { ...ofText, load: ofMasters.value?.load ?? ofText.load } : ofMasters.value;
   const [isStarting, setIsStarting] = useState(false);
   const [isSaved, setIsSaved] = useState(false);
   const [isNaming, setIsNaming] = useState(false);
@@ -281,9 +282,7 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
           <StartForm
             last={run?.run ?? null}
             named={name}
-            {...(isDraft || name === null
-              ? { edited: { ...checked, load: ofMasters.value?.load ?? checked.load } }
-              : {})}
+            {...(isDraft || name === null ? { edited: checked } : {})}
             done={() => setIsStarting(false)}
           />
         </Dialog>
@@ -291,7 +290,7 @@ export function ScenarioEditor({ name, scenarios, run, saved }: Props) {
       {isNaming && checked !== null && (
         <Dialog title="Save as a named scenario" close={() => setIsNaming(false)}>
           <SaveForm
-            scenario={{ ...checked, text, load: ofMasters.value?.load ?? checked.load }}
+            scenario={{ ...checked, text }}
             source={ofMasters.value && (name ?? "")}
             existing={scenarios}
             done={savedAs}

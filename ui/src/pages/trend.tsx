@@ -68,7 +68,7 @@ const COLUMNS: Column<Row>[] = [
     isPrimary: true,
   },
   { key: "version", title: "Version", show: (run) => <code>{shortVersion(run.version)}</code>, isText: true },
-  { key: "users", title: "Users", show: (run) => count(run.users_max) },
+  { key: "users", title: "Max users", show: (run) => count(run.users_max) },
   { key: "rps", title: "RPS", show: (run) => rate(run.rps) },
   { key: "failures", title: "Failures", show: (run) => percent(run.fail_ratio) },
   { key: "median", title: "Median (ms)", show: (run) => ms(run.p50_us), isPrimary: true },

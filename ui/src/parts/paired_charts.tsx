@@ -5,6 +5,7 @@ import { count, NONE, rate, significant } from "../format";
 import type { OldSide, Run } from "../types";
 import { Chart, type Curve, settled } from "./chart";
 import { limitsOf, showMs, toMs } from "./curves";
+import { WholeRun } from "./period_bar";
 
 type PairedPoint = OldSide["series"][number] & { low: number | null; high: number | null };
 
@@ -81,13 +82,13 @@ export function PairedCharts({ run: { run, thresholds, totals }, old, ...looks }
       <Chart title="Median response time of both sides (ms)" curves={MEDIANS} {...chart}>
         <span class="muted">
           Old: {old.host}
-          {failed}
+          {failed} {failed && <WholeRun />}
         </span>
       </Chart>
       <Chart title="Difference of the medians (%)" curves={interval === NONE ? DIFFERENCE : WITH_INTERVAL} {...chart}>
         {median && (
           <span class="muted">
-            {formatChange(median, median.change)} {interval !== NONE && `(${interval})`}
+            {formatChange(median, median.change)} {interval !== NONE && `(${interval})`} <WholeRun />
           </span>
         )}
       </Chart>

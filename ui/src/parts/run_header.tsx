@@ -57,7 +57,7 @@ export function RunHeader({ run: whole, page, isConnected, report }: Props) {
         {isActive ? (
           <Item name="Users" value={count(run.users)} />
         ) : (
-          <Item name="Peak users" value={count(run.users_max)} />
+          <Item name={whole.arrivals ? "User limit" : "Peak users"} value={count(run.users_max)} />
         )}
         {isActive && isDistributed(cluster) && (
           <Item name="Workers" value={`${count(own)}${own < workers.length ? ` of ${count(workers.length)}` : ""}`} />
