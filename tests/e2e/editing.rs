@@ -115,6 +115,19 @@ fn a_past_run_has_the_ratios_of_its_own_version_or_none() {
 }
 
 #[test]
+fn weights_are_no_ratios_of_classes_with_their_own_loads() {
+    let target = Target::start(&[]);
+    let akrida = start(&target, &[]);
+    let class = |users: u32| json!({"load": {"users": users, "iterations": users}, "tasks": {"t": "/"}});
+    let text = json!({"users": {"First": class(1), "Second": class(9)}}).to_string();
+    let (status, started) = post(&akrida, "/api/v1/runs", "own", &json!({"text": text}));
+    assert_eq!(status, 201, "{started}");
+    assert!(eventually(|| akrida.get("/api/v1/runs")[0]["verdict"].is_object()), "{}", akrida.log());
+    let path = format!("/api/v1/runs/{}/ratios", started["run"].as_str().expect("an id"));
+    assert_eq!((target.received(), &akrida.get(&path)["total"]), (10, &json!({})));
+}
+
+#[test]
 fn a_copy_keeps_the_host_and_the_selection_of_its_source() {
     let target = Target::start(&[]);
     let akrida = start(&target, &["Second"]);

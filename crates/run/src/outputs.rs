@@ -168,7 +168,7 @@ fn report_name(name: &Path, run: &RunInfo) -> PathBuf {
     known.fold(name.to_string_lossy().into_owned(), |name, (gap, figure)| name.replace(gap, &figure)).into()
 }
 
-/// The ratios of the users that existed, or of the weights when none did; `None` if the run had other classes.
+/// The ratios of the users that existed, or of the weights when none did; `None` if they are not known.
 pub fn ratios(view: &RunView, scenario: &Scenario) -> Option<Ratios> {
     if !scenario.classes.iter().map(|class| &class.name).eq(&view.run.classes) {
         return None;
@@ -178,11 +178,11 @@ pub fn ratios(view: &RunView, scenario: &Scenario) -> Option<Ratios> {
         of_class.map_or(0.0, |(_, users)| *users as f64)
     });
     let users: Vec<f64> = users.collect();
-    Some(if users.iter().any(|users| *users > 0.0) {
-        Ratios::compute(scenario, &users)
-    } else {
-        Ratios::compute(scenario, &akrida_scenario::ratio::shares_by_weight(scenario))
-    })
+    if users.iter().any(|users| *users > 0.0) {
+        return Some(Ratios::compute(scenario, &users));
+    }
+    // Weights say nothing of classes that have their own loads.
+    (view.loads.len() <= 1).then(|| Ratios::compute(scenario, &akrida_scenario::ratio::shares_by_weight(scenario)))
 }
 
 /// The table that is printed while a run lasts.

@@ -13,7 +13,8 @@ export function RatioPage({ run }: { run: RunHead }) {
       {(value === null || problem !== null) && <Waiting looked={{ problem }} />}
       {isEmpty && (
         <p class="muted">
-          The ratios of a past run are shown only while a stored scenario has the version that it ran.
+          The ratios of this run are not known: its classes had their own loads, or its scenario has changed since or
+          was not stored.
         </p>
       )}
       {value !== null && !isEmpty && (
