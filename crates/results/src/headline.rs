@@ -120,6 +120,8 @@ impl Headline {
             }
             // The exit code of errors may be set to 0.
             Some(0) if !reasons.is_empty() => ("Passed", Level::Warning, reasons),
+            // Its thresholds judge each step, and the last ones are meant to miss them.
+            Some(0) if view.search.is_some() => ("Passed", Level::Good, format!("over all steps, {}", counts())),
             Some(0) => ("Passed", Level::Good, kept()),
             Some(_) => ("Failed", Level::Bad, if reasons.is_empty() { verdict.message.clone() } else { reasons }),
             None if view.status != Status::Stopped && view.search.is_some() => ("Searching", Level::Neutral, counts()),
