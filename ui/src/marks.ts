@@ -24,18 +24,20 @@ export const MARK_STYLES: Record<Mark["kind"], { word: string; color: string; da
 export const MarksContext = createContext<Mark[]>([]);
 
 /** In the order of their times. */
-export function listMarks({ run, incidents, drills }: Run): Mark[] {
+export function listMarks({ run, incidents, drills, arrivals }: Run): Mark[] {
   const at = (kind: Mark["kind"], second: number, text: string) => ({
     kind,
     unixMs: run.started_unix_ms + second * 1_000,
     text,
   });
+  const describeEdit = (users: number, perS: number) =>
+    `Load edited to ${arrivals ? `${perS} arrivals per second, with at most ` : ""}${many(users, "user")}`;
   const beginsS = (run.statistics_since_unix_ms - run.started_unix_ms) / 1_000;
   const marks: Mark[] = [
     ...(beginsS > 0 ? [at("begins", beginsS, "Statistics start")] : []),
     ...incidents.leader_changes_s.map((second) => at("election", second, "Leader changed")),
     ...incidents.lost_workers.map((lost) => at("loss", lost.at_s, `Worker ${lost.name} was lost`)),
-    ...(incidents.edits ?? []).map((edit) => at("edit", edit.at_s, `Load edited to ${many(edit.users, "user")}`)),
+    ...(incidents.edits ?? []).map((edit) => at("edit", edit.at_s, describeEdit(edit.users, edit.rate_per_s))),
     ...drills.map(({ name, node, began_at }) => ({
       kind: "drill" as const,
       unixMs: Date.parse(began_at),

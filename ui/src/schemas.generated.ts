@@ -730,6 +730,7 @@ export type TimeSeriesPoint = {
   "unix_ms": number;
   "warm_up": boolean;
   "width_s": number;
+  "workers"?: number | null;
 };
 
 export type TokenListed = {
@@ -1268,6 +1269,7 @@ export type RunSummary = {
     "edits"?: Array<{
       "at_s": number;
       "users": number;
+      "rate_per_s": number;
     }>;
   };
   "drills": Array<{

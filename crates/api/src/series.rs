@@ -1,6 +1,6 @@
 //! Time series by endpoint and by worker, and the ranking of workers.
 
-use akrida_model::stats::breakdown::{Counts, Point};
+use akrida_model::stats::breakdown::{Counts, Point, TaggedWorker};
 use akrida_results::view::RunView;
 use akrida_results::view::breakdown::{self, WorkerOrder};
 use serde::Serialize;
@@ -49,6 +49,9 @@ pub struct TimeSeriesPoint {
     pub p95_us: Option<u64>,
     /// 99th percentile.
     pub p99_us: Option<u64>,
+    /// In a series of workers: how many of them are between their first and their last request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub workers: Option<u64>,
 }
 
 /// The workers of a run and their tags, the worst first.
@@ -123,11 +126,16 @@ impl TimeSeries {
     #[must_use]
     pub fn of_workers(view: &RunView, name: Option<&str>, tag: Option<&str>) -> Option<Self> {
         let breakdown = view.breakdown.get();
-        let found = breakdown.combined_worker_series(|worker| {
+        let is_selected = |worker: TaggedWorker<'_>| {
             name.is_none_or(|name| &*worker.name.0 == name)
                 && tag.is_none_or(|tag| worker.tags.iter().any(|own| &**own == tag))
-        });
-        Self::from_points(view, found, breakdown.worker_width_s())
+        };
+        let found = breakdown.combined_worker_series(is_selected);
+        let mut series = Self::from_points(view, found, breakdown.worker_width_s())?;
+        for (point, workers) in series.points.iter_mut().zip(breakdown.count_active_workers(is_selected)) {
+            point.workers = Some(workers);
+        }
+        Some(series)
     }
 
     fn from_points(view: &RunView, points: Option<Vec<Point>>, width_s: u64) -> Option<Self> {
@@ -158,6 +166,7 @@ impl TimeSeriesPoint {
             p90_us,
             p95_us,
             p99_us,
+            workers: None,
         }
     }
 }

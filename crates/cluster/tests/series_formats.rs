@@ -57,6 +57,6 @@ fn edits_of_the_load_keep_their_bytes_and_are_recorded_from_version_8() {
     };
     let known = compare("load-edits", &[sample_of("state", &edit(RELEASE_0_5))]);
     let state: ClusterState = unpack(&known[0].1).unwrap();
-    assert_eq!(state.find_run(RUN).unwrap().edits(), [(1_500_000, 4)]);
+    assert_eq!(state.find_run(RUN).unwrap().edits(), [(1_500_000, 4, SpawnRate::ONE_PER_SECOND)]);
     assert_eq!(edit(RELEASE_0_4).find_run(RUN).unwrap().edits(), []);
 }

@@ -51,14 +51,14 @@ impl Run {
             side.operator_edits += 1;
         }
         if self.rules_version() >= RELEASE_0_5 && self.extension.edits.len() < limits::INCIDENTS_KEPT_MAX {
-            self.extension.edits.push((at_us, users));
+            self.extension.edits.push((at_us, users, rate));
         }
         Ok(effects)
     }
 
-    /// When people changed its load, in microseconds of plan time, and to how many users.
+    /// When people changed its load, in microseconds of plan time, and to which users and rate.
     #[must_use]
-    pub fn edits(&self) -> &[(u64, u64)] {
+    pub fn edits(&self) -> &[(u64, u64, SpawnRate)] {
         &self.extension.edits
     }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use akrida_criteria::search::Search;
 use akrida_model::layout;
+use akrida_model::plan::rate::SpawnRate;
 use akrida_model::stats::breakdown::Breakdown;
 use serde::Deserialize;
 
@@ -79,9 +80,9 @@ pub(super) struct Extension {
     /// Whether a worker has reported that cannot tell what its users did with their time. From version 8 on.
     #[serde(default)]
     pub(super) has_unknown_user_time: bool,
-    /// When people changed its load, in microseconds of plan time, and to how many users. From version 8 on.
+    /// When people changed its load, in microseconds of plan time, and to which users and rate. From version 8 on.
     #[serde(default)]
-    pub(super) edits: Vec<(u64, u64)>,
+    pub(super) edits: Vec<(u64, u64, SpawnRate)>,
 }
 
 layout!(Extension {

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 
 import { act } from "../api";
-import { many, runTitle, shortVersion } from "../format";
+import { runTitle, shortVersion } from "../format";
 import { useMayAct } from "../identity";
 import { showStarted } from "../page_names";
 import { Dialog } from "../parts/dialog";
@@ -41,12 +41,14 @@ function RunAgainForm({ run, done }: { run: RunHead; done: () => void }) {
   });
   return (
     <form onSubmit={submit}>
-      <p>The new run uses the same version of the scenario, and the parameters that this run was started with.</p>
+      <p>
+        The new run uses the same version of the scenario, and the parameters that this run was started with. Later
+        edits of its load are not repeated.
+      </p>
       <Facts
         of={[
           ["Host", run.host ?? "from the scenario"],
           ["Version", shortVersion(run.version)],
-          ["Load", `at most ${many(run.users_max, "user")}`],
         ]}
       />
       <QueueChoice />

@@ -54,8 +54,8 @@ export function WorkerCharts({ run: { run }, group, workerCount, theme }: Props)
       dataOf(settled(run, series?.points.filter((point) => point.unix_ms <= endMs) ?? []), [{ of }], 0);
     return MEASURES.map(({ of }) =>
       uPlot.join([
-        columns(own.value, (point) => of(point, group.size)),
-        columns(all.value, (point) => of(point, workerCount)),
+        columns(own.value, (point) => of(point, point.workers || group.size)),
+        columns(all.value, (point) => of(point, point.workers || workerCount)),
       ]),
     );
   }, [own.value, all.value, group.size, workerCount]);

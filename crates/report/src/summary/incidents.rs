@@ -39,8 +39,10 @@ pub(super) struct Incidents {
 #[derive(Serialize, JsonSchema)]
 struct LoadEdit {
     at_s: f64,
-    /// The users that were asked for.
+    /// The users that were asked for; in an open model, their limit.
     users: u64,
+    /// The spawn rate; in an open model, the arrival rate.
+    rate_per_s: f64,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -64,7 +66,11 @@ impl Incidents {
         });
         Self {
             inactive_users: inactive.collect(),
-            edits: incidents.edits.iter().map(|&(at_s, users)| LoadEdit { at_s: finite(at_s), users }).collect(),
+            edits: incidents
+                .edits
+                .iter()
+                .map(|&(at_s, users, rate)| LoadEdit { at_s: finite(at_s), users, rate_per_s: finite(rate) })
+                .collect(),
             leader_changes_s: incidents.leader_changes_s.iter().copied().map(finite).collect(),
             lost_workers: lost
                 .map(|lost| LostWorker { name: lost.worker.0.clone(), at_s: finite(lost.at_s) })

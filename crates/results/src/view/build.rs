@@ -190,7 +190,7 @@ pub(crate) fn incidents(run: &Run) -> Incidents {
         lost_workers: lost.collect(),
         excluded_workers: run.excluded().map(|(worker, reason)| (worker.clone(), Arc::clone(reason))).collect(),
         leader_changes_s: run.elections_us().iter().map(|us| seconds(*us)).collect(),
-        edits: run.edits().iter().map(|&(at_us, users)| (seconds(at_us), users)).collect(),
+        edits: run.edits().iter().map(|&(at_us, users, rate)| (seconds(at_us), users, rate.as_per_second())).collect(),
         idle_users_max: run.idle_users_max(),
         burnt_rows: run.burnt_rows(),
         drills: run.drills().to_vec(),

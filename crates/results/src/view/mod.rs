@@ -222,9 +222,9 @@ pub struct Incidents {
     pub users_out_of_rows: UsersOutOfRows,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub inactive_users: Vec<inactive_users::InactiveUsers>,
-    /// When people changed the load, in seconds of plan time, and to how many users.
+    /// When people changed the load, in seconds of plan time, and to which users and rate.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub edits: Vec<(f64, u64)>,
+    pub edits: Vec<(f64, u64, f64)>,
 }
 
 /// The requests of a run, counted in two ways: by the workers themselves, and where their deltas are merged.

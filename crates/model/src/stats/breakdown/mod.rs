@@ -250,6 +250,22 @@ impl Breakdown {
         )
     }
 
+    /// For each point of that series, how many of the selected workers are between their first and their last request.
+    pub fn count_active_workers(&self, is_selected: impl Fn(TaggedWorker<'_>) -> bool) -> Vec<u64> {
+        let rows = Vec::from_iter(self.workers().filter(|(worker, _)| is_selected(*worker)).map(|(_, row)| row));
+        let outputs = outputs_by_row(rows.iter().copied().zip(0..));
+        let points = self.worker_counts.read(&outputs, rows.len(), |counts| counts.requests > 0);
+        let mut active = vec![0; points.len()];
+        for worker in 0..rows.len() {
+            let has_requests = |(_, each): &(Span, Vec<bool>)| each[worker];
+            if let Some((first, last)) = points.iter().position(has_requests).zip(points.iter().rposition(has_requests))
+            {
+                active[first..=last].iter_mut().for_each(|count| *count += 1);
+            }
+        }
+        active
+    }
+
     /// Each worker's share of the totals of the run, by name.
     #[must_use]
     pub fn worker_totals(&self) -> Vec<(TaggedWorker<'_>, Counts)> {

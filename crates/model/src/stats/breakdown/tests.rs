@@ -240,3 +240,13 @@ fn a_period_of_a_run_without_windows_has_counts_and_no_percentiles() {
     let total = recording.breakdown.select_period(&(2 * SECOND..5 * SECOND)).expect("a period").total;
     assert_eq!((total.counts.requests, total.percentiles_us), (6, None));
 }
+
+#[test]
+fn a_worker_is_active_from_its_first_request_to_its_last() {
+    let mut recording = Recording::default();
+    for (worker, seconds) in [("steady", &[0, 1, 2, 3, 4][..]), ("lost", &[0, 2]), ("late", &[4])] {
+        seconds.iter().for_each(|second| recording.add(worker, &interval(*second, "/", &[1_000])));
+    }
+    assert_eq!(recording.breakdown.count_active_workers(|_| true), [2, 2, 2, 1, 2]);
+    assert_eq!(recording.breakdown.count_active_workers(|worker| &*worker.name.0 == "late"), [0, 0, 0, 0, 1]);
+}
