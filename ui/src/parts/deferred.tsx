@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { ASKING, Notice } from "./notice";
 
 interface Props<Module> {
-  /** Imports what the first page does not need. Another function loads anew. */
+  /** Imports what the first page does not need. A different function is loaded again. */
   load: () => Promise<Module>;
   children: (module: Module) => ComponentChildren;
 }
