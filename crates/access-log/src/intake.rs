@@ -1,7 +1,7 @@
 //! Reads logs line by line, and spools the requests that a replay selects.
 
 use std::collections::BTreeMap;
-use std::io::{self, BufRead, Read, Seek, Write};
+use std::io::{self, BufRead, Read, Write};
 
 use akrida_text::numbers::count_of;
 
@@ -19,7 +19,7 @@ use crate::request_target::{self, Masker};
 use crate::schedule::{Schedule, Second};
 use crate::selection::{Candidate, Selection};
 use crate::spec::LogSpec;
-use crate::spool::{Spool, Spooled};
+use crate::spool::{Spool, SpoolFile, Spooled};
 use crate::status;
 use crate::tally::{Reason, Tally, list};
 use crate::time::{SECOND_US, Time};
@@ -39,9 +39,9 @@ const OTHER_FORMS: [(&[u8], &str); 7] = [
     (b"\x1f\x8b", "compressed twice; unpack it once"),
 ];
 
-/// Takes in the files of a [`LogSpec`]. `F` is an empty file for the spool.
+/// Takes in the files of a [`LogSpec`].
 #[derive(Debug)]
-pub struct Intake<F> {
+pub struct Intake {
     spec: LogSpec,
     parser: Parser,
     durations: Durations,
@@ -50,7 +50,7 @@ pub struct Intake<F> {
     masker: Masker,
     names: Names,
     tally: Tally,
-    spool: Spool<F>,
+    spool: Spool,
     /// The selected lines of each logged second, in logs that have only seconds.
     logged: BTreeMap<i64, u32>,
     starts: BTreeMap<i64, Second>,
@@ -81,10 +81,10 @@ struct Progress {
     has_jumped: bool,
 }
 
-impl<F: Read + Write + Seek> Intake<F> {
+impl Intake {
     /// # Errors
     /// If the format that it gives is invalid.
-    pub fn new(spec: &LogSpec, spool: F) -> Result<Self, String> {
+    pub fn new(spec: &LogSpec, spool: impl SpoolFile + 'static) -> Result<Self, String> {
         Ok(Self {
             parser: Parser::new(spec)?,
             durations: Durations::default(),
@@ -93,7 +93,7 @@ impl<F: Read + Write + Seek> Intake<F> {
             masker: Masker::new(&spec.unmasked),
             names: Names::new(&spec.names),
             tally: Tally::default(),
-            spool: Spool::new(spool),
+            spool: Spool::new(Box::new(spool)),
             logged: BTreeMap::new(),
             starts: BTreeMap::new(),
             span: None,
@@ -324,7 +324,7 @@ impl<F: Read + Write + Seek> Intake<F> {
         encoded.clear();
         encoded.extend((!target.starts_with(b"/")).then_some('/'));
         request_target::encode(&target[..target.len().min(TARGET_BYTES_MAX + 1)], encoded);
-        let path = &encoded[..encoded.find(['?', ';']).unwrap_or(encoded.len())];
+        let (path, _) = request_target::split_parameters(encoded);
         let (host, user_agent) = (server.or(entry.host.as_deref()), entry.user_agent.as_deref());
         let is_admitted = self.selection.admits(&Candidate { path, host, status: entry.status, user_agent });
         let start = entry.time.moved_to(request.estimate_start_us());

@@ -32,3 +32,4 @@ pub use formats::is_log;
 pub use intake::Intake;
 pub use prepared::{Index, Name, PreparedLog, Reader};
 pub use preview::PreviewLine;
+pub use spool::SpoolFile;

@@ -3,6 +3,10 @@
 use std::collections::BTreeMap;
 
 use akrida_text::secret_names::is_secret_name;
+use percent_encoding::{AsciiSet, CONTROLS, percent_encode};
+
+/// Beside all bytes that are not ASCII.
+const UNSAFE: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'#').add(b'<').add(b'>').add(b'\\').add(b'`');
 
 /// Names of parameters whose verdict is remembered.
 const KNOWN_NAMES_MAX: usize = 1_000;
@@ -26,13 +30,12 @@ pub(crate) fn split(target: &[u8]) -> Option<(Option<&[u8]>, &[u8])> {
 
 /// Appends a path, in which no byte can end the request line or be taken for a fragment.
 pub(crate) fn encode(path: &[u8], encoded: &mut String) {
-    for byte in path {
-        if byte.is_ascii_graphic() && !matches!(byte, b'"' | b'#' | b'<' | b'>' | b'\\' | b'`') {
-            encoded.push(char::from(*byte));
-        } else {
-            encoded.push_str(&format!("%{byte:02X}"));
-        }
-    }
+    encoded.extend(percent_encode(path, UNSAFE));
+}
+
+/// The path of an encoded target, and its parameters. Those may also follow a semicolon, as `;jsessionid=` does.
+pub(crate) fn split_parameters(target: &str) -> (&str, &str) {
+    target.split_at(memchr::memchr2(b'?', b';', target.as_bytes()).unwrap_or(target.len()))
 }
 
 /// Replaces credentials in queries.
@@ -49,9 +52,9 @@ impl Masker {
         Self { unmasked: unmasked.to_vec(), is_secret: BTreeMap::new(), masked: BTreeMap::new() }
     }
 
-    /// Appends an encoded target. Parameters may also follow a semicolon, as `;jsessionid=` does.
+    /// Appends an encoded target.
     pub(crate) fn mask(&mut self, target: &str, masked: &mut String) {
-        let (path, parameters) = target.split_at(target.find(['?', ';']).unwrap_or(target.len()));
+        let (path, parameters) = split_parameters(target);
         masked.push_str(path);
         for parameter in parameters.split_inclusive(['?', ';', '&']) {
             let pair = parameter.trim_end_matches(['?', ';', '&']);
@@ -80,14 +83,11 @@ impl Masker {
 
     /// As in `next=%2Fcart%3Ftoken%3Dabc`.
     fn has_inner_credential(&mut self, value: &str) -> bool {
-        let mut before_signs = value.match_indices("%3D").chain(value.match_indices("%3d")).map(|(at, _)| &value[..at]);
-        value.contains('%')
-            && before_signs.any(|before| {
-                before
-                    .rsplit_once('%')
-                    .and_then(|(_, name)| name.get(2..))
-                    .is_some_and(|name| self.is_secret_name(name))
-            })
+        let is_sign = |at: &usize| matches!(value.as_bytes()[at + 1..], [b'3', b'D' | b'd', ..]);
+        memchr::memchr_iter(b'%', value.as_bytes()).filter(is_sign).any(|at| {
+            let name = value[..at].rsplit_once('%').and_then(|(_, name)| name.get(2..));
+            name.is_some_and(|name| self.is_secret_name(name))
+        })
     }
 
     fn is_secret_name(&mut self, name: &str) -> bool {

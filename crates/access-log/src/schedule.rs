@@ -1,7 +1,7 @@
 //! Puts the spooled requests into the order of their starts, a slice of time at once, and notes what they amount to.
 
 use std::collections::BTreeMap;
-use std::io::{self, Read, Seek, Write};
+use std::io::{self, Write};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -36,9 +36,9 @@ pub(crate) struct Second {
     pub(crate) bytes: u64,
 }
 
-pub(crate) struct Schedule<'i, F> {
+pub(crate) struct Schedule<'i> {
     pub(crate) spec: &'i LogSpec,
-    pub(crate) spool: Spool<F>,
+    pub(crate) spool: Spool,
     /// The lines of each logged second, in logs that have only seconds.
     pub(crate) logged: BTreeMap<i64, u32>,
     pub(crate) starts: BTreeMap<i64, Second>,
@@ -76,7 +76,7 @@ struct Totals {
     names: Vec<(RecordedName, Successes, Histogram, Sizes)>,
 }
 
-impl<F: Read + Write + Seek> Schedule<'_, F> {
+impl Schedule<'_> {
     pub(crate) fn write(mut self, output: &mut dyn Write, tally: &mut Tally) -> Result<Index, String> {
         let all: u64 = self.starts.values().map(|second| second.requests).sum();
         let seconds = self.spec.busiest_s.map_or(i64::MIN..i64::MAX, |length_s| find_busiest(&self.starts, length_s));

@@ -1,5 +1,6 @@
 //! The selected requests in the order of their lines. Logs are nearly sorted, so a span of time lies in a few segments.
 
+use std::fmt::Debug;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
 
@@ -43,16 +44,22 @@ struct Segment {
     starts_us: [i64; 2],
 }
 
+/// An empty file for the spool. It is no type parameter, which would have the caller's crate compile the reading of lines,
+/// at its own level of optimisation.
+pub trait SpoolFile: Read + Write + Seek + Debug {}
+
+impl<F: Read + Write + Seek + Debug> SpoolFile for F {}
+
 #[derive(Debug)]
-pub(crate) struct Spool<F> {
-    file: F,
+pub(crate) struct Spool {
+    file: Box<dyn SpoolFile>,
     segments: Vec<Segment>,
     buffer: Vec<u8>,
     starts_us: [i64; 2],
 }
 
-impl<F: Read + Write + Seek> Spool<F> {
-    pub(crate) fn new(file: F) -> Self {
+impl Spool {
+    pub(crate) fn new(file: Box<dyn SpoolFile>) -> Self {
         Self { file, segments: Vec::new(), buffer: Vec::new(), starts_us: [i64::MAX, i64::MIN] }
     }
 

@@ -30,10 +30,11 @@ pub fn find_path(url: &str) -> Option<&str> {
 }
 
 fn collapse_segment(segment: &str, name: &mut String) {
-    if segment.contains('@') && segment.contains('.') && !segment.contains("x.") || segment.contains("%40") {
-        name.push_str("[email]");
-    } else if !segment.bytes().any(|byte| byte.is_ascii_digit()) {
+    // Most segments are words, which need no search.
+    if !segment.bytes().any(|byte| byte.is_ascii_digit() || byte == b'@') {
         name.push_str(segment);
+    } else if segment.contains('@') && segment.contains('.') && !segment.contains("x.") || segment.contains("%40") {
+        name.push_str("[email]");
     } else if let Some(placeholder) = classify(segment) {
         name.push_str(placeholder);
     } else {

@@ -387,7 +387,7 @@ impl<'l> Value<'l> {
 
 fn split_request(line: &[u8]) -> Option<(&[u8], &[u8])> {
     let line = line.trim_ascii_end();
-    let (first, last) = (line.iter().position(|byte| *byte == b' ')?, line.iter().rposition(|byte| *byte == b' ')?);
+    let (first, last) = (memchr::memchr(b' ', line)?, memchr::memrchr(b' ', line)?);
     let end = if last > first && line[last + 1..].starts_with(b"HTTP/") { last } else { line.len() };
     Some((&line[..first], &line[first + 1..end]))
 }
