@@ -319,15 +319,16 @@ export type OccurrenceListed = {
 export type OnLoss = "replace" | "continue" | "fail";
 
 export type PeriodLine = {
-  "failures": number;
   "max_us"?: number | null;
   "mean_us"?: number | null;
-  "method": string;
-  "name": string;
   "p50_us"?: number | null;
   "p90_us"?: number | null;
   "p95_us"?: number | null;
   "p99_us"?: number | null;
+} & object & {
+  "failures": number;
+  "method": string;
+  "name": string;
   "requests": number;
   "timed": number;
 };
@@ -717,14 +718,15 @@ export type TimeSeries = {
 };
 
 export type TimeSeriesPoint = {
-  "failures": number;
-  "failures_per_s": number;
   "max_us"?: number | null;
   "mean_us"?: number | null;
   "p50_us"?: number | null;
   "p90_us"?: number | null;
   "p95_us"?: number | null;
   "p99_us"?: number | null;
+} & object & {
+  "failures": number;
+  "failures_per_s": number;
   "requests": number;
   "rps": number;
   "unix_ms": number;

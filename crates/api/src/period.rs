@@ -6,6 +6,8 @@ use akrida_results::view::RunView;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use crate::series::LatencyFigures;
+
 /// The requests that ended in a period, which consists of whole stored windows.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 pub struct PeriodStatistics {
@@ -36,18 +38,10 @@ pub struct PeriodLine {
     pub failures: u64,
     /// Requests that have a latency.
     pub timed: u64,
-    /// Mean latency.
-    pub mean_us: Option<f64>,
-    /// Longest latency.
-    pub max_us: Option<u64>,
-    /// Median latency.
-    pub p50_us: Option<u64>,
-    /// 90th percentile.
-    pub p90_us: Option<u64>,
-    /// 95th percentile.
-    pub p95_us: Option<u64>,
-    /// 99th percentile.
-    pub p99_us: Option<u64>,
+    /// Their latencies.
+    #[serde(flatten)]
+    #[schema(inline)]
+    pub latencies: LatencyFigures,
 }
 
 impl PeriodStatistics {
@@ -72,19 +66,13 @@ impl PeriodStatistics {
 
 impl PeriodLine {
     fn new(key: &EndpointKey, PeriodFigures { counts, percentiles_us }: &PeriodFigures) -> Self {
-        let [p50_us, p90_us, p95_us, p99_us] = percentiles_us.map_or([None; 4], |all| all.map(Some));
         Self {
             method: key.method.to_string(),
             name: key.name.to_string(),
             requests: counts.requests,
             failures: counts.failures,
             timed: counts.timed,
-            mean_us: counts.mean_us(),
-            max_us: counts.longest_us(),
-            p50_us,
-            p90_us,
-            p95_us,
-            p99_us,
+            latencies: LatencyFigures::new(counts, *percentiles_us),
         }
     }
 }

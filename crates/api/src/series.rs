@@ -37,6 +37,18 @@ pub struct TimeSeriesPoint {
     pub rps: f64,
     /// Failures per second.
     pub failures_per_s: f64,
+    /// Their latencies.
+    #[serde(flatten)]
+    #[schema(inline)]
+    pub latencies: LatencyFigures,
+    /// In a series of workers: how many of them are between their first and their last request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub workers: Option<u64>,
+}
+
+/// The latencies of some requests.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, ToSchema)]
+pub struct LatencyFigures {
     /// Mean latency.
     pub mean_us: Option<f64>,
     /// Longest latency.
@@ -49,9 +61,6 @@ pub struct TimeSeriesPoint {
     pub p95_us: Option<u64>,
     /// 99th percentile.
     pub p99_us: Option<u64>,
-    /// In a series of workers: how many of them are between their first and their last request.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub workers: Option<u64>,
 }
 
 /// The workers of a run and their tags, the worst first.
@@ -149,9 +158,15 @@ impl TimeSeries {
     }
 }
 
+impl LatencyFigures {
+    pub(crate) fn new(counts: &Counts, percentiles_us: Option<[u64; 4]>) -> Self {
+        let [p50_us, p90_us, p95_us, p99_us] = percentiles_us.map_or([None; 4], |all| all.map(Some));
+        Self { mean_us: counts.mean_us(), max_us: counts.longest_us(), p50_us, p90_us, p95_us, p99_us }
+    }
+}
+
 impl TimeSeriesPoint {
     fn from_point(point: &breakdown::SeriesPoint) -> Self {
-        let [p50_us, p90_us, p95_us, p99_us] = point.percentiles_us.map_or([None; 4], |all| all.map(Some));
         Self {
             unix_ms: point.unix_ms,
             width_s: point.width_s,
@@ -160,12 +175,7 @@ impl TimeSeriesPoint {
             failures: point.counts.failures,
             rps: point.rps(),
             failures_per_s: point.failures_per_s(),
-            mean_us: point.counts.mean_us(),
-            max_us: point.counts.longest_us(),
-            p50_us,
-            p90_us,
-            p95_us,
-            p99_us,
+            latencies: LatencyFigures::new(&point.counts, point.percentiles_us),
             workers: None,
         }
     }
