@@ -36,11 +36,11 @@ pub(super) fn configure(config: &mut ServiceConfig) {
 
 async fn try_user(request: HttpRequest, payload: Payload, app: Data<AppState>) -> Answer {
     let (relayed, _permit) = app.with_bundle(&request, payload).await?;
-    let TryUser { scenario, host, .. } = relayed.parsed()?;
-    let against = host.map(|host| format!(" against {}", without_login(&host))).unwrap_or_default();
-    let subject = format!("{}{against}", scenario.name.as_deref().unwrap_or("the default scenario"));
+    let asked: TryUser = relayed.parsed()?;
+    let against = asked.host.as_ref().map(|host| format!(" against {}", without_login(host))).unwrap_or_default();
+    let subject = format!("{}{against}", asked.scenario.name.as_deref().unwrap_or("the default scenario"));
     let relayed = Relayed { subject, ..relayed };
-    app.at_leader(&relayed, WEB_START_WAIT, async || app.try_user(&relayed).await).await
+    app.at_leader(&relayed, WEB_START_WAIT, async || app.try_user(&relayed, &asked).await).await
 }
 
 async fn try_status(request: HttpRequest, id: Path<String>, app: Data<AppState>) -> Answer {
@@ -55,11 +55,11 @@ async fn try_status(request: HttpRequest, id: Path<String>, app: Data<AppState>)
 
 impl AppState {
     /// Orders the user as the leader. The request is recorded first, so that a retry at any leader orders no second one.
-    async fn try_user(&self, relayed: &Relayed) -> Local {
+    async fn try_user(&self, relayed: &Relayed, asked: &TryUser) -> Local {
         let id = derive_id(relayed);
         self.cluster().read_barrier().await?;
         if self.cluster().outcome_of(relayed.request_key()).await?.is_none() {
-            let order = self.create_order(id, relayed.parsed()?).await?;
+            let order = self.create_order(id, asked.clone()).await?;
             self.cluster().note_request(relayed.request_key()).await?;
             self.cluster().start_debug_user(order).await?;
         }

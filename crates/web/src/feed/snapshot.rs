@@ -52,7 +52,10 @@ impl FeedSnapshot {
         let history = view.as_ref().map(|view| &view.history[..]).unwrap_or_default();
         self.changes.update(index, view.as_ref().map(|view| view.run.id), history);
         let is_news = status(view.as_deref()) != status(self.view.as_deref());
-        (self.view, self.run) = (view, None);
+        // Most entries leave a run that has ended as it is.
+        if view.as_ref().map(Arc::as_ptr) != self.view.as_ref().map(Arc::as_ptr) {
+            (self.view, self.run) = (view, None);
+        }
         is_news
     }
 
