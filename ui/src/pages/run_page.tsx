@@ -1,6 +1,7 @@
 // What each page of a run shows.
 
-import { useMemo } from "preact/hooks";
+import type { VNode } from "preact";
+import { useMemo, useRef } from "preact/hooks";
 
 import { currentAddress } from "../address";
 import { listMarks, MarksContext } from "../marks";
@@ -37,12 +38,17 @@ export function RunPage(props: Props) {
   const period = useSelectedPeriod(run);
   const marks = useMemo(() => listMarks(run), [run]);
   const isLoading = period !== null && period.value === null && period.problem === null;
+  // The same element is not rendered again: hundreds of rows would delay the request for the period.
+  const content = useRef<VNode<Props> | null>(null);
+  if (!isLoading || content.current?.props.page !== page) {
+    content.current = <Content {...props} />;
+  }
   return (
     <MarksContext.Provider value={marks}>
       <PeriodContext.Provider value={period?.value ?? null}>
         {period && <PeriodBar run={run.run} period={period} isFollowed={FOLLOWING_PERIOD.includes(page)} />}
         <div class="run-page" aria-busy={isLoading}>
-          <Content {...props} />
+          {content.current}
         </div>
       </PeriodContext.Provider>
     </MarksContext.Provider>
