@@ -4,7 +4,6 @@
 Exits with 1 if a page takes more than a second, or the selection of a period more than 300 ms.
 """
 
-import argparse
 import json
 import os
 import statistics
@@ -18,10 +17,9 @@ from typing import Any
 
 from measure.ports import await_port, free_ports
 from measure.process import Process
-from measure.restored import restore, start_master
+from measure.restored import parse_programs, restore, start_master
 from measure.script import Goal, show_goals
 
-ROOT = Path(__file__).resolve().parents[1]
 RUNS, ROUNDS = 1000, 5
 PAGE_MS_MAX, SELECTION_MS_MAX = 1000, 300
 
@@ -99,14 +97,10 @@ def measure(session: str, web: str) -> Iterator[Goal]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--akrida", type=Path, default=ROOT / "target/release/akrida")
-    help_text = "built by: cargo build --profile sim -p akrida-storage --example long_history"
-    parser.add_argument("--generator", type=Path, default=ROOT / "target/sim/examples/long_history", help=help_text)
-    arguments = parser.parse_args()
+    akrida, generator = parse_programs(__doc__, "long_history")
     with tempfile.TemporaryDirectory() as name:
-        akrida, directory = arguments.akrida.resolve(), Path(name)
-        port = restore(akrida, directory, [arguments.generator.resolve(), "backup", str(RUNS)])
+        directory = Path(name)
+        port = restore(akrida, directory, [generator, "backup", str(RUNS)])
         with start_master(akrida, directory, port), open_browser(directory) as session:
             return int(show_goals("Pages, medians of five", list(measure(session, f"http://127.0.0.1:{port}"))))
 

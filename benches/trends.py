@@ -4,16 +4,14 @@
 Exits with 1 if they add more than 64 MiB or a second.
 """
 
-import argparse
 import statistics
 import sys
 import tempfile
 import time
 from pathlib import Path
 
-from measure.restored import restore, start_master
+from measure.restored import parse_programs, restore, start_master
 
-ROOT = Path(__file__).resolve().parents[1]
 ADDED_MIB_MAX, ADDED_S_MAX = 64, 1
 STARTS = 3
 
@@ -38,12 +36,8 @@ def measure(akrida: Path, generator: Path, runs: int) -> list[float]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--akrida", type=Path, default=ROOT / "target/release/akrida")
-    help_text = "built by: cargo build --profile sim -p akrida-storage --example full_trends"
-    parser.add_argument("--generator", type=Path, default=ROOT / "target/sim/examples/full_trends", help=help_text)
-    arguments = parser.parse_args()
-    empty, full = (measure(arguments.akrida.resolve(), arguments.generator.resolve(), runs) for runs in (1, 1000))
+    akrida, generator = parse_programs(__doc__, "full_trends")
+    empty, full = (measure(akrida, generator, runs) for runs in (1, 1000))
     for name, before, after in zip(("start, s", "resident, MiB", "peak, MiB"), empty, full, strict=True):
         print(f"{name:14} {before:7.2f} -> {after:7.2f}")
     return int(full[0] - empty[0] > ADDED_S_MAX or full[1] - empty[1] > ADDED_MIB_MAX)

@@ -1,5 +1,6 @@
 """A single master whose state comes from a generated backup."""
 
+import argparse
 import http.client
 import json
 import subprocess
@@ -10,6 +11,18 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from measure.ports import free_ports
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def parse_programs(description: str, example: str) -> tuple[Path, Path]:
+    """The build of Akrida, and that of the example which writes the backup."""
+    parser = argparse.ArgumentParser(description=description)
+    parser.add_argument("--akrida", type=Path, default=ROOT / "target/release/akrida")
+    help_text = f"built by: cargo build --profile sim -p akrida-storage --example {example}"
+    parser.add_argument("--generator", type=Path, default=ROOT / "target/sim/examples" / example, help=help_text)
+    arguments = parser.parse_args()
+    return arguments.akrida.resolve(), arguments.generator.resolve()
 
 
 def restore(akrida: Path, directory: Path, generate: list[str | Path]) -> int:
