@@ -114,10 +114,10 @@ impl Headline {
             count => format!("{}, and all {count} thresholds hold", counts()),
         };
         let reasons = verdict.reasons.join("; ");
+        let is_invalid = view.validity.verdict == validity::Verdict::Invalid;
+        let invalid = || ("Invalid", Level::Bad, "the results do not describe the target".to_owned());
         let (word, level, sentence) = match verdict.exit_code {
-            Some(0) if view.validity.verdict == validity::Verdict::Invalid => {
-                ("Invalid", Level::Bad, "the results do not describe the target".to_owned())
-            }
+            Some(0) if is_invalid => invalid(),
             // The exit code of errors may be set to 0.
             Some(0) if !reasons.is_empty() => ("Passed", Level::Warning, reasons),
             // Its thresholds judge each step, and the last ones are meant to miss them.
@@ -130,6 +130,7 @@ impl Headline {
             }
             None if !reasons.is_empty() => ("Failing", Level::Bad, reasons),
             None if view.status == Status::Stopped || total.requests == 0 => ("Pending", Level::Neutral, counts()),
+            None if is_invalid => invalid(),
             None => ("Passing", Level::Good, kept()),
         };
         Self { word, level, sentence }
@@ -240,6 +241,11 @@ mod tests {
         assert_eq!((word, level), ("Passed", Level::Warning));
         let (word, level, _) = conclude(|view| view.validity.verdict = validity::Verdict::Invalid);
         assert_eq!((word, level), ("Invalid", Level::Bad));
+        let mut active = judge(Outcome::NoBaseline, BaselineMode::Required, |_| ());
+        (active.status, active.verdict.exit_code, active.analysis) = (Status::Running, None, None);
+        active.verdict.reasons.clear();
+        active.validity.verdict = validity::Verdict::Invalid;
+        assert_eq!(Headline::conclude(&active).word, "Invalid");
         let regressed = Headline::conclude(&judge(Outcome::Regressed, BaselineMode::Required, miss_threshold));
         assert_eq!((regressed.word, regressed.level), ("Regressed", Level::Bad));
         assert!(regressed.sentence.contains("p95 < 1ms") && regressed.sentence.ends_with("; why"), "{regressed:?}");
