@@ -9,11 +9,12 @@ import { Facts } from "../parts/facts";
 import { useAction } from "../parts/form";
 import { Notice } from "../parts/notice";
 import { type StartResponse, supportsSharing, useCluster } from "../sharing";
-import type { RunHead } from "../types";
+import type { Run } from "../types";
 import { QueueChoice, queueKeys } from "./queue_choice";
 
 /** A button that repeats a run exactly. It shows the target first: one click must not start a load. */
-export function RunAgain({ run }: { run: RunHead }) {
+export function RunAgain({ run: whole }: { run: Run }) {
+  const { run } = whole;
   const [isOpen, setIsOpen] = useState(false);
   const cluster = useCluster();
   if (!useMayAct() || !supportsSharing(cluster)) {
@@ -26,14 +27,14 @@ export function RunAgain({ run }: { run: RunHead }) {
       </button>
       {isOpen && (
         <Dialog title={`Run ${runTitle(run)} again`} close={() => setIsOpen(false)}>
-          <RunAgainForm run={run} done={() => setIsOpen(false)} />
+          <RunAgainForm run={whole} done={() => setIsOpen(false)} />
         </Dialog>
       )}
     </>
   );
 }
 
-function RunAgainForm({ run, done }: { run: RunHead; done: () => void }) {
+function RunAgainForm({ run: { run, old_side: old }, done }: { run: Run; done: () => void }) {
   const [isBusy, problem, submit] = useAction(async (form) => {
     const started = await act(`api/v1/runs/${run.id}/again`, { ...queueKeys(form), may_be_stopped: true });
     done();
@@ -47,7 +48,7 @@ function RunAgainForm({ run, done }: { run: RunHead; done: () => void }) {
       </p>
       <Facts
         of={[
-          ["Host", run.host ?? "from the scenario"],
+          [old ? "Hosts" : "Host", `${run.host ?? "from the scenario"}${old ? `, against ${old.host}` : ""}`],
           ["Version", shortVersion(run.version)],
         ]}
       />

@@ -11,7 +11,7 @@ import { LoadView } from "../parts/load";
 import { Notices } from "../parts/notices";
 import { UnansweredView } from "../parts/unanswered";
 import { Badge, Evidence, Thresholds, ValidityView } from "../parts/verdict";
-import { supportsScheduling, useCluster } from "../sharing";
+import { supportsScheduling, useCluster, useNamedScenarios } from "../sharing";
 import type { Run } from "../types";
 
 /** What a run's result rests on, and what can be done with a stored run. */
@@ -19,6 +19,7 @@ export function Details({ run: whole }: { run: Run }) {
   const { run, verdict, validity, notices = [], thresholds } = whole;
   const mayAct = mayChange(useIdentity(), run.owner);
   const cluster = useCluster();
+  const named = useNamedScenarios().find(({ name }) => name === run.scenario);
   const isOver = run.status === "stopped";
   const deleted = (id: string) => {
     // The user may have opened another run meanwhile.
@@ -39,7 +40,7 @@ export function Details({ run: whole }: { run: Run }) {
           ]}
         />
         <RunNotes run={run}>
-          {isOver && <BaselineButton run={run} changed={() => undefined} />}
+          {isOver && <BaselineButton run={run} named={named} changed={() => undefined} />}
           {isOver && mayAct && supportsScheduling(cluster) && <DeleteRun run={run} deleted={deleted} />}
         </RunNotes>
       </section>

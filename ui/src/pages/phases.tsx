@@ -1,5 +1,5 @@
 import { linesBySubject, subjectOf } from "../comparison";
-import { count, ms, requestName, runTitle } from "../format";
+import { count, dateTime, ms, requestName, runTitle } from "../format";
 import { useLook } from "../hooks";
 import { Breadcrumb } from "../parts/breadcrumb";
 import { Path } from "../parts/path";
@@ -42,21 +42,26 @@ const COLUMNS: Column<Row>[] = [
   column("Total (ms)", (line) => (line.service_latency_us ?? line.latency_us).mean),
 ];
 
-/** Where requests spend their time, beside another run or the baseline. */
+/** Where requests spend their time, beside another run, the baseline or the old side. */
 export function PhasesPage({ run, baseId }: { run: Run; baseId: string | null }) {
-  const stored = useStoredRun(baseId ?? run.comparison?.base);
+  // The comparison of a paired run names the run itself as its base.
+  const old = baseId === null ? run.old_side : undefined;
+  const stored = useStoredRun(old ? null : (baseId ?? run.comparison?.base));
   const base = useLook<Summary>(stored ? `api/v1/runs/${stored.id}` : null, "until answered").value;
   const baseLines = base && linesBySubject(base);
+  const against = base
+    ? `${runTitle(base.run)} of ${dateTime(base.run.started_unix_ms)}`
+    : old?.totals && "the old side";
   return (
     <>
-      <Breadcrumb parent="statistics" title="Request phases" detail={base ? `against ${runTitle(base.run)}` : ""} />
+      <Breadcrumb parent="statistics" title="Request phases" detail={against ? `against ${against}` : ""} />
       <p class="muted caption">Mean times. Connect and TLS handshake are per new connection.</p>
       <Table<Row>
         label="Request phases"
         columns={COLUMNS}
         rows={run.endpoints.map((own) => ({ name: requestName(own), own, base: baseLines?.get(subjectOf(own)) }))}
         rowKey={({ name }) => name}
-        last={{ name: "Aggregated", own: run.totals, base: base?.totals }}
+        last={{ name: "Aggregated", own: run.totals, base: (base ?? old)?.totals }}
         empty="No completed requests yet."
         sortedBy="name"
       />

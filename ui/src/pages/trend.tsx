@@ -68,7 +68,7 @@ const COLUMNS: Column<Row>[] = [
     isPrimary: true,
   },
   { key: "version", title: "Version", show: (run) => <code>{shortVersion(run.version)}</code>, isText: true },
-  { key: "users", title: "Max users", show: (run) => count(run.users_max) },
+  { key: "users", title: "Users (at most)", show: (run) => count(run.users_max) },
   { key: "rps", title: "RPS", show: (run) => rate(run.rps) },
   { key: "failures", title: "Failures", show: (run) => percent(run.fail_ratio) },
   { key: "median", title: "Median (ms)", show: (run) => ms(run.p50_us), isPrimary: true },
@@ -96,7 +96,7 @@ function toRows({ runs, evicted = [] }: Trend): Row[] {
 export function TrendPage({ scenario, of, runsKey, theme }: Props) {
   const [changes, setChanges] = useState(0);
   const cluster = useCluster();
-  const isNamed = useNamedScenarios().some(({ name }) => name === scenario);
+  const named = useNamedScenarios().find(({ name }) => name === scenario);
   const query = new URLSearchParams(of === null ? { scenario } : { scenario, run: of });
   const path = supportsSharing(cluster) ? `api/v1/trend?${query}` : null;
   const looked = useLook<Trend>(path, "until answered", `${runsKey} ${changes}`);
@@ -116,7 +116,7 @@ export function TrendPage({ scenario, of, runsKey, theme }: Props) {
         <span class="muted">evicted</span>
       ) : (
         <div class="buttons">
-          <BaselineButton run={run} changed={() => setChanges(changes + 1)} />
+          <BaselineButton run={run} named={named} changed={() => setChanges(changes + 1)} />
           {baseline && baseline !== run && <a href={linkTo(`runs/${baseline.id},${run.id}`)}>Compare</a>}
         </div>
       ),
@@ -124,7 +124,7 @@ export function TrendPage({ scenario, of, runsKey, theme }: Props) {
   };
   return (
     <>
-      <ScenarioHeader name={scenario} isNamed={isNamed} page="trend" />
+      <ScenarioHeader name={scenario} isNamed={named !== undefined} page="trend" />
       {runs.length > 1 && !baseline && (
         <p class="muted caption">No baseline is pinned, so runs of this scenario are not checked for regressions.</p>
       )}

@@ -1,16 +1,23 @@
 import { useState } from "preact/hooks";
 
 import { act, problemOf } from "../api";
-import { useMayAct } from "../identity";
-import { supportsSharing, useCluster } from "../sharing";
+import { mayChange, useIdentity } from "../identity";
+import { type NamedScenario, supportsSharing, useCluster } from "../sharing";
 import type { RunLabel } from "../types";
 import { Notice } from "./notice";
 
+interface Props {
+  run: RunLabel;
+  /** Its named scenario, whose creator controls the baseline. */
+  named: NamedScenario | undefined;
+  changed: () => void;
+}
+
 /** Pins an ended run as the baseline of its scenario, or unpins it. */
-export function BaselineButton({ run, changed }: { run: RunLabel; changed: () => void }) {
+export function BaselineButton({ run, named, changed }: Props) {
   const [problem, setProblem] = useState<string | null>(null);
   const cluster = useCluster();
-  if (!useMayAct() || !supportsSharing(cluster)) {
+  if (!mayChange(useIdentity(), (named ?? run).owner) || !supportsSharing(cluster)) {
     return null;
   }
   const toggle = async () => {

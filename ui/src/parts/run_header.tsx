@@ -43,7 +43,7 @@ export function RunHeader({ run: whole, page, isConnected, report }: Props) {
         {supportsSharing(cluster) && (
           <a href={linkTo("trend", { scenario: run.scenario, of: run.id })}>All runs of this scenario</a>
         )}
-        <div class="controls">{isActive ? <RunControls run={whole} report={report} /> : <RunAgain run={run} />}</div>
+        <div class="controls">{isActive ? <RunControls run={whole} report={report} /> : <RunAgain run={whole} />}</div>
       </div>
       <dl>
         <Item name="Host" value={run.host ?? NONE} isLong />
@@ -57,7 +57,7 @@ export function RunHeader({ run: whole, page, isConnected, report }: Props) {
         {isActive ? (
           <Item name="Users" value={count(run.users)} />
         ) : (
-          <Item name={whole.arrivals ? "User limit" : "Peak users"} value={count(run.users_max)} />
+          <Item name={whole.arrivals ? "User limit" : "Planned users"} value={count(run.users_max)} />
         )}
         {isActive && isDistributed(cluster) && (
           <Item name="Workers" value={`${count(own)}${own < workers.length ? ` of ${count(workers.length)}` : ""}`} />

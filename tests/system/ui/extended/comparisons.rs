@@ -131,6 +131,12 @@ fn a_paired_run_draws_both_sides_and_leads_to_its_comparison() {
     assert_usable(&browser, "the overview of a paired run");
     browser.click(".baseline-link");
     await_text(&browser, ".compared thead", &json!("Old"));
+    browser.visit("Statistics");
+    browser.click(".head a");
+    await_text(&browser, "tfoot .change", &json!(format!("was {}", grouped(&summary["old_side"]["requests"]))));
+    assert_eq!(browser.value("document.querySelectorAll('tbody .change').length"), 0, "not against itself");
+    browser.press("Run again");
+    await_text(&browser, "dialog", &json!(against));
 }
 
 #[test]

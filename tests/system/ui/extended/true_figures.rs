@@ -88,7 +88,7 @@ fn a_run_that_was_made_smaller_tells_how_many_users_it_had() {
     browser.await_that("document.querySelector('[data-item=users] dd')?.innerText === '6'");
     edit_run(&browser, 1);
     browser.press("Stop");
-    browser.await_that("document.querySelector('[data-item=\"peak users\"] dd')?.innerText === '6'");
+    browser.await_that("document.querySelector('[data-item=\"planned users\"] dd')?.innerText === '6'");
 }
 
 #[test]
