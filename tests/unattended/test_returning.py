@@ -38,7 +38,8 @@ def test_a_worker_that_was_cut_off_sends_every_request_once(cluster, file, maste
     if masters > 1:
         cluster.kill(cluster.leader())
     cluster.wait_for_load("/page", 300)
-    missing_before = count_shortfall(cluster.api(f"runs/{run}"))
+    # The load goes on without a leader, but is compared with the plan only when one merges statistics.
+    missing_before = wait_for("the shortfall", lambda: count_shortfall(cluster.api(f"runs/{run}")))
     for firewall in cluster.firewalls.values():
         firewall.block_workers(None)
     summary = await_return(cluster, remote, run)
