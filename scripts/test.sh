@@ -50,6 +50,13 @@ log="$(mktemp)"
 early_build=
 trap 'stop_early_build; rm -f "$log"' EXIT
 
+# start_early_build STEP COMMAND...: begins the compiling of a later step, which goes on from there and shows any error.
+start_early_build() {
+  is_selected "$1" || return 0
+  timeout "$STEP_TIME_MAX" "${@:2}" &>/dev/null &
+  early_build="$!"
+}
+
 stop_early_build() {
   if [[ -n "$early_build" ]] && kill "$early_build" 2>/dev/null; then wait "$early_build" || true; fi
   early_build=
@@ -144,7 +151,6 @@ default_steps() {
   # Both install the packages of the pages.
   stop_early_build
   check pages bash -c 'cd ui && npm ci --no-audit --no-fund && npm run check'
-  check clippy cargo clippy "${WORKSPACE[@]}" --profile ci --all-targets -- -D warnings
   # By itself, so that compiling and running have a time limit each.
   check build "${test_command[@]}" --no-run
   tests tests "${test_command[@]}" --no-fail-fast -- "${skipped[@]}"
@@ -152,6 +158,9 @@ default_steps() {
   if "$has_nextest" || "$has_names"; then
     tests doctests cargo test "${WORKSPACE[@]}" --profile ci --doc --no-fail-fast
   fi
+  # The next suites mostly wait, and need no Cargo.
+  local clippy=(cargo clippy "${WORKSPACE[@]}" --profile ci --all-targets -- -D warnings)
+  start_early_build clippy nice -n 19 "${clippy[@]}"
   local differential=(env AKRIDA=target/ci/akrida target/tools/locust/bin/pytest tests/differential "${pytest_options[@]}")
   tests differential "${differential[@]}" -m pooled
   tests differential "${differential[@]}" -m 'not pooled' --numprocesses 4 --dist worksteal
@@ -159,6 +168,8 @@ default_steps() {
   tests unattended env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/unattended "${pytest_options[@]}"
   tests comparisons env AKRIDA=target/ci/akrida target/tools/comparisons/bin/pytest tests/comparisons "${pytest_options[@]}"
   tests replay env AKRIDA=target/ci/akrida target/tools/verdicts/bin/pytest tests/replay "${pytest_options[@]}"
+  stop_early_build
+  check clippy "${clippy[@]}"
 }
 
 full_steps() {
@@ -237,11 +248,8 @@ tier=()
 if "$is_full"; then tier=(--full); else skipped+=(--skip privileged:: --skip extended::); fi
 pytest_options=(--quiet "${tier[@]}")
 
-# The first steps use one core, so building begins on the others. The step `build` goes on from there, and shows any error.
-if is_selected build; then
-  timeout "$STEP_TIME_MAX" "${test_command[@]}" --no-run &>/dev/null &
-  early_build="$!"
-fi
+# The first steps use one core, so building begins on the others.
+start_early_build build "${test_command[@]}" --no-run
 check tools bash scripts/install-test-tools.sh "${tier[@]}"
 default_steps
 if "$is_full"; then full_steps; fi
