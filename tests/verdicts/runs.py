@@ -67,7 +67,8 @@ def assert_reports(verdict, directory):
     junit = ElementTree.parse(directory / "junit.xml")
     assert (junit.find(".//testcase").find("failure") is None) == verdict["passed"]
     page = html.unescape((directory / "report.html").read_text().partition("<body")[2])
-    assert re.search(r'class="badge \w+">(\w+)', page)[1] == read_first_word(summary)
+    word, is_invalid = read_first_word(summary), summary["validity"]["verdict"] == "INVALID"
+    assert re.search(r'class="badge \w+">(\w+)', page)[1] == ("Invalid" if word == "Passed" and is_invalid else word)
     messages = [notice["message"] for notice in summary["notices"]]
     for text in messages + [evidence["text"] for evidence in verdict.get("accounts", [])]:
         assert text in page and text in "".join(junit.getroot().itertext())
