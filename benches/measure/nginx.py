@@ -93,6 +93,7 @@ http {{
         listen 127.0.0.1:{status};
         location = / {{ stub_status; }}
     }}
+    {servers}
 }}
 """
 
@@ -110,11 +111,12 @@ class Nginx:
 
     `small` answers 13 bytes, `big` a file of 10 240 bytes, `json` benches/realistic.json, `tls` the 13 bytes over TLS
     1.3 with an ECDSA P-256 key. `grpc` answers the method shop.Cart/Add over h2c. `h2` is `small` over h2c.
-    `huge`, `huge_tls` and `huge_h2` answer a file of 1 MB.
+    `huge`, `huge_tls` and `huge_h2` answer a file of 1 MB. `servers` are further blocks of its configuration.
     """
 
-    def __init__(self, folder: Path, cpu: int | None, nice: int = 0) -> None:
+    def __init__(self, folder: Path, cpu: int | None, nice: int = 0, servers: str = "") -> None:
         self.folder = folder
+        self._servers = servers
         self._error_log = folder / "error.log"
         self._asked = 0
         self._ports = dict(zip(PORTS, free_ports(len(PORTS)), strict=True))
@@ -182,7 +184,7 @@ class Nginx:
         return CONFIGURATION.format(
             # The folder is its owner's alone, so the worker of root's nginx must stay root.
             user="user root;" if os.getuid() == 0 else "", root=self.folder, files=files, connections=files - 100,
-            json_text=JSON_FILE.read_text(), **self._ports)
+            json_text=JSON_FILE.read_text(), servers=self._servers, **self._ports)
 
 
 def make_certificate(folder: Path) -> None:
