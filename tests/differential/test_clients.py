@@ -35,7 +35,7 @@ QUICK = {
     ),
     "silent": re.compile(
         r"catch_(?!close|truncated)|first_use_|method_(get|post)|listener_|user_|stats_|re(name|st)"
-        r"|everyday_(500|own|re)"
+        r"|everyday_(500|own|re)|project_(many|context|header_values$)"
     ),
 }
 

@@ -31,7 +31,7 @@ class Batch:
 
     __slots__ = ("ends_s", "entries", "failures", "last_s", "length", "pending", "start")
 
-    def __init__(self, entries: tuple[Any, Any], pending: Any, now_s: float) -> None:
+    def __init__(self, entries: tuple[Any, ...], pending: Any, now_s: float) -> None:
         """`pending` are the name's unreported requests, which get the times at once."""
         self.entries, self.pending, self.start = entries, pending, len(pending.times)
         self.last_s, self.ends_s, self.length = now_s, int(now_s) + 1.0, 0
@@ -50,8 +50,8 @@ class Batch:
                 add_occurrences(error, failures.count, failures.last_s)
 
 
-# By name and method.
-batches: dict[tuple[Any, Any], Batch] = {}
+# By name and method. That of None is for the total alone: it has the requests that their own entries have logged.
+batches: dict[tuple[Any, Any] | None, Batch] = {}
 intercepted: list[Any] = []
 
 

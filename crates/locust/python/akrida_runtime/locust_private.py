@@ -42,6 +42,8 @@ REQUIRED = {
 OF_FAST_PATH = (
     "_build_url",
     "_catch_response",
+    "_construct_basic_auth_str",
+    "_encode_form",
     "_explicit_name",
     "_manual_result",
     "_preloaded_ssl_context",

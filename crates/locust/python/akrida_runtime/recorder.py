@@ -48,6 +48,8 @@ SILENT_BODY = (
 )
 NO_ATTRIBUTES: dict[str, Any] = {}
 NUMBERS = (float, int)
+# A name with fewer requests since the last report gains nothing by a batch of its own.
+BATCHED_REQUESTS_MIN = 8
 
 
 read_methods = operator.attrgetter(
@@ -130,20 +132,44 @@ class Recorder:
         own = self.environment.stats.__dict__
         return read_methods(stats) == self.methods and "log_request" not in own and "log_error" not in own
 
-    def open_batch(self, method: Any, name: Any, now_s: float) -> Batch | None:
+    def may_batch(self, key: tuple[Any, Any], now_s: float) -> bool:
+        """Whether a request of a name without a batch may be added to the total later."""
         statistics = self.environment.stats
-        if (name, method) in batches:
+        if key in batches:
             deferred_stats.flush()
-        entries = (statistics.entries.get((name, method)), statistics.total)
+        if self.is_open_model or not self.may_defer or type(statistics) is not stats.RequestStats:
+            return False
+        return (
+            has_logged_in(statistics.total, now_s)
+            and key not in self.side_entries
+            and self.is_unpatched()
+            and type(statistics.get(*key)) is stats.StatsEntry
+        )
+
+    def open_batch(self, key: tuple[Any, Any], requests_min: int, now_s: float) -> Batch | None:
+        entries = (self.environment.stats.entries[key], self.environment.stats.total)
         pending = self.samples.get(entries[0])
-        if pending is None or self.is_open_model or not self.may_defer or type(statistics) is not stats.RequestStats:
+        if pending is None or len(pending.times) < requests_min or not has_logged_in(entries[0], now_s):
             return None
-        if (name, method) in self.side_entries:
-            return None
-        if not (has_logged_in(entries[0], now_s) and has_logged_in(entries[1], now_s) and self.is_unpatched()):
-            return None
-        batch = batches[name, method] = Batch(entries, pending, now_s)
+        batch = batches[key] = Batch(entries, pending, now_s)
         return batch
+
+    def log_to_entry(self, key: tuple[Any, Any], milliseconds: float, length: int, now_s: float) -> Samples:
+        """For a success. Logging it to the total at once would end the batches of all other names."""
+        statistics = self.environment.stats
+        entry = statistics.entries[key]
+        self.stock_log(entry, milliseconds, length)
+        self.side_entries.of_requests.add(key)
+        pending = self.samples.get(entry) or self.samples.setdefault(entry, Samples())
+        pending.times.append(milliseconds)
+        pending.content_length += length
+        pending.may_fail = True
+        batch = batches.get(None) or batches.setdefault(None, Batch((statistics.total,), Samples(), now_s))
+        batch.pending.times.append(milliseconds)
+        batch.length += length
+        batch.last_s = now_s
+        note_result(True)
+        return pending
 
     def open_failures(self, batch: Batch, method: Any, name: Any, error: Any, text: str) -> Failures | None:
         key = stats.StatsError.create_key(method, name, error)
@@ -157,7 +183,11 @@ class Recorder:
         """Does what Locust's listener does. `failure` is an error and its text. Returns the name's `Samples`."""
         now_s, batch = time.time(), batches.get((name, method))
         if batch is None or not batch.last_s <= now_s < batch.ends_s:
-            batch = self.open_batch(method, name, now_s)
+            key, batch = (name, method), None
+            if self.may_batch(key, now_s):
+                batch = self.open_batch(key, 1 if failure else BATCHED_REQUESTS_MIN, now_s)
+                if batch is None and failure is None:
+                    return self.log_to_entry(key, milliseconds, length, now_s)
         if failure is not None and batch is not None:
             failures = batch.failures.get(failure[1])
             if failures is None or failures.key not in self.environment.stats.errors:

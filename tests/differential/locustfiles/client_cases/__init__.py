@@ -1,6 +1,18 @@
 """Cases for `self.client` of HttpUser and FastHttpUser. pytest imports them, so no module imports Locust at its top."""
 
-from . import arguments, cookies, everyday, libraries, redirects, replies, responses, sessions, statistics, transports
+from . import (
+    arguments,
+    cookies,
+    everyday,
+    libraries,
+    projects,
+    redirects,
+    replies,
+    responses,
+    sessions,
+    statistics,
+    transports,
+)
 from .case import CASES
 
 __all__ = [
@@ -9,6 +21,7 @@ __all__ = [
     "cookies",
     "everyday",
     "libraries",
+    "projects",
     "redirects",
     "replies",
     "responses",

@@ -42,6 +42,8 @@ class Call:
     # Where stock code has last connected, and how often it has waited for the parent.
     route: Route | None = None
     operations = 0
+    # The request that an adapter is passing to a wrapped `urlopen`.
+    hop: Any = None
 
     def __init__(self, reason: str, stock_reason: str | None = None) -> None:
         # Why it is not on the fast path (empty while it is), and why it uses Python's own connections.
@@ -161,6 +163,26 @@ def carry_out(call: Call, stock_request: Callable[..., Any], *arguments: Any, **
     finally:
         clock.upcoming = None
         call.drop_replays()
+
+
+def hand_over(hop: Call, call: Call, stock_send: Callable[[], Any]) -> Any:
+    """Has stock code carry out one hop of a call."""
+    call.replays, call.is_reference, call.first, call.operations = hop.replays, hop.is_reference, None, 0
+    call.waited_us, call.connect_us, call.tls_us = (
+        call.waited_us + hop.waited_us,
+        call.connect_us + hop.connect_us,
+        call.tls_us + hop.tls_us,
+    )
+    try:
+        response = stock_send()
+    except OSError as error:
+        hop.learn(call, error)
+        raise
+    else:
+        hop.learn(call, None)
+        return response
+    finally:
+        call.is_reference, call.reason = False, call.reason or hop.reason
 
 
 def time_module() -> Any:

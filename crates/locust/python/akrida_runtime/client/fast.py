@@ -6,6 +6,7 @@ import importlib.util
 import re
 import zlib
 from collections.abc import Container
+from http.cookiejar import CookieJar
 from time import perf_counter
 from typing import Any, NamedTuple
 
@@ -37,6 +38,7 @@ NETWORK_ERROR = -1
 HEAD_CHARS_MAX = 1024 * 1024
 CONTENT_ENCODING = re.compile(rb"\r\ncontent-encoding: *([^\r]*)", re.IGNORECASE)
 NO_COOKIES: list[Any] = []
+NO_JAR = CookieJar()
 
 
 new_tuple = tuple.__new__
@@ -121,10 +123,11 @@ def send(
     arguments: object,
     kind: int = EXCHANGE,
     head: str = "",
+    decodes: bool = True,
 ) -> Exchange | Call:
     """Returns a call for stock code if that has to send the request, or to read its reply.
 
-    A caller that has written the `head` itself has no `jar`, and gets the connection, too: its hooks may look at that.
+    The caller of a single hop passes `NO_JAR`, and gets the connection, too: its hooks may look at that.
     """
     line, in_jar = "", NO_COOKIES
     if not head:
@@ -171,8 +174,8 @@ def send(
     flags, content, rest = reply.flags, None, None
     if reply.status in statuses:
         if kind != STREAM:
-            content = decode(reply) if flags & IS_ENCODED else reply.body
-        if kind == STREAM or (jar is None and content is not None):
+            content = decode(reply) if flags & IS_ENCODED and decodes else reply.body
+        if kind == STREAM or (jar is NO_JAR and content is not None):
             rest = NativeSocket.after_head(pool, connection, reply, transfer_s)
     exchange = new_tuple(
         Exchange, (form, url, target, head, body, in_jar, reply, content, arguments, rest, None, reply, None)
@@ -186,7 +189,7 @@ def send(
         return call
     elif rest is None:
         return handle_other(exchange, new_tuple(Replay, (pool, connection, reply, None)), statuses, kind)
-    if flags & SETS_COOKIES and jar is not None:
+    if flags & SETS_COOKIES and jar is not NO_JAR:
         cookies.store(jar, form.site, target, reply.head)
     return exchange
 

@@ -14,16 +14,15 @@ from geventhttpclient import useragent
 from geventhttpclient.client import HTTPClientPool
 from geventhttpclient.header import Headers
 from locust.contrib import fasthttp
-from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
+from locust.contrib.fasthttp import FastResponse, LocustUserAgent
 
-from . import fast, json_body, lazy, redirects, shortcut, unanswered, uncounted
-from .caches import remember
+from . import fast, fasthttp_hops, json_body, lazy, redirects, shortcut, unanswered, uncounted, url_encoding
 from .call import Call, carry_out, clock_of_greenlet
-from .cookies import Site
 from .fast import Exchange, Redirect
+from .fasthttp_forms import make_form, settings_of
+from .fasthttp_hops import ByHops
 from .fasthttp_objects import (
     CONTENT_TYPES,
-    LENGTH_NAME,
     VALID_STATUSES,
     content_of,
     error_of,
@@ -36,16 +35,19 @@ from .fasthttp_objects import (
 )
 from .features import DIFFERS
 from .features import of_fasthttp as features
-from .forms import COOKIE_LINE, LENGTH, ORIGIN, Form, NotFast, header_line, merge_headers, split_url, split_urls
+from .forms import ORIGIN, Form, NotFast, add_form, split_url, split_urls
 from .link import EXCHANGE, STREAM
 from .patches import Watch
+from .shortcut import NO_CONTEXT
 from .tally import tally
 
 # The position of `stream` among the arguments of `request` after the name.
 STREAM_POSITION = 2
-SHORTCUT_OPTIONS = frozenset(("catch_response", "data", "headers", "json"))
-ENCODED_BODIES = (type(None), str, bytes)
+# Locust's `request` passes all others on.
+OWN_OPTIONS = frozenset(("allow_redirects", "auth", "catch_response", "context", "data", "headers", "json", "stream"))
 LOCUST = vars(fasthttp)
+# Older versions leave forms to geventhttpclient.
+SHORTCUT_BODIES = (type(None), str, bytes, *([dict] if "_encode_form" in LOCUST else []))
 ACCEPTED_CODINGS = "gzip, deflate, br"
 SUCCESSES = frozenset(status for status in LocustUserAgent.valid_response_codes if status < 300 or status == 304)
 ANSWERS = frozenset(range(200, 600)) - fast.REDIRECTS
@@ -62,6 +64,7 @@ REDIRECT_RULES = redirects.Rules(
 )
 # Older versions of geventhttpclient have other rules, and no history.
 HAS_HISTORY = hasattr(FastResponse, "history")
+basic_credentials = LOCUST["_construct_basic_auth_str"]
 # Since 2.7, forms are encoded as queries are.
 encode_query: Any = vars(urls).get("encode_params") or vars(urls).get("_encode_params")
 encode_form = vars(useragent).get("urlencode", encode_query)
@@ -70,6 +73,18 @@ encode_form = vars(useragent).get("urlencode", encode_query)
 # What unpatched code has: `patches`.
 stock = types.SimpleNamespace()
 forms: dict[tuple[object, ...], Form] = {}
+
+
+class WithoutUser:
+    """A session whose user has been asked for its context already."""
+
+    user = None
+
+    def __init__(self, session: Any) -> None:
+        self.session = session
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.session, name)
 
 
 def install() -> None:
@@ -107,30 +122,42 @@ def install() -> None:
                     return stock_request(session, method, url, name, *arguments, **options)
                 finally:
                     clock.is_stream = False
-            is_simple = (
-                features.recording and not arguments and SHORTCUT_OPTIONS.issuperset(options) and type(url) is str
-            )
-            # Versions differ in where they encode a form.
-            if not is_simple or type(options.get("data")) not in ENCODED_BODIES or not shortcut.is_open(session):
+            if (
+                arguments
+                or "files" in options
+                or type(url) is not str
+                or type(options.get("data")) not in SHORTCUT_BODIES
+                or not features.recording
+                or not shortcut.is_open(session)
+            ):
                 return stock_request(session, method, url, name, *arguments, **options)
             label = name or session.request_name or url
             full_url = f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url)
-            sent = send(session.client, method, full_url, options_of(session, options))
+            context = shortcut.context_of(session.user, options.get("context", NO_CONTEXT))
+            send_call = send if options.get("allow_redirects", True) else send_without_redirects
+            sent = send_call(session.client, method, full_url, options_of(session, options))
             if isinstance(sent, Call):
-                return carry_out(sent, stock_request, session, method, url, name, **options)
+                if context is None:
+                    return carry_out(sent, stock_request, session, method, url, name, **options)
+                options["context"] = context
+                return carry_out(sent, stock_request, WithoutUser(session), method, url, name, **options)
             tally.fast += 1
-            call = (method, label, full_url, start_time, session.request_event)
+            event, is_caught = session.request_event, options.get("catch_response")
+            call = (method, label, full_url, start_time, context, event)
             attributes = {"akrida_exchange": sent, "akrida_call": call}
-            if options.get("catch_response"):
+            # A listener gets another object than the block.
+            if is_caught and event._handlers == tally.listeners:
                 caught: Any = object.__new__(fasthttp.ResponseContextManager)
                 caught.__dict__, caught._catch_response, caught._cached_content = attributes, True, content_of(sent)
                 uncounted.begin_block(caught, (label, method))
                 return caught
-            response = response_of(sent, attributes)
-            if not shortcut.record(response, call, sent, sent.reply.status in VALID_STATUSES):
+            response, is_success = response_of(sent, attributes), sent.reply.status in VALID_STATUSES
+            if is_caught or not shortcut.record(response, call, sent, is_success):
                 response.akrida_phases, meta = sent.phases(), shortcut.request_meta(response, sent)
-                meta["exception"] = getattr(response, "error", None)
-                session.request_event.fire(**meta)
+                meta["exception"] = None if is_success else response.error
+                if is_caught:
+                    return fasthttp.ResponseContextManager(response, event, meta, is_caught)
+                event.fire(**meta)
                 shortcut.learn(response, meta)
             return response
         except BaseException as error:
@@ -138,7 +165,9 @@ def install() -> None:
             raise
 
     install_attributes()
-    features.templates, features.streams, features.redirects = True, True, HAS_HISTORY
+    fasthttp_hops.install()
+    features.offer("templates", "streams", "hops")
+    features.redirects = HAS_HISTORY
     if has_shortcut:
         features.recording, features.errors = True, issubclass(fasthttp.ErrorResponse, FastResponse)
         shortcut.extend(fasthttp.ResponseContextManager, VALID_STATUSES)
@@ -164,7 +193,7 @@ def send(agent: Any, method: Any, url: Any, options: dict[str, Any], is_stream: 
     try:
         changed = stock.patches.reason_in_batch()
         if changed or not features.templates or (is_stream and not features.streams):
-            return Call(changed or DIFFERS, features.unfit_reason)
+            return ByHops(changed or DIFFERS, features.unfit_reason)
         pool = agent.clientpool
         is_stock = type(agent) is LocustUserAgent and type(pool) is HTTPClientPool
         if not is_stock or not agent.__dict__.keys().isdisjoint(AGENT_ATTRIBUTES):
@@ -183,14 +212,12 @@ def send(agent: Any, method: Any, url: Any, options: dict[str, Any], is_stream: 
         layers = (tuple(dict.values(agent.default_headers)), tuple(options["headers"].items()))
         settings = settings_of(pool)
         shape = (len(options), target[1:2] == "/", quoted)
-        key = (method, origin, kind, shape, tuple(settings.values()), layers)
-        form = forms.get(key) or remember(
-            forms, key, make_form(method.upper(), origin, kind, (*shape, *settings.items()), layers)
-        )
+        key = (method, origin, kind, shape, tuple(settings), tuple(settings.values()), layers)
+        form = forms.get(key) or add_form(forms, key, make_form)
         if form.stated_length is not None and form.stated_length[1] != str(len(body)):
             raise NotFast("a Content-Length that is not the body's")
     except NotFast as unfit:
-        return Call(str(unfit))
+        return ByHops(str(unfit))
     except Exception:
         # Stock code raises its own error, or knows what to do.
         return Call("an unusual argument")
@@ -208,6 +235,14 @@ def send(agent: Any, method: Any, url: Any, options: dict[str, Any], is_stream: 
     )
 
 
+def send_without_redirects(agent: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchange | Call:
+    """As in Locust, the agent's other requests follow none meanwhile."""
+    statuses, agent.redirect_response_codes = agent.redirect_response_codes, frozenset()
+    sent = send(agent, method, url, options)
+    agent.redirect_response_codes = statuses
+    return sent
+
+
 def quote(url: str) -> tuple[str, str]:
     """The origin and the target of a URL that geventhttpclient changes."""
     origin, target = ORIGIN.match(url), urls.URL(url).quoted_uri or "/"
@@ -217,17 +252,13 @@ def quote(url: str) -> tuple[str, str]:
     return origin[0], target
 
 
-def settings_of(pool: Any) -> dict[str, Any]:
-    """The arguments of the pool's clients, with values that can be hashed."""
-    settings: dict[str, Any] = pool.client_args
-    return {**settings, "headers": tuple(settings["headers"].items())} if "headers" in settings else settings
-
-
 def options_of(session: Any, options: dict[str, Any]) -> dict[str, Any]:
     """What Locust's `request` passes on for these arguments."""
     headers, payload, json = options.get("headers"), options.get("data"), options.get("json")
     headers = dict(headers) if headers else {}
-    if session.auth_header:
+    if auth := options.get("auth"):
+        headers["Authorization"] = basic_credentials(auth[0], auth[1])
+    elif session.auth_header:
         headers["Authorization"] = session.auth_header
     if "Accept-Encoding" not in headers and "accept-encoding" not in headers:
         headers["Accept-Encoding"] = ACCEPTED_CODINGS
@@ -237,7 +268,15 @@ def options_of(session: Any, options: dict[str, Any]) -> dict[str, Any]:
             headers["Content-Type"] = "application/json"
         if "Accept" not in headers and "accept" not in headers:
             headers["Accept"] = "application/json"
-    return {"payload": payload, "headers": headers}
+    if type(payload) is dict:
+        payload = url_encoding.encode(LOCUST["_encode_form"], payload)
+        if "Content-Type" not in headers and "content-type" not in headers:
+            headers["Content-Type"] = CONTENT_TYPES["form"]
+    if OWN_OPTIONS.issuperset(options):
+        return {"payload": payload, "headers": headers}
+    return dict(
+        payload=payload, headers=headers, **{name: options[name] for name in options if name not in OWN_OPTIONS}
+    )
 
 
 def payload_and_query(method: str, url: str, options: dict[str, Any]) -> tuple[Any, str | None]:
@@ -260,7 +299,7 @@ def payload_and_query(method: str, url: str, options: dict[str, Any]) -> tuple[A
         params = fields
     if params is None:
         return payload, None
-    query: str = encode_query(params)
+    query: str = url_encoding.encode(encode_query, params)
     if type(params) not in (dict, list, str) or not query or url[-1] == "?":
         raise NotFast("unusual params")
     return payload, query
@@ -274,32 +313,3 @@ def body_of(payload: Any) -> tuple[str, bytes]:
     if type(payload) is dict:
         return "form", encode_form(payload).encode()
     raise NotFast("an unusual body")
-
-
-def make_form(method: str, origin: str, kind: str | None, shape: tuple[object, ...], layers: Any) -> Form:
-    merged = merge_headers(*layers, drops_none=False)
-    lines = {key: header_line(*header) for key, header in merged.items()}
-    stated = merged.get("content-length")
-    if stated:
-        lines["content-length"] = f"{LENGTH_NAME}: {LENGTH}\r\n"
-    hidden, has_type = set(), "content-type" in merged
-    if kind and not has_type:
-        lines["content-type"] = header_line("content-type", CONTENT_TYPES[kind])
-    if kind == "form" or (kind == "text" and not has_type):
-        lines["content-length"] = f"{LENGTH_NAME}: {LENGTH}\r\n"
-    lines.setdefault("cookie", COOKIE_LINE)
-    if "host" not in lines:
-        lines["host"] = header_line("Host", re.sub(":(80|443)$", "", origin.partition("://")[2]))
-        hidden.add("Host")
-    if "content-length" not in lines and (kind or method in ("PATCH", "POST", "PUT")):
-        lines["content-length"] = f"Content-Length: {LENGTH}\r\n"
-        hidden.add("Content-Length")
-    host = merged.get("host")
-    site = Site(cookie_request, origin, host and host[1], copies_jar=False)
-    form = Form(method, site, list(lines.values()), hidden, (kind, *shape))
-    form.stated_length = stated
-    return form
-
-
-def cookie_request(url: str, host_header: str | None) -> Any:
-    return FastRequest(url, headers=Headers({"Host": host_header} if host_header else {}))

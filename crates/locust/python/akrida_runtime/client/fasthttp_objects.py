@@ -28,6 +28,7 @@ LENGTH_NAME = re.findall(
     "(?i)content-length",
     geventhttpclient.HTTPClient("host.invalid")._build_request("PUT", "/", b"a", {"content-length": "1"}),
 )[0]
+STORES_PAIRS = list(dict.items(Headers({"A": "b"}))) == [("a", ("A", "b"))]
 CONTENT_TYPES = {
     "form": "application/x-www-form-urlencoded; charset=utf-8",
     "text": "text/plain; charset=utf-8",
@@ -134,6 +135,14 @@ def http_log(error: Any, exchange: Exchange) -> Any:
     return exchange.arguments[2]._conversation_str(error.request.url, error.response, payload=error.request.payload)
 
 
+def headers_of(head: bytes) -> Any:
+    made, entries = dict.__new__(Headers), lazy.entries_in(head)
+    dict.update(made, entries)
+    if dict.__len__(made) < len(entries) or not STORES_PAIRS:
+        return Headers([header for _, header in entries])
+    return made
+
+
 def parsed(_: object, exchange: Exchange) -> Any:
     if exchange.error:
         return None
@@ -158,19 +167,16 @@ def install_attributes() -> None:
         return stock_status(response) if exchange is None else exchange.reply.status
 
     def text(response: Any) -> Any:
-        """Spares parsing all headers where `Content-Type` decides on the encoding."""
+        """Spares parsing all headers, and the same `Content-Type` again, where that decides on the encoding."""
         attributes = response.__dict__
         exchange = attributes.get("akrida_exchange")
-        if (
-            exchange is not None
-            and exchange.content is not None
-            and reads_charset
-            and response.encoding is None
-            and "headers" not in attributes
-        ):
-            head = exchange.reply.head
-            encoding = lazy.declared_encodings.get(head) or lazy.declared_encoding(head)
-            if encoding:
+        if exchange is not None and exchange.content is not None and reads_charset and response.encoding is None:
+            if "headers" not in attributes:
+                found = lazy.CONTENT_TYPE.findall(exchange.reply.head)
+                content_type = found[0].decode() if len(found) == 1 else None
+            else:
+                content_type = type(response.headers) is Headers and response.headers.get("content-type")
+            if type(content_type) is str and (encoding := lazy.encoding_of(content_type)):
                 response.encoding = encoding
                 return str(response._cached_content, encoding, "replace")
         return stock_text(response)
@@ -180,7 +186,7 @@ def install_attributes() -> None:
         _request=lambda response, exchange: sent_request(exchange) if COPIES_REQUESTS else response.request,
         _response=parsed,
         _sent_request=lambda _, exchange: exchange.sent_head,
-        headers=lambda _, exchange: None if exchange.error else Headers(lazy.headers_in(exchange.reply.head.decode())),
+        headers=lambda _, exchange: None if exchange.error else headers_of(exchange.reply.head),
         error=error_of,
         request=lambda response, exchange: (
             unsent_request(exchange) if exchange.error else sent_request(vars(response).get("akrida_last", exchange))

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Collection, Iterable
+from typing import Any, Callable
 
 from .caches import remember
 from .call import Call
@@ -20,6 +20,11 @@ DOT_SEGMENT = re.compile(r"/\.\.?(?:[/?]|$)")
 HEADER_NAME = re.compile(r"[\w.-]+", re.ASCII)
 HEADER_VALUE = re.compile(r"(?!@@@)(?:[!-~][ -~]*)?")
 FRAMING_HEADERS = ("expect", "transfer-encoding")
+# Their values decide on more than their own line.
+DECIDING_HEADERS = ("content-length", "host")
+ONLY_TEXT = frozenset((str,))
+# A pattern's later forms are not cached, because a value such as a request id never comes again.
+CACHED_FILLS_MAX = 1024
 # Stand for these in the lines of a form.
 COOKIE_LINE, LENGTH, CONTENT_TYPE = "\0", "\1", "\2"
 # After a failed verification, one of so many requests tries again: the cause may have been passing.
@@ -49,6 +54,7 @@ class Form:
 
     __slots__ = (
         "evidence",
+        "fills",
         "hidden",
         "is_length_first",
         "lines",
@@ -59,6 +65,7 @@ class Form:
         "site",
         "stated_length",
         "uses_jar",
+        "values",
     )
 
     def __init__(self, method: str, site: Site, lines: list[str], hidden: set[str], shape: tuple[object, ...]) -> None:
@@ -68,6 +75,9 @@ class Form:
         self.redirected: dict[int, Form] = {}
         # Name and value of a `Content-Length` that the file has given.
         self.stated_length: tuple[str, str] | None = None
+        # The lines of a pattern have the numbers of these in braces, and so have those of the forms that `fill` makes.
+        self.values: tuple[str, ...] = ()
+        self.fills = 0
         self.uses_jar = COOKIE_LINE in lines
         text = "".join([" HTTP/1.1\r\n", *([] if self.uses_jar else [COOKIE_LINE]), *lines, "\r\n"])
         self.is_length_first = -1 < text.find(LENGTH) < text.find(COOKIE_LINE)
@@ -81,11 +91,52 @@ class Form:
     def with_content_type(self, content_type: str) -> Form:
         """The form of a single upload, whose boundary is random."""
         lines = [line.replace(CONTENT_TYPE, content_type) for line in self.lines]
-        return Form(self.method, self.site, lines, self.hidden, self.shape)
+        return Form(self.method, self.site, lines, self.hidden, self.shape).fill(self.values)
+
+    def fill(self, values: tuple[str, ...]) -> Form:
+        """A pattern with the values of its headers. Any other form takes none."""
+        if not values:
+            return self
+        made = object.__new__(Form)
+        made.method, made.site, made.lines, made.hidden = self.method, self.site, self.lines, self.hidden
+        made.shape, made.redirected, made.evidence = self.shape, self.redirected, self.evidence
+        made.uses_jar, made.is_length_first, made.stated_length = self.uses_jar, self.is_length_first, None
+        start, before, middle, end = self.parts
+        made.values, made.parts = values, (start, before.format(*values), middle.format(*values), end.format(*values))
+        return made
 
 
 evidence_by_form: dict[tuple[object, ...], Evidence] = {}
+# By the function that makes them, its arguments, and the names of the headers.
+patterns: dict[tuple[object, ...], Form] = {}
 split_urls: dict[str, tuple[str, str]] = {}
+
+
+def add_form(forms: dict[tuple[Any, ...], Form], key: tuple[Any, ...], make: Callable[..., Form]) -> Form:
+    """The result of `make(*key)`. The last argument has the headers of the session, and those of the request."""
+    of_session, own = key[-1]
+    names, values = zip(*of_session, *own) if of_session or own else ((), ())
+    pattern_key = (make, key[:-1], names)
+    pattern = patterns.get(pattern_key)
+    if not are_plain(values) or (pattern is None and any(str(name).lower() in DECIDING_HEADERS for name in names)):
+        form: Form = remember(forms, key, make(*key))
+        return form
+    if pattern is None:
+        numbered = [(name, f"{{{number}}}") for number, name in enumerate(names)]
+        pattern = remember(patterns, pattern_key, make(*key[:-1], (numbered,)))
+    form = pattern.fill(values)
+    if pattern.fills < CACHED_FILLS_MAX:
+        pattern.fills += 1
+        remember(forms, key, form)
+    return form
+
+
+def are_plain(values: Collection[Any]) -> bool:
+    """Whether every library sends these values of headers as they are. It refuses a few that are."""
+    if not ONLY_TEXT.issuperset(map(type, values)):
+        return False
+    text = f"|{'|'.join(values)}|"
+    return text.isascii() and text.isprintable() and not ("| " in text or " |" in text or "||" in text or "@@@" in text)
 
 
 def split_url(url: str) -> tuple[str, str]:

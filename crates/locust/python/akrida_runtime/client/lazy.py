@@ -14,6 +14,7 @@ from requests.utils import get_encoding_from_headers
 from .caches import remember
 from .link import Reply
 
+CACHED_LINE_CHARS_MAX = 256
 CONTENT_TYPE = re.compile(rb"\r\n(?i:content-type): *([^\r]*)")
 CONTENT_LENGTH = re.compile(rb"\r\n(?i:content-length): *(\d+)")
 
@@ -30,22 +31,28 @@ def headers_in(head: str, hidden: Container[str] = ()) -> list[tuple[str, str]]:
     return [(name, value.lstrip()) for name, _, value in lines if name not in hidden]
 
 
+class Entries(dict):  # type: ignore[type-arg]
+    """By line: a header as the mappings of both clients store it. Most lines are the same in each response."""
+
+    def __missing__(self, line: str) -> tuple[str, tuple[str, str]]:
+        name, _, value = line.partition(":")
+        entry = name.lower(), (name, value.lstrip())
+        if len(line) <= CACHED_LINE_CHARS_MAX:
+            remember(self, line, entry)
+        return entry
+
+
+entry_of = Entries().__getitem__
+
+
+def entries_in(head: bytes) -> list[tuple[str, tuple[str, str]]]:
+    """The headers of a regular head, each with its name in lower case."""
+    return list(map(entry_of, head.decode().split("\r\n")[1:-2]))
+
+
 @functools.lru_cache(maxsize=256)
-def encoding_of(content_type: bytes) -> str | None:
-    return get_encoding_from_headers(CaseInsensitiveDict({"content-type": content_type.decode()}))
-
-
-# A server repeats its head within a second.
-declared_encodings: dict[bytes, str] = {}
-
-
-def declared_encoding(head: bytes) -> str:
-    """Empty unless the head has one `Content-Type`, and that decides."""
-    content_types = CONTENT_TYPE.findall(head)
-    encoding: str = remember(
-        declared_encodings, head, (len(content_types) == 1 and encoding_of(content_types[0])) or ""
-    )
-    return encoding
+def encoding_of(content_type: str) -> str | None:
+    return get_encoding_from_headers(CaseInsensitiveDict({"content-type": content_type}))
 
 
 class RecordedSocket:

@@ -23,12 +23,20 @@ StockResponse: Any = urllib3.HTTPResponse
 class RawResponse(StockResponse):  # type: ignore[misc]
     """Until `convert` it has none of the attributes of its base."""
 
+    NEW_ATTRIBUTES = frozenset(("akrida_exchange", "akrida_head_s", "akrida_is_read"))
     akrida_read_bytes = akrida_chunk_left = 0
 
     def __init__(self, exchange: Exchange, is_read: bool) -> None:
         self.akrida_exchange, self.akrida_is_read = exchange, is_read
+        self.akrida_head_s = exchange.reply.first_byte_us / 1e6
 
     def __getattr__(self, name: str) -> Any:
+        # Tracing libraries read these two of each response.
+        reply = self.akrida_exchange.reply
+        if name == "status":
+            return reply.status
+        if name == "version":
+            return 11 if reply.head.startswith(b"HTTP/1.1") else 10
         convert(self)
         return getattr(self, name)
 

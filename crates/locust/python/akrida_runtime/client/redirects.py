@@ -54,10 +54,8 @@ def follow(
         if hop_jar is jar and reply.flags & SETS_COOKIES:
             hop_jar = cookies.copy_of(jar)
         store_cookies(hop_jar, [last])
-        form, keeps_body = (
-            last.form.redirected.get(reply.status) or redirected(last.form, reply.status, rules),
-            reply.status in KEEP_BODY,
-        )
+        form = last.form.redirected.get(reply.status) or redirected(last.form, reply.status, rules)
+        form, keeps_body = form.fill(last.form.values), reply.status in KEEP_BODY
         body, arguments = last.body if keeps_body else b"", rules.next_arguments(last.arguments, keeps_body)
         try:
             sent = fast.send(form, target, body, hop_jar, owner, timeouts_s, statuses, url, arguments)

@@ -24,13 +24,13 @@ from . import (
     shortcut,
     unanswered,
     uncounted,
+    url_encoding,
 )
-from .caches import remember
 from .call import WAIT_MIN_US, Call, carry_out, clock_of_greenlet
 from .fast import Exchange, Redirect
 from .features import DIFFERS
 from .features import of_requests as features
-from .forms import Form, NotFast, split_url, split_urls
+from .forms import Form, NotFast, add_form, split_url, split_urls
 from .link import EXCHANGE, STREAM
 from .patches import Watch
 from .requests_forms import (
@@ -45,6 +45,7 @@ from .requests_forms import (
 from .requests_objects import Arguments, response_of
 from .requests_session import has_stock_redirects, is_overridden
 from .requests_transport import logging_reason
+from .shortcut import NO_CONTEXT
 from .tally import tally
 
 PLAIN_OPTIONS = frozenset(("allow_redirects", "data", "files", "headers", "json"))
@@ -72,7 +73,7 @@ NO_BODY = (None, None, b"")
 MODELS = vars(models)
 
 
-encode_params: Callable[[Any], Any] = models.RequestEncodingMixin._encode_params
+encode_params: Callable[[Any], Any] = functools.partial(url_encoding.encode, models.RequestEncodingMixin._encode_params)
 # What unpatched code has: `patches`.
 stock = types.SimpleNamespace()
 forms: dict[tuple[object, ...], Form] = {}
@@ -106,24 +107,24 @@ def install() -> None:
         try:
             if (
                 arguments
-                or "context" in options
                 or type(url) is not str
                 or not features.recording
                 or session.stream
                 or not shortcut.is_open(session)
             ):
                 return stock_request(session, method, url, name, *arguments, **options)
-            is_caught = options.pop("catch_response", False)
+            is_caught, context = options.pop("catch_response", False), options.pop("context", NO_CONTEXT)
             label = session.explicit_name = name or session.request_name or name
             sent = send(
                 session, method, f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url), options
             )
             if isinstance(sent, Call):
-                return carry_out(sent, stock_request, session, method, url, name, is_caught, **options)
+                return carry_out(sent, stock_request, session, method, url, name, is_caught, context, **options)
             tally.fast += 1
             first, status = sent.hops()[0] if sent.previous else sent, sent.reply.status
             is_whole = sent.content is not None or not options.get("stream")
-            call = (method, label or first.target, first.url, start_time, session.request_event)
+            event, context = session.request_event, shortcut.context_of(session.user, context)
+            call = (method, label or first.target, first.url, start_time, context, event)
             # As `response_of`, whose dictionary would have to grow.
             response: Any = object.__new__(caught_type)
             response.__dict__ = {
@@ -134,10 +135,10 @@ def install() -> None:
                 "_content": is_whole and sent.content,
                 "_content_consumed": is_whole,
             }
-            if is_caught:
+            if is_caught or not shortcut.record(response, call, sent, 0 < status < 400):
                 uncounted.begin_block(response, (call[1], method))
-            elif not shortcut.record(response, call, sent, 0 < status < 400):
-                response.__exit__(None, None, None)
+                if not is_caught:
+                    response.__exit__(None, None, None)
             return response
         except BaseException as error:
             unanswered.record(error, session, (method, url, name, options.get("params")), start_time)
@@ -190,7 +191,7 @@ def send(session: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchan
         kind, shown_body, body = NO_BODY if data is json is files is None else body_of(data, json, files)
         shape = (session.verify if verify is None else verify, cert, target[1:2] == "/", pool_settings_of(adapter))
         key = (method, origin, kind, auth, shape, (layer_of(session.headers), tuple(own.items()) if own else ()))
-        form = forms.get(key) or remember(forms, key, make_form(method.upper(), *key[1:]))
+        form = forms.get(key) or add_form(forms, key, make_form)
         statuses = STATUSES.unretried(adapter.max_retries, form.method)
         own_cookies = options.get("cookies")
         jar = cookies.merged(session.cookies, own_cookies) if own_cookies else session.cookies

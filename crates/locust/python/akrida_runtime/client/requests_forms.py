@@ -136,7 +136,7 @@ def timeouts_of(timeout: Any) -> tuple[float, float]:
 
 
 def make_form(method: str, origin: str, kind: str | None, auth: Any, shape: object, layers: Any) -> Form:
-    merged = merge_headers(*layers, drops_none=True)
+    method, merged = method.upper(), merge_headers(*layers, drops_none=True)
     if "content-length" in merged and not kind:
         raise NotFast("the header Content-Length without a body")
     lines = {key: header_line(*header) for key, header in merged.items()}

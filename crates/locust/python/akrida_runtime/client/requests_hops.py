@@ -1,6 +1,7 @@
 """The fast path below a session that runs as it is, for hooks, auth objects, files, subclasses and instrumentation.
 
-It replaces two steps, each by itself: preparing a request, and sending a prepared one.
+It replaces two steps, each by itself: preparing a request, and sending a prepared one. If `urlopen` of urllib3's pools
+is wrapped, as by tracing libraries, the adapter and the wrapper run, and the request is sent below them.
 """
 
 from __future__ import annotations
@@ -8,9 +9,10 @@ from __future__ import annotations
 import functools
 import io
 import types
-from typing import Any, Callable
+from typing import Any, Callable, NamedTuple
 
 import requests
+import urllib3
 from requests import PreparedRequest, sessions
 from requests.adapters import HTTPAdapter
 from requests.structures import CaseInsensitiveDict
@@ -18,12 +20,12 @@ from requests.utils import select_proxy
 
 from . import cookies, fast
 from .caches import remember
-from .call import Call, current_call
+from .call import Call, current_call, hand_over
 from .cookies import Site
 from .fast import Exchange
 from .features import DIFFERS
 from .features import of_requests as features
-from .forms import Form, NotFast, merge_headers, split_url, split_urls
+from .forms import ONLY_TEXT, Form, NotFast, are_plain, merge_headers, split_url, split_urls
 from .link import EXCHANGE, PAYLOAD_BYTES_MAX, SETS_COOKIES, STREAM
 from .patches import Watch
 from .raw_response import RawResponse
@@ -40,6 +42,9 @@ from .requests_objects import Arguments, SentRequest, cookie_request, error_of, 
 from .requests_transport import logging_reason
 
 STATUSES = Statuses.of(frozenset(range(200, 600)))
+# Below the adapter, errors are those of urllib3.
+STATUSES_OF_POOL = Statuses(STATUSES.answers, STATUSES.answers)
+POOL = "urllib3.HTTPConnectionPool"
 # What `HTTPAdapter.send` uses.
 WATCHED = (
     *(
@@ -48,17 +53,35 @@ WATCHED = (
         for name in ADAPTER_METHODS
     ),
     "http.client.HTTPConnection.*",
-    "urllib3.HTTPConnectionPool.*",
+    f"{POOL}.*",
     "urllib3.connection.HTTPConnection.*",
 )
+WATCHED_BELOW_URLOPEN = (
+    *(name for name in WATCHED if name != f"{POOL}.*"),
+    *(f"{POOL}.{name}" for name in vars(urllib3.HTTPConnectionPool) if name != "urlopen" and name[:2] != "__"),
+)
+# The adapter gives these to `urlopen` for each request. Older versions leave out the last.
+POOL_SWITCHES = dict.fromkeys(("redirect", "assert_same_host", "preload_content", "decode_content", "chunked"), False)
 PREPARATION_WATCHED = ("requests.PreparedRequest.*", "requests.models.requote_uri")
 FILE_TYPES = (io.BufferedReader, io.BytesIO)
 
-# What unpatched code has: `sending`, `preparation`.
+# What unpatched code has: `sending`, `below_urlopen`, `preparation`.
 patches = types.SimpleNamespace()
 forms: dict[tuple[object, ...], Form] = {}
-# By the session's headers and the request's.
+# By the session's headers and the names of the request's.
 prepared_headers: dict[tuple[object, ...], Any] = {}
+
+
+class Hop(NamedTuple):
+    """The arguments of `HTTPAdapter.send`."""
+
+    adapter: Any
+    request: Any
+    stream: Any = False
+    timeout: Any = None
+    verify: Any = True
+    cert: Any = None
+    proxies: Any = None
 
 
 def install() -> None:
@@ -103,18 +126,21 @@ def install() -> None:
             or call.owner is not adapter.poolmanager
         ):
             return stock_send(adapter, request, *arguments, **options)
+        if (changed := patches.sending.reason_in_batch()) and not patches.below_urlopen.reason_in_batch():
+            call.hop, call.reason = Hop(adapter, request, *arguments, **options), call.reason or changed
+            try:
+                return stock_send(adapter, request, *arguments, **options)
+            finally:
+                call.hop = None
         if type(request.body) in FILE_TYPES and (content := read_file(request)):
             return send_as_bytes(request, content, lambda: send_hop(adapter, request, *arguments, **options))
-        sent = send(adapter, request, *arguments, **options)
+        sent = Call(changed) if changed else send(STATUSES, adapter, request, *arguments, **options)
         if isinstance(sent, Call):
             return hand_over(sent, call, lambda: stock_send(adapter, request, *arguments, **options))
         call.add(sent.reply, is_first_read=True)
         if sent.error:
             raise error_of(sent, request)
-        response, raw = response_of(sent), RawResponse(sent, is_read=False)
-        raw.akrida_head_s = sent.reply.first_byte_us / 1e6
-        response.__dict__.update(request=request, raw=raw, url=sent.url, history=[], _next=None)
-        return response
+        return response_around(RawResponse(sent, is_read=False), request)
 
     @functools.wraps(stock_extract)
     def extract_cookies(jar: Any, request: Any, raw: Any) -> None:
@@ -126,7 +152,55 @@ def install() -> None:
     type.__setattr__(requests.Session, "prepare_request", prepare_request)
     type.__setattr__(HTTPAdapter, "send", send_hop)
     vars(sessions).update(extract_cookies_to_jar=extract_cookies)
+    install_below_adapter()
     patches.sending, patches.preparation = Watch(*WATCHED, also=logging_reason), Watch(*PREPARATION_WATCHED)
+    patches.below_urlopen = Watch(*WATCHED_BELOW_URLOPEN, also=logging_reason)
+
+
+def install_below_adapter() -> None:
+    stock_urlopen: Any = urllib3.HTTPConnectionPool.urlopen
+    stock_build = HTTPAdapter.build_response
+
+    @functools.wraps(stock_urlopen)
+    def urlopen(pool: Any, *arguments: Any, **options: Any) -> Any:
+        call = current_call()
+        if call is None or call.hop is None or call.address != (pool.host, pool.port):
+            return stock_urlopen(pool, *arguments, **options)
+        hop, call.hop = call.hop, None
+        if len(arguments) > 2 or not is_unchanged(hop, dict(zip(("method", "url"), arguments), **options)):
+            return stock_urlopen(pool, *arguments, **options)
+        sent = send(STATUSES_OF_POOL, *hop)
+        if isinstance(sent, Call):
+            return hand_over(sent, call, lambda: stock_urlopen(pool, *arguments, **options))
+        call.add(sent.reply, is_first_read=True)
+        return RawResponse(sent, is_read=False)
+
+    @functools.wraps(stock_build)
+    def build_response(adapter: Any, req: Any, resp: Any) -> Any:
+        is_untouched = type(resp) is RawResponse and vars(resp).keys() == RawResponse.NEW_ATTRIBUTES
+        return response_around(resp, req) if is_untouched else stock_build(adapter, req, resp)
+
+    type.__setattr__(urllib3.HTTPConnectionPool, "urlopen", urlopen)
+    type.__setattr__(HTTPAdapter, "build_response", build_response)
+
+
+def is_unchanged(hop: Hop, given: dict[str, Any]) -> bool:
+    """Whether `urlopen` has the arguments that the adapter gave it. Its headers may have been changed in place."""
+    request, timeout = hop.request, given.pop("timeout", None)
+    objects = {"body": request.body, "headers": request.headers, "retries": hop.adapter.max_retries}
+    return (
+        all(given.pop(name, given) is one for name, one in objects.items())
+        and type(timeout) is urllib3.Timeout
+        and (timeout._connect, timeout._read) in (hop.timeout, (hop.timeout, hop.timeout))
+        and timeout.total is None
+        and {"chunked": False, **given} == {**POOL_SWITCHES, "method": request.method, "url": request.path_url}
+    )
+
+
+def response_around(raw: RawResponse, request: Any) -> Any:
+    response = response_of(raw.akrida_exchange)
+    response.__dict__.update(request=request, raw=raw, url=request.url, history=[], _next=None)
+    return response
 
 
 def read_file(request: Any) -> bytes | None:
@@ -160,7 +234,10 @@ def prepare_head(session: Any, request: Any) -> Any:
     if request.params or session.params or not is_plain(request.url):
         prepared.prepare_url(request.url, sessions.merge_setting(request.params, session.params))
     origin, target = split(prepared.url)
-    layers = (layer_of(session.headers), layer_of(request.headers))
+    own = dict(request.headers)
+    # Plain values, which may change with each request, are put in afterwards.
+    is_filled = bool(own) and ONLY_TEXT.issuperset(map(type, own)) and are_plain(own.values())
+    layers = (layer_of(session.headers), tuple(own if is_filled else own.items()))
     store = prepared_headers.get(layers)
     if store is None:
         prepared.prepare_headers(
@@ -168,7 +245,9 @@ def prepare_head(session: Any, request: Any) -> Any:
         )
         store = remember(prepared_headers, layers, prepared.headers._store)
     prepared.headers = object.__new__(CaseInsensitiveDict)
-    prepared.headers._store = store.copy()
+    store = prepared.headers._store = store.copy()
+    if is_filled:
+        store.update({name.lower(): (name, value) for name, value in own.items()})
     jar = session.cookies
     if type(jar) not in cookies.JARS:
         return None
@@ -202,6 +281,7 @@ def site_of(origin: str, store: Any) -> Site:
 
 
 def send(
+    taken: Statuses,
     adapter: Any,
     request: Any,
     stream: Any = False,
@@ -211,9 +291,8 @@ def send(
     proxies: Any = None,
 ) -> Exchange | Call:
     try:
-        changed = patches.sending.reason_in_batch()
-        if changed or not features.hops or (stream and not features.streams):
-            raise NotFast(changed or DIFFERS)
+        if not features.hops or (stream and not features.streams):
+            raise NotFast(DIFFERS)
         if proxies and select_proxy(request.url, proxies):
             raise NotFast("a proxy")
         (origin, target), store, given = split(request.url), request.headers._store, request.body
@@ -244,12 +323,12 @@ def send(
         return Call("an unusual argument")
     head = f"{form.parts[0]}{target} HTTP/1.1\r\n{''.join(form.lines)}{text}\r\n\r\n"
     statuses, arguments = (
-        STATUSES.unretried(adapter.max_retries, form.method),
+        taken.unretried(adapter.max_retries, form.method),
         fast.new_tuple(Arguments, (given, adapter, None)),
     )
     kind = STREAM if stream else EXCHANGE
     return fast.send(
-        form, target, body, None, adapter.poolmanager, timeouts_s, statuses, request.url, arguments, kind, head
+        form, target, body, fast.NO_JAR, adapter.poolmanager, timeouts_s, statuses, request.url, arguments, kind, head
     )
 
 
@@ -257,23 +336,3 @@ def make_form(method: str, origin: str, store: Any, shape: tuple[object, ...]) -
     """It has only the lines that are added, because the values of the others may change with each request."""
     added = default_lines(origin, merge_headers(store.values(), drops_none=False))
     return Form(method, site_of(origin, store), list(added.values()), set(added), shape)
-
-
-def hand_over(hop: Call, call: Call, stock_send: Callable[[], Any]) -> Any:
-    """Has stock code carry out one hop of a call."""
-    call.replays, call.is_reference, call.first, call.operations = hop.replays, hop.is_reference, None, 0
-    call.waited_us, call.connect_us, call.tls_us = (
-        call.waited_us + hop.waited_us,
-        call.connect_us + hop.connect_us,
-        call.tls_us + hop.tls_us,
-    )
-    try:
-        response = stock_send()
-    except requests.RequestException as error:
-        hop.learn(call, error)
-        raise
-    else:
-        hop.learn(call, None)
-        return response
-    finally:
-        call.is_reference, call.reason = False, call.reason or hop.reason

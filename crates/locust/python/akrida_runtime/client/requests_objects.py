@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import datetime
+from collections import OrderedDict
 from typing import Any, NamedTuple
 
 import requests
@@ -125,16 +126,18 @@ def redirect_of(exchange: Exchange) -> Any:
 
 
 def headers(_: object, exchange: Exchange) -> Any:
-    made: Any = CaseInsensitiveDict()
-    store = made._store
-    for name, value in lazy.headers_in(exchange.reply.head.decode()):
-        key = name.lower()
-        store[key] = (store[key][0], f"{store[key][1]}, {value}") if key in store else (name, value)
+    made: Any = object.__new__(CaseInsensitiveDict)
+    entries = lazy.entries_in(exchange.reply.head)
+    store = made._store = OrderedDict(entries)
+    if len(store) < len(entries):
+        store.clear()
+        for key, (name, value) in entries:
+            store[key] = (store[key][0], f"{store[key][1]}, {value}") if key in store else (name, value)
     return made
 
 
 def encoding(_: object, exchange: Exchange) -> str | None:
-    return lazy.encoding_of(b", ".join(lazy.CONTENT_TYPE.findall(exchange.reply.head)))
+    return lazy.encoding_of(b", ".join(lazy.CONTENT_TYPE.findall(exchange.reply.head)).decode())
 
 
 def received_cookies(_: object, exchange: Exchange) -> RequestsCookieJar:

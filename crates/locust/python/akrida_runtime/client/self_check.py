@@ -46,9 +46,28 @@ def get_caught(client: Any) -> Any:
     return response
 
 
-def post_with_hooks(client: Any) -> Any:
-    hooks = {"response": lambda response, **_: response.headers.update(C="3")}
-    return client.post("/moved", data={"a": "b"}, cookies={"a": "1"}, auth=("a", "b"), hooks=hooks)
+def post_by_hops(client: Any) -> Any:
+    if hasattr(client, "hooks"):
+        hooks = {"response": lambda response, **_: response.headers.update(C="3")}
+        return client.post("/moved", data={"a": "b"}, cookies={"a": "1"}, auth=("a", "b"), hooks=hooks)
+    return client.post("/moved", data="a", max_retries=0)
+
+
+def post_heard(client: Any) -> Any:
+    """Has the arguments that Locust's `request` handles itself, and a listener."""
+    heard: list[object] = []
+
+    def listen(response: Any, context: Any, url: str, **others: Any) -> None:
+        heard.append((type(response), response.url, context, url, sorted(others)))
+
+    client.request_event.add_listener(listen)
+    try:
+        options = {"auth": ("a", "b"), "allow_redirects": False, "context": {"a": 1}}
+        response = client.post("/moved", data={"a b": ["c/d", 1, None]}, params={"e": 1.5}, **options)
+    finally:
+        client.request_event.remove_listener(listen)
+    response.heard = heard
+    return response
 
 
 def get_broken(client: Any) -> Any:
@@ -66,10 +85,10 @@ PROBES: dict[str, list[Probe]] = {
     "streams": [lambda client: client.get("/page", stream=True)],
     "uploads": [lambda client: client.post("/page", data={"a": "b"}, files={"c": ("c.txt", b"d")})],
     "errors": [get_broken, get_refused],
-    "hops": [post_with_hooks],
-    "preparation": [post_with_hooks],
-    "sessions": [post_with_hooks],
-    "recording": [post, get_caught, get_broken, get_refused],
+    "hops": [post_by_hops],
+    "preparation": [post_by_hops],
+    "sessions": [post_by_hops],
+    "recording": [post, get_caught, post_heard, get_broken, get_refused],
 }
 VIEWS: dict[str, Probe] = {
     "type": type,
@@ -78,6 +97,7 @@ VIEWS: dict[str, Probe] = {
     "content": lambda response: (response.content, response.text),
     "history": lambda response: [(hop.status_code, hop.content) for hop in response.history],
     "request": lambda response: (response.request.url, list(response.request.headers.items()), response.request.body),
+    "listener": lambda response: response.heard,
     "error": lambda response: (type(response.error), str(response.error)),
 }
 

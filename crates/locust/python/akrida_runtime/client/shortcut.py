@@ -1,4 +1,4 @@
-"""Records a request of the fast path without Locust's `request` and its event, where the file would not see them.
+"""Records a request of the fast path without Locust's `request`, and without its event unless the file listens.
 
 They cost more than the rest of a request.
 """
@@ -23,6 +23,7 @@ from .tally import tally
 
 SESSION_TYPES = (HttpSession, FastHttpSession)
 STOCK_CONTEXT = User.context
+NO_CONTEXT: dict[str, Any] = {}
 
 patches: Any = None
 # What Locust has made of an outcome, and its text: by the type of response, the name, and the status line or error.
@@ -46,12 +47,10 @@ def watch_locust() -> None:
 
 
 def is_open(session: Any) -> bool:
-    event, user, attributes = session.request_event, session.user, session.__dict__
+    event, attributes = session.request_event, session.__dict__
     return (
         type(event) is EventHook
-        and event._handlers == tally.listeners
         and len(event.__dict__) == 1
-        and (user is None or getattr(user.context, "__func__", None) is STOCK_CONTEXT)
         and type(session) in SESSION_TYPES
         and "_send_request_safe_mode" not in attributes
         and "_build_url" not in attributes
@@ -59,9 +58,16 @@ def is_open(session: Any) -> bool:
     )
 
 
+def context_of(user: Any, given: Any) -> Any:
+    """What the event gets. None stands for an empty one, which few requests need."""
+    if given is NO_CONTEXT and (user is None or getattr(user.context, "__func__", None) is STOCK_CONTEXT):
+        return None
+    return {**user.context(), **given} if user else given
+
+
 def record(response: Any, call: tuple[Any, ...], exchange: Exchange, is_success: bool, verdict: Any = None) -> bool:
-    """False if Locust has to: for a listener that was added meanwhile, and for the first failure of its kind."""
-    method, name, _, _, event = call
+    """False if Locust has to: for the file's listeners, and for the first failure of its kind."""
+    method, name, _, _, _, event = call
     if event._handlers != tally.listeners:
         return False
     failure = None
@@ -94,7 +100,7 @@ def length_of(exchange: Exchange) -> int:
 
 
 def extend(context_manager: Any, successes: Container[int]) -> None:
-    """Lets Locust's class finish responses that have `akrida_call`: method, name, URL, start and `request` event."""
+    """Lets Locust's class finish responses that have `akrida_call`: method, name, URL, start, context and event."""
     stock_exit = context_manager.__exit__
 
     @functools.wraps(stock_exit)
@@ -138,12 +144,12 @@ def recorded_failure(response: Any) -> Any:
 
 
 def request_meta(response: Any, exchange: Exchange) -> dict[str, Any]:
-    method, name, url, start_time, _ = response.akrida_call
+    method, name, url, start_time, context, _ = response.akrida_call
     return {
         "request_type": method,
         "response_time": exchange.total.took_us / 1000,
         "name": name,
-        "context": {},
+        "context": {} if context is None else context,
         "response": response,
         "exception": recorded_failure(response),
         "start_time": start_time,
