@@ -71,7 +71,7 @@ class Recorder:
         self.side_entries = SideEntries(environment)
         self.reported_at = time.monotonic()
         self.is_open_model = False
-        self.stock_log = stats.StatsEntry.log
+        self.stock_log: Callable[[Any, Any, Any], None] = stats.StatsEntry.log
         self.may_defer = all(module_of(one) == "locust.stats" for one in read_methods(stats))
         if self.may_defer and not deferred_stats.matches_locust():
             self.may_defer = False
@@ -347,24 +347,27 @@ class Recorder:
         if self.has_child_sent():
             notices.warn("requests_unreported", OF_CHILDREN)
         deferred_stats.flush()
-        scratch = stats.RequestStats(use_response_times_cache=False)
+        total, added = (stats.RequestStats(use_response_times_cache=False).total for _ in range(2))
+        blank = added.serialize()
         entries, failed, phases, side, shapes = [], [], [], [], []
         for live, pending in self.samples.items():
-            entry = entry_of(scratch, live, pending)
-            if (entry.min_response_time or 0) < 0:
+            entry = entry_of(live, pending)
+            name, method = entry["name"], entry["method"]
+            if (entry["min_response_time"] or 0) < 0:
                 notices.count("negative_time", NEGATIVE_TIME, sum(time_ms < 0 for time_ms in as_floats(pending.times)))
             if (live.name, live.method) in self.side_entries:
-                side.append([entry.name, entry.method])
+                side.append([name, method])
             else:
-                scratch.total.extend(entry)
-            entries.append(entry.serialize())
+                vars(added).update(entry)
+                total.extend(added)
+            entries.append({**blank, **entry})
             if of_entry := phases_of(pending):
-                phases.append([entry.name, entry.method, of_entry])
+                phases.append([name, method, of_entry])
             if pending.shapes:
                 rows = [[*key, bool(is_html), count] for key, (count, is_html) in pending.shapes.items()]
-                shapes.append([entry.name, entry.method, rows])
+                shapes.append([name, method, rows])
             if pending.failures:
-                failed.append([entry.name, entry.method, count_rounded(as_floats(pending.failed_times))])
+                failed.append([name, method, count_rounded(as_floats(pending.failed_times))])
         # Older versions would quote the text once more.
         errors = {
             stats.StatsError.create_key(*key): {**one.serialize(), "error": key[2]} for key, one in self.errors.items()
@@ -376,7 +379,7 @@ class Recorder:
         before, self.reported_at = self.reported_at, time.monotonic()
         return {
             "stats": entries,
-            "stats_total": scratch.total.serialize(),
+            "stats_total": total.serialize(),
             "errors": errors,
             "failed_response_times": failed,
             "response_time_digits": 3,

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import itertools
 import math
 import time
 from collections import Counter
+from collections.abc import Iterable
 from typing import Any
 
-from locust import stats
-
 from .client.tally import tally
+
+UNCOUNTED_VALUES_MAX = 32
 
 
 def three_digits(milliseconds: float) -> float:
@@ -17,20 +19,25 @@ def three_digits(milliseconds: float) -> float:
     return round(milliseconds, 2 - math.floor(math.log10(milliseconds))) if milliseconds > 0 else 0
 
 
+def count_each(values: list[Any]) -> Iterable[tuple[Any, int]]:
+    """Values with their counts. Those of a short list may repeat, because a `Counter` would cost more than it saves."""
+    return Counter(values).items() if len(values) > UNCOUNTED_VALUES_MAX else zip(values, itertools.repeat(1))
+
+
 def count_rounded(times: list[float]) -> dict[float, int]:
-    counts: Counter[float] = Counter()
-    for milliseconds, count in Counter(times).items():
-        counts[three_digits(milliseconds)] += count
-    return dict(counts)
+    counts: dict[float, int] = {}
+    for milliseconds, count in count_each(times):
+        rounded = three_digits(milliseconds)
+        counts[rounded] = counts.get(rounded, 0) + count
+    return counts
 
 
 def count_rounded_us(times_us: list[int]) -> dict[int, int]:
-    counts: Counter[int] = Counter()
-    for microseconds, count in Counter(times_us).items():
-        counts[max(microseconds, 0) if microseconds < 1000 else round(microseconds, 3 - len(str(microseconds)))] += (
-            count
-        )
-    return dict(counts)
+    counts: dict[int, int] = {}
+    for microseconds, count in count_each(times_us):
+        rounded = round(microseconds, 3 - len(str(microseconds))) if microseconds >= 1000 else max(microseconds, 0)
+        counts[rounded] = counts.get(rounded, 0) + count
+    return counts
 
 
 def as_floats(times: list[Any]) -> list[float]:
@@ -122,17 +129,23 @@ def take_tally() -> dict[str, Any]:
     return taken
 
 
-def entry_of(scratch: Any, live: Any, pending: Samples) -> Any:
-    entry: Any = stats.StatsEntry(scratch, str(live.name), str(live.method), use_response_times_cache=False)
-    times = as_floats(pending.times)
-    entry.start_time, entry.last_request_timestamp = live.start_time, live.last_request_timestamp
-    entry.num_requests, entry.num_failures = len(pending.times), pending.failures
-    entry.num_none_requests = len(pending.times) - len(times)
-    entry.total_response_time = sum(times)
-    entry.min_response_time, entry.max_response_time = min(times, default=None), max(times, default=0)
-    entry.response_times = count_rounded(times)
-    entry.total_content_length = int(pending.content_length)
+def entry_of(live: Any, pending: Samples) -> dict[str, Any]:
+    """The fields of a `StatsEntry` that has only these requests. A real one costs too much with thousands of names."""
+    times, requests, failures = as_floats(pending.times), len(pending.times), pending.failures
     second = int(live.last_request_timestamp or time.time())
-    entry.num_reqs_per_sec = {second: entry.num_requests}
-    entry.num_fail_per_sec = {second: entry.num_failures} if entry.num_failures else {}
-    return entry
+    return {
+        "name": str(live.name),
+        "method": str(live.method),
+        "start_time": live.start_time,
+        "last_request_timestamp": live.last_request_timestamp,
+        "num_requests": requests,
+        "num_failures": failures,
+        "num_none_requests": requests - len(times),
+        "total_response_time": sum(times),
+        "min_response_time": min(times) if times else None,
+        "max_response_time": max(times) if times else 0,
+        "response_times": count_rounded(times),
+        "total_content_length": int(pending.content_length),
+        "num_reqs_per_sec": {second: requests},
+        "num_fail_per_sec": {second: failures} if failures else {},
+    }

@@ -153,6 +153,25 @@ for name, (change, clients) in CHANGES.items():
     add(f"project_instrumented_changes_{name}", instrumented(lambda t: t.post(data=b"a"), change), clients)
 
 
+LARGE = bytes(range(32, 127)) * 700
+
+
+@case()
+def project_large_stream(t):
+    for steps in (reply(LARGE), (reply(LARGE)[:-9], CLOSE)):
+        sizes = []
+        t.see(attempt(sizes.extend, map(len, t.get(steps, stream=True).iter_content(5000))))
+        t.see(sizes)
+    with t.get(reply(LARGE), stream=True, catch_response=True, context={"a": 1}) as response:
+        t.see([response.request_meta, list(response.iter_content(30_000))])
+    next(t.get(reply(LARGE), stream=True).iter_content(5000))
+
+
+@case(HTTP)
+def project_path_of_request(t):
+    return [t.client.get(t.path + end).request.path_url for end in ("", "?a=b", "?", "#a", ";a?b;c", "//a", " ü")]
+
+
 @case(FAST)
 def project_text_after_headers(t):
     for content_type in (None, "text/plain; charset=latin-1"):

@@ -24,6 +24,7 @@ from .fasthttp_hops import ByHops
 from .fasthttp_objects import (
     CONTENT_TYPES,
     VALID_STATUSES,
+    attach_stream,
     content_of,
     error_of,
     http_log,
@@ -92,6 +93,8 @@ def install() -> None:
     stock_request, stock_send = session_type.request, session_type._send_request_safe_mode
     # Older versions find their event elsewhere, and change the headers that they are given.
     has_shortcut = ACCEPTED_CODINGS in stock_request.__code__.co_consts and hasattr(session_type, "rename_request")
+    # Some look for another header.
+    counts_stream_length = "content-length" in stock_request.__code__.co_consts
 
     @functools.wraps(stock_send)
     def send_request(session: Any, method: Any, url: Any, **options: Any) -> Any:
@@ -107,51 +110,60 @@ def install() -> None:
         clock.add_fast_call(sent.total)
         response = response_of(sent, {"akrida_exchange": sent, "akrida_phases": sent.phases()})
         if is_stream:
-            response._response, response.headers, response._is_stream_consumed = opened, opened._headers_index, False
+            attach_stream(response, opened)
         return response
+
+    def leave_to_locust(is_stream: Any, /, *arguments: Any, **options: Any) -> Any:
+        """Its `request` does not pass `stream` on."""
+        if not is_stream:
+            return stock_request(*arguments, **options)
+        clock = clock_of_greenlet()
+        clock.is_stream = True
+        try:
+            return stock_request(*arguments, **options)
+        finally:
+            clock.is_stream = False
 
     @functools.wraps(stock_request)
     def request(session: Any, method: Any, url: Any, name: Any = None, *arguments: Any, **options: Any) -> Any:
         start_time = time()
         try:
-            # Locust does not pass `stream` on.
-            if options.get("stream") or (len(arguments) > STREAM_POSITION and arguments[STREAM_POSITION]):
-                clock = clock_of_greenlet()
-                clock.is_stream = True
-                try:
-                    return stock_request(session, method, url, name, *arguments, **options)
-                finally:
-                    clock.is_stream = False
+            is_stream = options.get("stream") or (len(arguments) > STREAM_POSITION and arguments[STREAM_POSITION])
             if (
                 arguments
+                or (is_stream and not counts_stream_length)
                 or "files" in options
                 or type(url) is not str
                 or type(options.get("data")) not in SHORTCUT_BODIES
                 or not features.recording
                 or not shortcut.is_open(session)
             ):
-                return stock_request(session, method, url, name, *arguments, **options)
+                return leave_to_locust(is_stream, session, method, url, name, *arguments, **options)
             label = name or session.request_name or url
             full_url = f"{session.base_url}{url}" if url[:1] == "/" else session._build_url(url)
             context = shortcut.context_of(session.user, options.get("context", NO_CONTEXT))
             send_call = send if options.get("allow_redirects", True) else send_without_redirects
-            sent = send_call(session.client, method, full_url, options_of(session, options))
+            sent = send_call(session.client, method, full_url, options_of(session, options), is_stream)
+            if is_stream and not isinstance(sent, Call):
+                sent, opened = open_stream(sent)
             if isinstance(sent, Call):
                 if context is None:
-                    return carry_out(sent, stock_request, session, method, url, name, **options)
+                    return carry_out(sent, leave_to_locust, is_stream, session, method, url, name, **options)
                 options["context"] = context
-                return carry_out(sent, stock_request, WithoutUser(session), method, url, name, **options)
+                return carry_out(sent, leave_to_locust, is_stream, WithoutUser(session), method, url, name, **options)
             tally.fast += 1
             event, is_caught = session.request_event, options.get("catch_response")
             call = (method, label, full_url, start_time, context, event)
             attributes = {"akrida_exchange": sent, "akrida_call": call}
             # A listener gets another object than the block.
-            if is_caught and event._handlers == tally.listeners:
+            if is_caught and not is_stream and event._handlers == tally.listeners:
                 caught: Any = object.__new__(fasthttp.ResponseContextManager)
                 caught.__dict__, caught._catch_response, caught._cached_content = attributes, True, content_of(sent)
                 uncounted.begin_block(caught, (label, method))
                 return caught
             response, is_success = response_of(sent, attributes), sent.reply.status in VALID_STATUSES
+            if is_stream:
+                attach_stream(response, opened)
             if is_caught or not shortcut.record(response, call, sent, is_success):
                 response.akrida_phases, meta = sent.phases(), shortcut.request_meta(response, sent)
                 meta["exception"] = None if is_success else response.error
@@ -189,7 +201,7 @@ def install() -> None:
     )
 
 
-def send(agent: Any, method: Any, url: Any, options: dict[str, Any], is_stream: bool = False) -> Exchange | Call:
+def send(agent: Any, method: Any, url: Any, options: dict[str, Any], is_stream: bool) -> Exchange | Call:
     try:
         changed = stock.patches.reason_in_batch()
         if changed or not features.templates or (is_stream and not features.streams):
@@ -235,10 +247,12 @@ def send(agent: Any, method: Any, url: Any, options: dict[str, Any], is_stream: 
     )
 
 
-def send_without_redirects(agent: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchange | Call:
+def send_without_redirects(
+    agent: Any, method: Any, url: Any, options: dict[str, Any], is_stream: bool
+) -> Exchange | Call:
     """As in Locust, the agent's other requests follow none meanwhile."""
     statuses, agent.redirect_response_codes = agent.redirect_response_codes, frozenset()
-    sent = send(agent, method, url, options)
+    sent = send(agent, method, url, options, is_stream)
     agent.redirect_response_codes = statuses
     return sent
 

@@ -16,7 +16,7 @@ from locust.contrib.fasthttp import FastRequest, FastResponse, LocustUserAgent
 from . import lazy
 from .call import Call, Replay
 from .fast import Exchange
-from .link import IS_ENCODED, aborted
+from .link import IS_ENCODED, WAS_CHUNKED, aborted
 from .pools import Pool
 from .sockets import NativeSocket
 
@@ -34,8 +34,25 @@ CONTENT_TYPES = {
     "text": "text/plain; charset=utf-8",
     "bytes": "application/octet-stream",
 }
+PARSED_AHEAD_BYTES_MIN = 16 * 1024
 NO_POOL = types.SimpleNamespace(return_socket=lambda _: None, release_socket=lambda _: None)
-STREAM_POOL = types.SimpleNamespace(return_socket=NativeSocket.release, release_socket=NativeSocket.close)
+STREAM_POOL: Any = types.SimpleNamespace(return_socket=NativeSocket.release, release_socket=NativeSocket.close)
+
+
+class SizedResponse(HTTPSocketPoolResponse):
+    """A stream of a known length. It parses a large part that has arrived at once, and not for each piece.
+
+    The end waits for its turn, because that releases the connection.
+    """
+
+    akrida_unparsed_bytes = 0
+
+    def _receive(self, size: int) -> None:
+        rest: Any = self._sock
+        ahead = min(len(rest.received) - rest.offset, self.akrida_unparsed_bytes - size) if rest else 0
+        buffered = len(self._body_buffer)
+        super()._receive(max(size, ahead) if ahead >= PARSED_AHEAD_BYTES_MIN else size)
+        self.akrida_unparsed_bytes -= len(self._body_buffer) - buffered
 
 
 def open_stream(exchange: Exchange) -> tuple[Exchange | Call, Any]:
@@ -44,7 +61,12 @@ def open_stream(exchange: Exchange) -> tuple[Exchange | Call, Any]:
     assert rest is not None
     rest.unread(exchange.reply.head)
     try:
-        return exchange, parse(exchange, rest, STREAM_POOL)
+        length = lazy.content_length(exchange.reply.head) or 0
+        if length < PARSED_AHEAD_BYTES_MIN or exchange.reply.flags & WAS_CHUNKED:
+            return exchange, parse(exchange, rest, STREAM_POOL)
+        made = parse(exchange, rest, STREAM_POOL, SizedResponse)
+        made.akrida_unparsed_bytes = length - len(made._body_buffer)
+        return exchange, made
     except Exception:
         rest.close()
         call = Call("an irregular response")
@@ -82,6 +104,10 @@ def response_of(exchange: Exchange, attributes: dict[str, Any]) -> Any:
             response_of(hop, {"akrida_exchange": hop, "akrida_last": exchange}) for hop in exchange.previous.hops()
         ]
     return response
+
+
+def attach_stream(response: Any, opened: Any) -> None:
+    response._response, response.headers, response._is_stream_consumed = opened, opened._headers_index, False
 
 
 def with_native_times(response: Any) -> Any:
@@ -151,8 +177,8 @@ def parsed(_: object, exchange: Exchange) -> Any:
     return made
 
 
-def parse(exchange: Exchange, source: Any, pool: Any) -> Any:
-    made = HTTPSocketPoolResponse(source, pool, method=exchange.form.method)
+def parse(exchange: Exchange, source: Any, pool: Any, kind: Any = HTTPSocketPoolResponse) -> Any:
+    made = kind(source, pool, method=exchange.form.method)
     made._sent_request = exchange.sent_head
     return made
 

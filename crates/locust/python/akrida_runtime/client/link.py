@@ -7,6 +7,7 @@ import contextlib
 import errno
 import itertools
 import json
+import mmap
 import os
 import struct
 from time import perf_counter
@@ -126,7 +127,8 @@ class Link:
         self.is_flush_due = False
         # Counts the batches of replies.
         self.batch = 0
-        self.buffer = memoryview(bytearray(READ_BYTES))
+        # Its slices are `bytes` without a further step.
+        self.buffer = mmap.mmap(-1, READ_BYTES, mmap.MAP_PRIVATE)
         self.cached_bodies: list[bytes | None] = [None] * BODIES_MAX
         self.body_positions = itertools.cycle(range(BODIES_MAX))
         # Of the connections that the import has created. Each child of a template gets its own.
@@ -268,7 +270,7 @@ class Link:
         self.batch += 1
         for reply in replies:
             tally.exchanges += reply.flags & IS_EXCHANGE
-            if reply.status != 200 and reply.status:
+            if reply.status not in (200, 0):
                 tally.not_200 += 1
             greenlet = take(reply.connection, None)
             if greenlet is not None:
@@ -281,21 +283,20 @@ class Link:
                     self.has_no_cancellations.set()
 
     def receive(self) -> list[Reply]:
-        data = self.buffer[: self.socket.recv_into(self.buffer)]
-        start, end, replies = 0, len(data), []
+        data, replies = self.buffer, []
+        start, end = 0, self.socket.recv_into(data)
         size, unpack, new = REPLY.size, REPLY.unpack_from, tuple.__new__
         while start + size <= end:
             fields = unpack(data, start)
-            body_start = start + size + fields[1]
+            head_start = start + size
+            body_start = head_start + fields[1]
             body_end = body_start + fields[2]
             if body_end > end:
                 break
-            replies.append(
-                new(Reply, (*fields, data[start + size : body_start].tobytes(), data[body_start:body_end].tobytes()))
-            )
+            replies.append(new(Reply, (*fields, data[head_start:body_start], data[body_start:body_end])))
             start = body_end
         if start < end or not end:
-            replies.append(self.complete_reply(data[start:]))
+            replies.append(self.complete_reply(memoryview(data)[start:end]))
         return replies
 
     def complete_reply(self, begun: memoryview) -> Reply:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import urllib3
+from requests import Response
 
 from . import lazy
 from .fast import Exchange
@@ -17,13 +18,13 @@ from .sockets import NativeSocket
 CHUNK_SIZE = re.compile(rb"([0-9a-fA-F]{1,5})\r\n")
 # urllib3 buffers larger pieces better.
 PIECE_BYTES_MAX = 1024 * 1024
+NEW_ATTRIBUTES = frozenset(("akrida_exchange", "akrida_head_s", "akrida_is_read"))
 StockResponse: Any = urllib3.HTTPResponse
 
 
 class RawResponse(StockResponse):  # type: ignore[misc]
     """Until `convert` it has none of the attributes of its base."""
 
-    NEW_ATTRIBUTES = frozenset(("akrida_exchange", "akrida_head_s", "akrida_is_read"))
     akrida_read_bytes = akrida_chunk_left = 0
 
     def __init__(self, exchange: Exchange, is_read: bool) -> None:
@@ -79,6 +80,21 @@ class RawResponse(StockResponse):  # type: ignore[misc]
         yield from self.stream(amt, decode_content=decode_content)
 
 
+def take_content(response: Any) -> None:
+    """Does what reading `content` does, without the generators if the body has come whole and is untouched."""
+    raw = response.raw
+    if type(response) is Response and is_untouched(raw) and response._content is False and response.status_code:
+        rest, content = raw.akrida_exchange.rest, raw.akrida_exchange.content
+        if content is not None and not response._content_consumed:
+            rest.received, response._content = b"", content
+            finish(raw, rest)
+    _ = response.content
+
+
+def is_untouched(raw: Any) -> bool:
+    return type(raw) is RawResponse and raw.__dict__.keys() == NEW_ATTRIBUTES and not raw.akrida_is_read
+
+
 def has_body(exchange: Exchange) -> bool:
     return exchange.form.method != "HEAD" and exchange.reply.status not in (204, 304)
 
@@ -114,7 +130,13 @@ def read_piece(raw: RawResponse, rest: NativeSocket, amount: int | None) -> byte
 
 def read_chunk(raw: RawResponse, rest: NativeSocket, amount: int | None) -> bytes | None:
     """The same for a chunk, or a part of one."""
-    left, skipped = raw.akrida_chunk_left, 0
+    left, skipped, data = raw.akrida_chunk_left, 0, rest.received
+    if not left and (whole := CHUNK_SIZE.match(data, rest.offset)):
+        # Nearly all chunks have arrived whole, and fit into a piece.
+        start, count = whole.end(), int(whole[1], 16)
+        if 0 < count <= (amount or count) and data[start + count : start + count + 2] == b"\r\n":
+            rest.offset = start + count + 2
+            return data[start : start + count]
     if not left:
         size = fill(rest, 3) and CHUNK_SIZE.match(rest.received, rest.offset)
         if not size:

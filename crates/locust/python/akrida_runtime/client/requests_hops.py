@@ -15,6 +15,7 @@ import requests
 import urllib3
 from requests import PreparedRequest, sessions
 from requests.adapters import HTTPAdapter
+from requests.models import RequestEncodingMixin
 from requests.structures import CaseInsensitiveDict
 from requests.utils import select_proxy
 
@@ -28,7 +29,7 @@ from .features import of_requests as features
 from .forms import ONLY_TEXT, Form, NotFast, are_plain, merge_headers, split_url, split_urls
 from .link import EXCHANGE, PAYLOAD_BYTES_MAX, SETS_COOKIES, STREAM
 from .patches import Watch
-from .raw_response import RawResponse
+from .raw_response import RawResponse, is_untouched
 from .requests_forms import (
     ADAPTER_METHODS,
     Statuses,
@@ -152,9 +153,22 @@ def install() -> None:
     type.__setattr__(requests.Session, "prepare_request", prepare_request)
     type.__setattr__(HTTPAdapter, "send", send_hop)
     vars(sessions).update(extract_cookies_to_jar=extract_cookies)
+    install_path_url()
     install_below_adapter()
     patches.sending, patches.preparation = Watch(*WATCHED, also=logging_reason), Watch(*PREPARATION_WATCHED)
     patches.below_urlopen = Watch(*WATCHED_BELOW_URLOPEN, also=logging_reason)
+
+
+def install_path_url() -> None:
+    """Locust and auth objects ask for it, and stock code parses the URL each time."""
+    stock = vars(RequestEncodingMixin)["path_url"].fget
+
+    @functools.wraps(stock)
+    def path_url(request: Any) -> Any:
+        parts = split_urls.get(request.url) if type(request.url) is str else None
+        return parts[1] if parts else stock(request)
+
+    type.__setattr__(RequestEncodingMixin, "path_url", property(path_url))
 
 
 def install_below_adapter() -> None:
@@ -177,8 +191,7 @@ def install_below_adapter() -> None:
 
     @functools.wraps(stock_build)
     def build_response(adapter: Any, req: Any, resp: Any) -> Any:
-        is_untouched = type(resp) is RawResponse and vars(resp).keys() == RawResponse.NEW_ATTRIBUTES
-        return response_around(resp, req) if is_untouched else stock_build(adapter, req, resp)
+        return response_around(resp, req) if is_untouched(resp) else stock_build(adapter, req, resp)
 
     type.__setattr__(urllib3.HTTPConnectionPool, "urlopen", urlopen)
     type.__setattr__(HTTPAdapter, "build_response", build_response)
@@ -234,7 +247,7 @@ def prepare_head(session: Any, request: Any) -> Any:
     if request.params or session.params or not is_plain(request.url):
         prepared.prepare_url(request.url, sessions.merge_setting(request.params, session.params))
     origin, target = split(prepared.url)
-    own = dict(request.headers)
+    own = dict(request.headers.items())
     # Plain values, which may change with each request, are put in afterwards.
     is_filled = bool(own) and ONLY_TEXT.issuperset(map(type, own)) and are_plain(own.values())
     layers = (layer_of(session.headers), tuple(own if is_filled else own.items()))

@@ -20,6 +20,7 @@ from .call import current_call
 from .fast import REDIRECTS
 from .features import of_requests as features
 from .patches import Watch
+from .raw_response import take_content
 from .requests_transport import run_hop
 
 SESSION_METHODS = ("send", "prepare_request", "get_adapter", "merge_environment_settings")
@@ -58,7 +59,8 @@ def install() -> None:
         follows = options.pop("allow_redirects", True)
         settings = {"timeout": options.pop("timeout", None), "proxies": OrderedDict()}
         for name in ("stream", "verify", "cert"):
-            settings[name] = merge_setting(options.pop(name, None), getattr(session, name))
+            own, of_session = options.pop(name, None), getattr(session, name)
+            settings[name] = of_session if own is None else merge_setting(own, of_session)
         options.update(data=options.get("data") or {}, params=options.get("params") or {})
         prepared = session.prepare_request(requests.Request(method.upper(), url, **options))
         return run_hop(functools.partial(send, session, follows), session, prepared, settings)
@@ -93,5 +95,5 @@ def send(session: Any, follows: bool, request: Any, **settings: Any) -> Any:
         else:
             response._next = next(later, None)
     if not settings["stream"]:
-        _ = response.content
+        take_content(response)
     return response

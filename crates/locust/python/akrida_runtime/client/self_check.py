@@ -70,6 +70,10 @@ def post_heard(client: Any) -> Any:
     return response
 
 
+def get_stream(client: Any) -> Any:
+    return client.get("/page", stream=True)
+
+
 def get_broken(client: Any) -> Any:
     return client.get("/broken")
 
@@ -82,13 +86,13 @@ def get_refused(client: Any) -> Any:
 PROBES: dict[str, list[Probe]] = {
     "templates": [post],
     "redirects": [lambda client: client.post("/moved", data="a")],
-    "streams": [lambda client: client.get("/page", stream=True)],
+    "streams": [get_stream],
     "uploads": [lambda client: client.post("/page", data={"a": "b"}, files={"c": ("c.txt", b"d")})],
     "errors": [get_broken, get_refused],
     "hops": [post_by_hops],
     "preparation": [post_by_hops],
     "sessions": [post_by_hops],
-    "recording": [post, get_caught, post_heard, get_broken, get_refused],
+    "recording": [post, get_caught, post_heard, get_stream, get_broken, get_refused],
 }
 VIEWS: dict[str, Probe] = {
     "type": type,

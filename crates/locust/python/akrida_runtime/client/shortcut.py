@@ -11,7 +11,7 @@ from typing import Any
 
 from locust import User
 from locust.clients import HttpSession
-from locust.contrib.fasthttp import FastHttpSession
+from locust.contrib.fasthttp import FastHttpSession, FastResponse
 from locust.event import EventHook
 from locust.stats import StatsError
 
@@ -145,7 +145,7 @@ def recorded_failure(response: Any) -> Any:
 
 def request_meta(response: Any, exchange: Exchange) -> dict[str, Any]:
     method, name, url, start_time, context, _ = response.akrida_call
-    return {
+    meta = {
         "request_type": method,
         "response_time": exchange.total.took_us / 1000,
         "name": name,
@@ -156,3 +156,7 @@ def request_meta(response: Any, exchange: Exchange) -> dict[str, Any]:
         "url": url,
         "response_length": length_of(exchange),
     }
+    # A listener may write its arguments as columns, in their order.
+    if isinstance(response, FastResponse):
+        meta["response_time"] = meta.pop("response_time")
+    return meta
