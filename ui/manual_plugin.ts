@@ -19,10 +19,7 @@ export function manual(): Plugin {
 
 function toModule(markdown: string, path: string): string {
   const isContents = path.endsWith("SUMMARY.md");
-  // The internals are for maintainers, and stay in the repository.
-  const text = isContents
-    ? markdown.replace(/^# Summary\n|^# Internals\n[\s\S]*/gm, "").replace(/^#/gm, "##")
-    : markdown;
+  const text = isContents ? markdown.replace("# Summary\n", "").replace(/^#/gm, "##") : markdown;
   const pictures: string[] = [];
   const html = new Marked().parse(text, { async: false, renderer: createRenderer(path, pictures, isContents) });
   const parts = html.split(PICTURE).map((part, at) => (at % 2 === 0 ? JSON.stringify(part) : `picture${part}`));
@@ -62,7 +59,7 @@ function toAddress(href: string, from: string): string | null {
   }
   const [file = "", section] = href.split("#");
   const page = relative(DOCS, file === "" ? from : resolve(dirname(from), file));
-  if (!page.endsWith(".md") || /^(\.\.|internals)\//.test(page)) {
+  if (!page.endsWith(".md") || page.startsWith("../")) {
     return null;
   }
   return `#manual/${page.slice(0, -".md".length)}${section ? `?section=${section}` : ""}`;

@@ -41,7 +41,7 @@ export default defineConfig({
   },
   server: {
     // The manual and the schema of scenarios lie outside this directory.
-    fs: { allow: [".", "../docs", "../crates/scenario/src/schema.json"] },
+    fs: { allow: [".", "../docs", "../book.toml", "../crates/scenario/src/schema.json"] },
     // `npm run dev` beside a master.
     proxy: {
       "^/(api|stats|exceptions|logs|tasks)": { target: process.env.AKRIDA_MASTER ?? "http://127.0.0.1:8089", ws: true },

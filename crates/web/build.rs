@@ -5,8 +5,9 @@ use std::process::{Command, ExitCode};
 use std::{env, fs, io};
 
 /// The source files and directories of the web UI, which has the manual and completes scenarios.
-const SOURCES: [&str; 11] = [
+const SOURCES: [&str; 12] = [
     "../docs",
+    "../book.toml",
     "../crates/scenario/src/schema.json",
     "manual_plugin.ts",
     "src",

@@ -13,8 +13,9 @@ from clusters import AKRIDA, ROOT, Cluster, is_ok, request, wait_for
 
 BLOCK = re.compile(r"(.*?)^```(\w+)\n(.*?)^```\n", re.DOTALL | re.MULTILINE)
 FILE = re.compile(r"(Save|Append)\s[^`]*`([\w.]+)`[^`]*\Z")
-PORT = re.compile(r"(?:(?<=127\.0\.0\.1:)|(?<=--port )|(?<=port: ))\d+")
+PORT = re.compile(r"(?:(?<=127\.0\.0\.1:)|(?<=--port )|(?<=--web-port )|(?<=port: ))\d+")
 WARNING = re.compile(r"^.*(?:\bWARN\b|\bERROR\b|\bWarning\b).*", re.MULTILINE)
+BUSY_MACHINE = "validity: { degraded_lag: 30s, invalid_lag: 60s, accept: [cpu] }\n"
 Shown = collections.namedtuple("Shown", "text")
 Done = collections.namedtuple("Done", "code output")
 

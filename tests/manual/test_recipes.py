@@ -7,11 +7,11 @@ import uuid
 from urllib.parse import parse_qsl
 
 import pytest
-from clusters import ROOT, wait_for
+from clusters import ROOT, is_ok, wait_for
+from conftest import BUSY_MACHINE
 from servers import RecorderHandler, Server
 
 LLM_LIMITS = {"< 900ms": "< 60s", "< 90ms": "< 60s"}
-BUSY_MACHINE = "validity: { degraded_lag: 30s, invalid_lag: 60s, accept: [cpu] }\n"
 TEST_TYPES = {
     "smoke": {},
     "load": {"for: 2m": "for: 1s", "for: 15m": "for: 1s", "- p95 < 300ms": "- p95 < 30000ms"},
@@ -104,14 +104,34 @@ def test_recording(reader):
     assert reader.type("IMPORT_PASSWORD=wrong akrida -f shop.yml --headless").code == 1
 
 
-def test_failed_run(reader):
-    reader.open("recipes/failed-run.md")
+def test_web_application(reader):
+    reader.environment["PATH"] = f"{ROOT}/target/tools/django/bin:{reader.environment['PATH']}"
+    shorter = {
+        "1s..3s": "100ms",
+        "users: 10, spawn_rate: 1/s, for: 1m, warm_up: 15s }\n": "users: 2, for: 20s, warm_up: 1s }\n" + BUSY_MACHINE,
+        "p95 < 500ms": "p95 < 60000ms",
+        "--strict": "--strict --stop-timeout 60s",
+    }
+    reader.open("recipes/web-application.md", shorter)
+    reader.take("pip install django")
+    for command in "export", "startproject", "migrate", "createsuperuser", "runserver":
+        reader.follow(command)
+    wait_for("Django", lambda: is_ok(reader.ports[8000], "/admin/login/"))
+    reader.follow("--debug-user")
+    assert "Please enter the correct username and password" in reader.follow("wrong-horse", code=1)
+    reader.follow("--strict")
+    groups = int(reader.follow("Group.objects"))
+    assert groups == reader.log("django").count('"POST /admin/auth/group/add/ HTTP/1.1" 302') > 0
+
+
+def test_slow(reader):
+    reader.open("recipes/slow.md")
     reader.start_target()
-    reader.follow("shop.yml", code=1)
-    cells = re.findall(r"^\| (`[^|]+)", (ROOT / "docs/recipes/failed-run.md").read_text(), re.MULTILINE)
-    codes = re.findall(r"`(\w+)`", "".join(cells))
-    known = (ROOT / "docs/reference/checks.md").read_text()
-    assert len(codes) > 15 and [code for code in codes if f"`{code}`" not in known] == []
+    reader.follow("--html", code=1)
+    assert all(heading in reader.read("report.html") for heading in ("Phases", "First byte", "Slowest requests"))
+    assert re.search(r"/delay/400.*?passed in (\d{3}|[\d,]{5,}) ms", reader.follow("--debug-user"), re.DOTALL)
+    reader.start_target(port=8001)
+    assert re.search(r"Findings .*(did not answer|slow) from 0:", reader.follow("-H", code=1))
 
 
 def test_csrf_login(reader):

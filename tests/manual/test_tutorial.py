@@ -1,28 +1,68 @@
-"""The tutorial from top to bottom."""
+"""The README, the tutorials and the page on results, each from top to bottom."""
 
 import html
 import json
 import re
 from xml.etree import ElementTree
 
-from clusters import is_ok, wait_for
-from conftest import WARNING
+from clusters import ROOT, is_ok, wait_for
+from conftest import BUSY_MACHINE, WARNING
 
-DURATIONS = {
-    "-t 15s": "-t 6s",
-    "p95 < 300ms": "p95 < 60s",
-    "timeout: 500ms": "timeout: 2500ms",
-    "--stop-timeout 10s": "--stop-timeout 60s",
-}
+FIRST_RUN_TIMES = {"-t 15s": "-t 6s", "p95 < 300ms": "p95 < 60s"}
+CLUSTER_TIMES = {"timeout: 500ms": "timeout: 2500ms", "--stop-timeout 10s": "--stop-timeout 60s"}
 WEB_PORTS = {"m1": 8089, "m2": 8099, "m3": 8109}
 
 
-def test_tutorial(reader):
-    reader.open("tutorial/README.md", DURATIONS)
+def test_readme(reader):
+    port = reader.reserve_port()
+    reader.environment |= {"LOCUST_MASTER_BIND_HOST": "127.0.0.1", "LOCUST_MASTER_BIND_PORT": str(port)}
+    reader.environment |= {"LOCUST_WEB_HOST": "127.0.0.1", "LOCUST_WEB_PORT": str(reader.reserve_port())}
+    reader.environment |= {"AKRIDA_DATA_DIR": "data"}
+    changes = {
+        "for: 10s }\n": "for: 3s }\n" + BUSY_MACHINE,
+        "p95 < 300ms": "p95 < 60000ms",
+        "--master-host m1": f"--master-host localhost:{port}",
+    }
+    reader.open("../README.md", changes)
+    reader.start_target()
+    reader.follow("--debug-user")
+    reader.follow("--strict")
+    assert "passed" in reader.read("report.html").lower()
+    before = reader.received()
+    reader.follow("--worker")
+    assert reader.requests(reader.follow("--master"))["Aggregated"] == reader.received() - before > 100
+
+
+def test_first_run(reader):
+    reader.environment["LOCUST_WEB_HOST"] = "127.0.0.1"
+    reader.open("tutorial/first-run.md", FIRST_RUN_TIMES)
     write_and_run(reader)
+    reader.follow("--web-port")
+    wait_for("the web UI", lambda: is_ok(reader.ports[8089], "/"))
     read_failed_report(reader)
     gate_pipeline(reader)
+    stop_everything(reader)
+
+
+def test_cluster(reader):
+    reader.open("tutorial/cluster.md", CLUSTER_TIMES)
+    reader.start_target()
     kill_leader(reader)
+    stop_everything(reader)
+
+
+def test_reading_a_result(reader):
+    reader.open("explanation/verdict.md")
+    reader.start_target()
+    reader.follow("shop.yml", code=1)
+    assert "threshold" in reader.follow("explain")
+    cells = re.findall(r"^\| (`[^|]+)", (ROOT / "docs/explanation/verdict.md").read_text(), re.MULTILINE)
+    codes = re.findall(r"`(\w+)`", "".join(cells))
+    known = (ROOT / "docs/reference/checks.md").read_text()
+    assert len(codes) > 15 and [code for code in codes if f"| `{code}` |" not in known] == []
+
+
+def stop_everything(reader):
     reader.follow("kill $(jobs")
     assert reader.type("wait").code == 0
 
@@ -68,7 +108,7 @@ def kill_leader(reader):
         enough = reader.received() + 100
         wait_for("load", lambda: reader.received() >= enough)
 
-    for command in "--node", "akrida worker", "export", "_reset":
+    for command in "--node", "akrida worker", "export":
         reader.follow(command)
     wait_for("a leader", leader)
     reader.follow("--detach")

@@ -9,13 +9,13 @@ use std::process::Command;
 use crate::system::documentation::{PROGRAM, blocks, sources};
 
 /// Types what a page says, in a directory with the files that it names and where they are in the sources, on a host of
-/// its own. Runs are shorter than there, and what serves until it is ended goes to the background.
+/// its own.
 fn follow(page: &str, files: &[(&str, &str)]) {
     let text = fs::read_to_string(sources().join("docs").join(page)).unwrap();
     let lines: Vec<String> = blocks(&text, "console").iter().flat_map(|block| block.lines()).map(typed).collect();
     let directory = tempfile::tempdir().unwrap();
     assert!(!lines.is_empty(), "{page} has nothing to type");
-    for (name, source) in [("config", "config"), ("scenarios", "scenarios")].iter().chain(files) {
+    for (name, source) in [("scenarios", "scenarios")].iter().chain(files) {
         symlink(sources().join(source), directory.path().join(name)).unwrap();
     }
     let programs = Path::new(PROGRAM).parent().unwrap().display().to_string();
@@ -29,34 +29,13 @@ fn follow(page: &str, files: &[(&str, &str)]) {
 
 fn typed(line: &str) -> String {
     let command = line.split(" #").next().unwrap().trim_end();
-    let serves = command == "akrida" || command.starts_with("akrida --config ");
     match command {
-        // It has tests of its own.
-        "akrida demo" => String::new(),
-        // People are slower than masters, workers and targets.
-        "akrida target" | "akrida target &" => {
-            "akrida target & until (exec 3<>/dev/tcp/127.0.0.1/8000); do sleep 0.1; done".to_owned()
-        }
-        "akrida cluster status" => {
-            "until akrida cluster status | grep -q 'Workers: 1 connected'; do sleep 0.1; done".to_owned()
-        }
-        _ if command.starts_with("akrida doctor ") => format!("until {command}; do sleep 0.1; done"),
+        // People are slower than the target.
+        "akrida target &" => "akrida target & until (exec 3<>/dev/tcp/127.0.0.1/8000); do sleep 0.1; done".to_owned(),
         // Other tests take their time of the machine, so that it may fail; but it is done, and judged.
         _ if command.starts_with("akrida drill ") => format!("{command} | grep ' of 1 drills'"),
-        _ if serves => format!("{command} &"),
-        // A strict run must outlast its ramp, which takes five seconds.
-        _ => command.replace("-t 30s", "-t 7s").replace("-t 1m", "-t 7s"),
+        _ => command.to_owned(),
     }
-}
-
-#[test]
-fn the_first_run_works_as_it_is_told() {
-    follow("tutorial/first-run.md", &[]);
-}
-
-#[test]
-fn the_cluster_on_one_machine_works_as_it_is_told() {
-    follow("tutorial/cluster.md", &[]);
 }
 
 #[test]
@@ -78,5 +57,5 @@ fn files_of_other_tools_are_imported_as_it_is_told() {
         ("staging.json", "tests/system/postman/environment.json"),
         ("locustfile.py", "crates/import/samples/locustfile.py"),
     ];
-    follow("tutorial/moving.md", &samples);
+    follow("reference/imports.md", &samples);
 }

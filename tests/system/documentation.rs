@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+mod addresses;
 mod reference;
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_akrida");
@@ -102,11 +103,24 @@ fn the_table_of_contents_has_every_page_once() {
     let mut listed = links(&summary);
     listed.sort();
     let docs = sources().join("docs");
-    let paths = manual_pages().into_iter().chain(pages_in("docs/internals"));
+    let paths = manual_pages().into_iter();
     let names = paths.map(|page| page.strip_prefix(&docs).unwrap().to_str().unwrap().to_owned());
     let mut pages: Vec<_> = names.filter(|name| name != "SUMMARY.md").collect();
     pages.sort();
     assert_eq!(listed, pages);
+}
+
+#[test]
+fn the_internals_are_reached_from_the_architecture_and_not_from_the_manual() {
+    let named = links(&fs::read_to_string(sources().join("ARCHITECTURE.md")).unwrap());
+    for page in pages_in("docs/internals") {
+        let name = page.strip_prefix(sources()).unwrap().to_str().unwrap();
+        assert!(named.iter().any(|link| link.starts_with(name)), "ARCHITECTURE.md has no link to {name}");
+    }
+    for page in manual_pages() {
+        let links = links(&fs::read_to_string(&page).unwrap());
+        assert!(!links.iter().any(|link| link.contains("internals/")), "{} links to the internals", page.display());
+    }
 }
 
 #[test]
@@ -131,5 +145,7 @@ fn the_book_is_made() {
     let output = mdbook.arg("build").arg("--dest-dir").arg(directory.path()).current_dir(sources()).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && !said.contains("WARN"), "{said}");
-    assert!(directory.path().join("tutorial/first-run.html").exists());
+    let published = include_str!("documentation/published.txt").lines();
+    let lost: Vec<_> = published.filter(|page| !directory.path().join(page).exists()).collect();
+    assert!(lost.is_empty(), "these addresses need a redirect in book.toml: {lost:#?}");
 }

@@ -57,7 +57,7 @@ export function TryUser({ name, text, scenario }: Props) {
       {tried === null ? (
         <p class="muted">
           A worker runs each task once, with real requests. Nothing is saved.{" "}
-          <a href={manualLink("reference/web-ui-teams", "trying-one-user")}>More</a>
+          <a href={manualLink("reference/web-ui", "trying-one-user")}>More</a>
         </p>
       ) : (
         <>

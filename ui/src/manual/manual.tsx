@@ -2,10 +2,12 @@
 
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 
+import book from "../../../book.toml?raw";
 import { linkTo } from "../address";
 import { useIsNarrow, useTitle } from "../hooks";
 import { Deferred } from "../parts/deferred";
 import { Notice } from "../parts/notice";
+import { findRedirect, type ManualAddress } from "./redirects";
 import "./manual.css";
 
 interface ManualPage {
@@ -18,7 +20,8 @@ const DOCS = "../../../docs/";
 
 const PAGES = import.meta.glob<ManualPage>(["../../../docs/**/*.md", "!**/internals/**"], { import: "default" });
 
-export function Manual({ page, section }: { page: string; section: string | null }) {
+export function Manual(address: ManualAddress) {
+  const { page, section } = findRedirect(book, address) ?? address;
   const [load, loadContents] = [PAGES[`${DOCS}${page || "README"}.md`], PAGES[`${DOCS}SUMMARY.md`]];
   const isNarrow = useIsNarrow();
   return (

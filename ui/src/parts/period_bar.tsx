@@ -26,7 +26,7 @@ export function PeriodBar({ run, period: { value, problem }, isFollowed }: Props
             Period {moment(value.fromUnixMs)} to {moment(value.toUnixMs)}
           </strong>{" "}
           (from {since(value.fromUnixMs)} to {since(value.toUnixMs)} after the start, in{" "}
-          <a href={manualLink("reference/web-ui-results", "selecting-a-period")}>windows</a> of{" "}
+          <a href={manualLink("reference/web-ui", "selecting-a-period")}>windows</a> of{" "}
           {duration(value.windowS * 1_000)}){!isFollowed && ". This page shows the whole run."}
         </span>
       )}

@@ -17,10 +17,13 @@ fn help_leads_into_the_manual_and_nothing_violates_the_policy() {
     browser.run(NOTE_VIOLATIONS);
     browser.press("What readiness checks");
     browser.await_that("Math.abs(document.getElementById('section-readiness')?.getBoundingClientRect().top) < 2");
-    assert_eq!(browser.value("document.title"), "Operating a cluster · Manual · Akrida");
+    assert_eq!(browser.value("document.title"), "Nodes, settings and backups · Manual · Akrida");
     browser.click(".manual nav [href='#manual/reference/web-ui']");
     browser.await_that("document.querySelector('article img')?.naturalWidth > 0");
     assert_usable(&browser, "the manual");
+
+    browser.run("location.hash = 'manual/reference/owners';");
+    browser.await_that("Math.abs(document.getElementById('section-roles')?.getBoundingClientRect().top) < 2");
 
     browser.run("location.hash = 'manual/<img src=x>';");
     browser.await_that("document.querySelector('.manual .notice')?.innerText.includes('no such page') === true");
