@@ -32,6 +32,7 @@ from .report_parts import (
     entry_of,
     phases_of,
     take_tally,
+    without_garbage_collection,
 )
 from .response_shapes import count_exchange, count_response
 from .samples import Sampler
@@ -113,7 +114,7 @@ class Recorder:
                 note_result(True)
                 if self.is_open_model and response_time is not None:
                     lag_us = vars(getcurrent()).pop("akrida_lag_us", 0)
-                    pending.corrected_us.append(round(float(response_time) * 1000) + lag_us)
+                    pending.add_corrected(round(float(response_time) * 1000) + lag_us)
 
         def record_failure(entry: Any, error: Any) -> None:
             log_error(entry, error)
@@ -332,21 +333,7 @@ class Recorder:
         self.sampler.reset()
         tally.clear()
 
-    def take_report(self, is_last: bool = False) -> dict[str, Any]:
-        """Everything since the last call, as a Locust worker reports it, with further keys that masters ignore."""
-        link.await_cancellations()
-        if is_last:
-            # What counts as sent must not stay in the queue.
-            link.flush()
-            unanswered.record_remaining()
-            if text := uncounted.record_remaining():
-                notices.warn("requests_unreported", text)
-            if tally.has_silent_body:
-                tally.has_silent_body = False
-                notices.warn("requests_unreported", SILENT_BODY)
-        if self.has_child_sent():
-            notices.warn("requests_unreported", OF_CHILDREN)
-        deferred_stats.flush()
+    def serialize_samples(self) -> dict[str, Any]:
         total, added = (stats.RequestStats(use_response_times_cache=False).total for _ in range(2))
         blank = added.serialize()
         entries, failed, phases, side, shapes = [], [], [], [], []
@@ -368,6 +355,32 @@ class Recorder:
                 shapes.append([name, method, rows])
             if pending.failures:
                 failed.append([name, method, count_rounded(as_floats(pending.failed_times))])
+        return {
+            "stats": entries,
+            "stats_total": total.serialize(),
+            "failed_response_times": failed,
+            "akrida_phases": phases,
+            "akrida_shapes": shapes,
+            REPORT_KEY: side,
+        }
+
+    def take_report(self, is_last: bool = False) -> dict[str, Any]:
+        """Everything since the last call, as a Locust worker reports it, with further keys that masters ignore."""
+        link.await_cancellations()
+        if is_last:
+            # What counts as sent must not stay in the queue.
+            link.flush()
+            unanswered.record_remaining()
+            if text := uncounted.record_remaining():
+                notices.warn("requests_unreported", text)
+            if tally.has_silent_body:
+                tally.has_silent_body = False
+                notices.warn("requests_unreported", SILENT_BODY)
+        if self.has_child_sent():
+            notices.warn("requests_unreported", OF_CHILDREN)
+        deferred_stats.flush()
+        with without_garbage_collection():
+            by_name = self.serialize_samples()
         # Older versions would quote the text once more.
         errors = {
             stats.StatsError.create_key(*key): {**one.serialize(), "error": key[2]} for key, one in self.errors.items()
@@ -378,15 +391,10 @@ class Recorder:
             notices.flush()
         before, self.reported_at = self.reported_at, time.monotonic()
         return {
-            "stats": entries,
-            "stats_total": total.serialize(),
+            **by_name,
             "errors": errors,
-            "failed_response_times": failed,
             "response_time_digits": 3,
-            "akrida_phases": phases,
-            "akrida_shapes": shapes,
             "akrida_user_time": ledger.take(),
-            REPORT_KEY: side,
             **take_tally(),
             **pairing.report(),
             # A long gap means that code blocked the event loop, and with it all users.

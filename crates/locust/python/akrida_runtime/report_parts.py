@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
+import gc
 import itertools
 import math
 import time
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from .client.tally import tally
@@ -49,33 +51,24 @@ class Samples:
     """The unreported requests of one name."""
 
     __slots__ = (
-        "connect_us",
         "content_length",
-        "corrected_us",
         "failed_times",
         "failures",
         "first_byte_us",
         "floor_ms",
         "may_fail",
+        "rare_us",
         "shapes",
         "times",
-        "tls_us",
-        "with_waits_us",
-        "without_waits_us",
     )
 
     def __init__(self) -> None:
         self.times: list[Any] = []
         self.failed_times: list[Any] = []
         # Of requests on native connections. A tuple for each would keep the garbage collector busy.
-        self.connect_us: list[int] = []
-        self.tls_us: list[int] = []
         self.first_byte_us: list[int] = []
-        # In the open model: from when each request was due.
-        self.corrected_us: list[int] = []
-        # Of requests that also waited in Python: their response times, and what Locust would have measured.
-        self.without_waits_us: list[int] = []
-        self.with_waits_us: list[int] = []
+        # The times that most names never have, by their key in a report.
+        self.rare_us: dict[str, list[int]] = {}
         self.shapes: dict[tuple[int, int, str | None], list[int]] = {}
         self.failures = 0
         self.content_length: Any = 0
@@ -88,25 +81,40 @@ class Samples:
         if first_byte_us:
             self.first_byte_us.append(first_byte_us)
         if connect_us:
-            self.connect_us.append(connect_us)
+            self.add_time("connect", connect_us)
         if tls_us:
-            self.tls_us.append(tls_us)
+            self.add_time("tls", tls_us)
+
+    def add_corrected(self, microseconds: int) -> None:
+        """In the open model: from when the request was due."""
+        self.add_time("corrected", microseconds)
 
     def add_wait(self, response_time_us: int, wait_us: int) -> None:
-        self.without_waits_us.append(response_time_us)
-        self.with_waits_us.append(response_time_us + wait_us)
+        """For a request that also waited in Python. The sum is what Locust would have measured."""
+        self.add_time("without_waits", response_time_us)
+        self.add_time("with_waits", response_time_us + wait_us)
+
+    def add_time(self, key: str, microseconds: int) -> None:
+        self.rare_us.setdefault(key, []).append(microseconds)
 
 
 def phases_of(pending: Samples) -> dict[str, dict[int, int]]:
-    columns = {
-        "connect": pending.connect_us,
-        "tls": pending.tls_us,
-        "first_byte": pending.first_byte_us,
-        "corrected": pending.corrected_us,
-        "without_waits": pending.without_waits_us,
-        "with_waits": pending.with_waits_us,
-    }
-    return {name: count_rounded_us(column) for name, column in columns.items() if column}
+    phases = {"first_byte": count_rounded_us(pending.first_byte_us)} if pending.first_byte_us else {}
+    for key, column in pending.rare_us.items():
+        phases[key] = count_rounded_us(column)
+    return phases
+
+
+@contextlib.contextmanager
+def without_garbage_collection() -> Iterator[None]:
+    """For many objects that die soon. Those that survive a collection bring that of the whole heap nearer."""
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if was_enabled:
+            gc.enable()
 
 
 def take_tally() -> dict[str, Any]:
