@@ -136,6 +136,10 @@ def test_a_patched_library_sees_each_request(run):
     assert done.fallbacks("is patched") == 10
 
 
+def test_request_ids_listeners_and_instrumentation_leave_the_head_to_a_template(run):
+    assert run("native_client.large_project").results == [[[], ["request"]]] * 2
+
+
 @extended
 def test_a_patched_lookup_decides_on_the_address(run):
     done = run("native_client.patched_lookup")

@@ -6,6 +6,7 @@ It runs with a user of each class, and its result is noted under `http` and `fas
 import io
 import os
 import socket
+import sys
 import time
 from unittest import mock
 
@@ -68,6 +69,40 @@ def patched_library(base):
     original = getattr(owner, name)
     with mock.patch.object(owner, name, lambda *a, **k: calls.append(1) or original(*a, **k)):
         return [statuses(client), len(calls)]
+
+
+def list_costly_calls(send):
+    """The functions that write a head, make a template or are Locust's `request`, once `send` has been learned."""
+    called = set()
+
+    def note(frame, event, _):
+        name, module = frame.f_code.co_name, frame.f_globals.get("__name__", "")
+        if event == "call" and name in ("putrequest", "_build_request", "make_form"):
+            called.add("head" if name != "make_form" else "template")
+        elif event == "call" and name == "request" and module.startswith("locust."):
+            called.add("request")
+
+    for number in range(6):
+        sys.setprofile(note if number >= 3 else None)
+        send(str(number))
+    sys.setprofile(None)
+    return sorted(called)
+
+
+def large_project(base):
+    import geventhttpclient
+
+    client = create_user(base, context=lambda _: {"a": 1}).client
+    probe.environment.events.request.add_listener(lambda **_: None)
+
+    def send(text):
+        client.post("/items", data={"a": text}, params={"b": text}, headers={"X-Id": text}, allow_redirects=False)
+
+    is_http = base is locust.HttpUser
+    owner, name = (urllib3.HTTPConnectionPool, "urlopen") if is_http else (geventhttpclient.HTTPClient, "request")
+    original, unpatched = getattr(owner, name), list_costly_calls(send)
+    with mock.patch.object(owner, name, lambda *a, **k: original(*a, **k)):
+        return [unpatched, list_costly_calls(send)]
 
 
 def patched_lookup(base):

@@ -19,7 +19,7 @@ from locust.contrib.fasthttp import FastResponse, LocustUserAgent
 from . import fast, fasthttp_hops, json_body, lazy, redirects, shortcut, unanswered, uncounted, url_encoding
 from .call import Call, carry_out, clock_of_greenlet
 from .fast import Exchange, Redirect
-from .fasthttp_forms import make_form, settings_of
+from .fasthttp_forms import make_form, settings_key
 from .fasthttp_hops import ByHops
 from .fasthttp_objects import (
     CONTENT_TYPES,
@@ -222,9 +222,8 @@ def send(agent: Any, method: Any, url: Any, options: dict[str, Any], is_stream: 
             (origin, target), quoted = quote(url), frozenset(UNUSUAL_CHARACTER.findall(url))
         kind, body = body_of(payload) if payload else (None, b"")
         layers = (tuple(dict.values(agent.default_headers)), tuple(options["headers"].items()))
-        settings = settings_of(pool)
         shape = (len(options), target[1:2] == "/", quoted)
-        key = (method, origin, kind, shape, tuple(settings), tuple(settings.values()), layers)
+        key = (method, origin, kind, shape, settings_key(pool), layers)
         form = forms.get(key) or add_form(forms, key, make_form)
         if form.stated_length is not None and form.stated_length[1] != str(len(body)):
             raise NotFast("a Content-Length that is not the body's")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import types
 from typing import Any
 
 from geventhttpclient.header import Headers
@@ -15,11 +16,25 @@ from .forms import COOKIE_LINE, LENGTH, Form, header_line, merge_headers
 # The kind of a body that gets no further header but its length.
 ENCODED = "encoded"
 
+last_settings: tuple[dict[str, Any], frozenset[tuple[str, Any]]] = ({}, frozenset())
+
 
 def settings_of(pool: Any) -> dict[str, Any]:
     """The arguments of the pool's clients, with values that can be hashed."""
     settings: dict[str, Any] = pool.client_args
     return {**settings, "headers": tuple(settings["headers"].items())} if "headers" in settings else settings
+
+
+def settings_key(pool: Any) -> frozenset[tuple[str, Any]]:
+    """Most pools have the same settings as the last one. They get the same object, which is quick to look up."""
+    global last_settings
+    arguments, (last_arguments, key) = pool.client_args, last_settings
+    if arguments != last_arguments:
+        key = frozenset(settings_of(pool).items())
+        # A method would keep its user, and so the connections, alive.
+        if not isinstance(arguments.get("ssl_context_factory"), types.MethodType):
+            last_settings = {name: one.copy() if isinstance(one, dict) else one for name, one in arguments.items()}, key
+    return key
 
 
 def make_form(method: str, origin: str, kind: str | None, *arguments: Any) -> Form:

@@ -14,7 +14,7 @@ from geventhttpclient.response import HTTPSocketPoolResponse
 from . import fast
 from .call import Call, current_call, hand_over
 from .fast import Exchange
-from .fasthttp_forms import make_hop_form, settings_of
+from .fasthttp_forms import make_hop_form, settings_key
 from .fasthttp_objects import STREAM_POOL
 from .features import DIFFERS
 from .features import of_fasthttp as features
@@ -73,9 +73,9 @@ def send(call: Call, client: Any, method: Any, target: Any, given: Any, headers:
         ):
             raise NotFast("an unusual argument")
         host = f"[{client.host}]" if ":" in client.host else client.host
-        origin, settings = f"http{'s' if client.ssl else ''}://{host}:{client.port}", settings_of(call.owner)
+        origin = f"http{'s' if client.ssl else ''}://{host}:{client.port}"
         layers = (tuple(dict.values(client.default_headers)), tuple(dict.values(headers)))
-        key = (method, origin, bool(body), type(given), tuple(settings.items()), layers)
+        key = (method, origin, bool(body), type(given), settings_key(call.owner), layers)
         form = forms.get(key) or add_form(forms, key, make_hop_form)
         if form.stated_length is not None and form.stated_length[1] != str(len(body)):
             raise NotFast("a Content-Length that is not the body's")
