@@ -43,6 +43,8 @@ CASES = {
     "get": Case("one GET", "small"),
     "post": Case("JSON POST, `catch_response`, `.json()`", "json"),
     "tls": Case("HTTPS", "tls"),
+    "context": Case("a TLS context for each user", "tls"),
+    "context_class": Case("a subclass of `SSLContext`, on the stock path", "tls"),
     "cookie": Case("a cookie that changes with each response", "small"),
     "listener": Case("a `request` listener", "small"),
     "large": Case("100 KB bodies", "small"),
@@ -93,6 +95,7 @@ def cost(programs: dict[str, list[str]], client: str, case: str, nginx: Nginx, p
         print(f"{client}, {title}: {number + 1}/{rounds}", file=sys.stderr)
         for name in random.sample(list(programs), len(programs)):
             command = invocation(programs[name], client, case, nginx.url(page), users, window.run_s)
+            command.env["CERTIFICATES"] = str(nginx.folder)
             rates[name].append(measure(command, users, nginx, window, place).per_cpu_s)
     ratio = Spread.of([ours / stock for ours, stock in zip(rates["akrida"], rates["stock"])])
     least, goal = RATIOS.get((client, case), (1, None))

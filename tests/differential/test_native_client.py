@@ -5,8 +5,9 @@ import os
 import shutil
 
 import pytest
+from certificates import create_certificates
 from execution import LOCUSTFILES, VIRTUAL_ENVIRONMENTS, Execution
-from locustfiles.client_cases import CASES
+from locustfiles.client_cases import CASES, tls_contexts
 
 from scenarios import Scenario
 
@@ -76,6 +77,14 @@ def test_a_plain_redirect_takes_the_fast_path(run):
     assert [done.totals["requests"], done.totals["http_exchanges"]] == [20, 40]
 
 
+def test_a_session_that_skips_the_fast_path_returns_to_it(run):
+    done = run("native_client.after_stock")
+    assert done.results == [[200] * 20] * 2
+    assert [done.paths[path] for path in ("fast", "transport", "stock")] == [16, 4, 20]
+    assert done.fallbacks("after several on the stock path", "transport") == 2
+    assert done.totals["http_exchanges"] == done.received == 40
+
+
 def test_the_native_client_can_be_turned_off(run):
     done = run("native_client.plain", "--locust-client stock")
     assert done.paths is None
@@ -114,6 +123,35 @@ def test_exchanges_equal_the_log_of_the_server(run, version):
     received = sum(key.endswith("/head") for name in names for key in done.result(name))
     assert received > done.totals["requests"] > 0
     assert done.totals["http_exchanges"] == received
+
+
+@pytest.fixture(scope="module")
+def certificates(runs):
+    create_certificates(runs.directory / "own-certificates")
+    return runs.directory / "own-certificates"
+
+
+@pytest.mark.parametrize(
+    "reason",
+    [
+        pytest.param(reason, id=str(number), marks=[] if reason in (None, "an encrypted client key") else extended)
+        for number, reason in enumerate(dict.fromkeys(tls_contexts.PATHS.values()))
+    ],
+)
+def test_a_tls_context_takes_the_fast_path_or_the_run_says_why_not(run, certificates, request, reason):
+    cases = [case for case in CASES.values() if tls_contexts.PATHS.get(case.name, "") == reason]
+    if reason is None and not request.config.getoption("full"):
+        cases = [case for case in cases if not case.is_slow]
+    files = {"cases": "\n".join(case.id for case in cases)}
+    done = run("clients.silent", files=files, CLIENT_CASES="cases", CLIENT_CERTIFICATES=str(certificates))
+    assert {row["reason"] for row in done.paths["reasons"] if row["path"] == "stock"} == {reason} - {None}
+    if reason is None:
+        # A case has three users and at least six requests.
+        assert done.paths["fast"] >= 3 * len(cases)
+        assert done.totals["failures"] == 0
+        assert done.totals["tls_us"]["count"] == done.totals["connect_us"]["count"] >= len(cases)
+    keys = [(certificates / f"{name}.key").read_text().splitlines()[1] for name in ("client", "encrypted")]
+    assert not any(key in done.log + json.dumps(done.summary) for key in keys)
 
 
 def test_no_request_gets_the_answer_of_an_abandoned_one(run):

@@ -122,7 +122,7 @@ pub const CLIENT_PAYLOAD_BYTES_MAX: usize = 8 * 1_024 * 1_024;
 /// Large request bodies that are cached for one process. `client/link.py` has the same.
 pub const CLIENT_BODIES_MAX: usize = 4;
 
-/// Combinations of roots and client certificates that stay loaded for one process.
+/// Combinations of TLS settings and client certificates that stay loaded for one process.
 pub const CLIENT_TLS_SETTINGS_MAX: usize = 256;
 
 /// Lines that a process may write before the log is open.

@@ -78,22 +78,7 @@ pub enum TlsError {
 /// # Errors
 /// When a file cannot be read or used.
 pub fn build(options: &TlsOptions) -> Result<Arc<ClientConfig>, TlsError> {
-    build_with(options, roots(options.ca_file.as_deref())?)
-}
-
-/// The same for a client that trusts `ca_file` alone, as Python's do.
-///
-/// # Errors
-/// When a file cannot be read or used.
-pub fn build_without_system_roots(options: &TlsOptions) -> Result<Arc<ClientConfig>, TlsError> {
-    let mut roots = RootCertStore::empty();
-    if let Some(file) = &options.ca_file {
-        roots.add_parsable_certificates(certificates(file)?);
-    }
-    build_with(options, roots)
-}
-
-fn build_with(options: &TlsOptions, roots: RootCertStore) -> Result<Arc<ClientConfig>, TlsError> {
+    let roots = roots(options.ca_file.as_deref())?;
     let mut provider = crate::crypto_provider();
     // Only the first group gets a key share. Browsers and curl send this one, and P-384 costs a server several times as much.
     provider.kx_groups.sort_by_key(|group| group.name() != rustls::NamedGroup::X25519);

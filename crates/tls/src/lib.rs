@@ -3,12 +3,14 @@
 //! TLS on rustls, as the load client, the links of a cluster and the web port share it.
 //!
 //! - [`client`]: PEM files, and the settings of the load client
+//! - [`delegated`]: the settings of a client for which another library judges certificates
 //! - [`master_client`]: the settings of clients of a master's web port
 //! - [`node_certificate`]: whether other nodes would accept the certificate of this one
 //! - [`expiry`]: when a certificate expires
 //! - [`fault`]: what a TLS error means
 
 pub mod client;
+pub mod delegated;
 pub mod expiry;
 pub mod fault;
 mod known_certificates;

@@ -60,6 +60,11 @@ def pinned(base):
     return statuses(client) + statuses(client, times=1, data=io.BytesIO())
 
 
+def after_stock(base):
+    client = create_user(base).client
+    return [client.post("/page", data=iter([b"a"])).status_code for _ in range(10)] + statuses(client, 10)
+
+
 def patched_library(base):
     import geventhttpclient
 

@@ -5,32 +5,33 @@
 
 mod dialing;
 mod framer;
+mod handshake;
 mod large_body;
 
 use std::cell::RefCell;
 use std::future::{Future, poll_fn};
 use std::io;
+use std::net::Ipv4Addr;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{Poll, ready};
 use std::time::{Duration, Instant};
 
-use actix_service::Service as _;
-use actix_tls::connect::Connection;
-use actix_tls::connect::rustls_0_23::TlsConnector;
 use akrida_model::http::dns::DnsPolicy;
 use akrida_notice::Notice;
 use bytes::Bytes;
+use dialing::SpreadRoute;
 pub use framer::Regular;
 use framer::{Framer, Progress};
 use futures_util::FutureExt as _;
+use handshake::PausedHandshake;
 pub use large_body::LargeBody;
 use rustls::ClientConfig;
+use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead as _, AsyncWriteExt as _, ReadBuf};
 use tokio::sync::oneshot;
 
-use crate::connect::ServerName;
 use crate::dns::{KnownAddresses, Resolver};
 use crate::lean::wire::has_input;
 use crate::limits;
@@ -79,7 +80,8 @@ impl RawNetwork {
 pub enum Security {
     /// Not at all.
     Plain,
-    Tls(Arc<ClientConfig>),
+    /// By TLS, with the name for the handshake. The caller judges the certificates: see [`Fault::Unjudged`].
+    Tls(Arc<ClientConfig>, Option<Box<str>>),
     /// By TLS settings that cannot be used.
     Unusable,
 }
@@ -129,6 +131,17 @@ pub enum Fault {
     Handshake,
     /// An error of TLS later on.
     Tls,
+    /// The handshake waits for the caller's judgement of the server's certificates, which are the outcome's bytes. The
+    /// caller accepts them by asking for the operation again, and refuses them by dropping the connection.
+    Unjudged,
+    /// The TLS settings cannot be used.
+    Unusable,
+}
+
+impl Fault {
+    fn in_handshake(self) -> Self {
+        if self == Self::Timeout { Self::HandshakeTimeout } else { Self::Handshake }
+    }
 }
 
 /// What has come of an operation. It stays valid when the operation is dropped.
@@ -162,6 +175,7 @@ pub struct RawConnection {
     /// Spreads connections over the addresses of a name.
     number: u64,
     open: Option<Open>,
+    paused: Option<Box<(PausedHandshake, Option<SpreadRoute>)>>,
     framer: Framer,
     is_mid_request: bool,
     is_counted: bool,
@@ -192,6 +206,7 @@ impl RawConnection {
             security,
             number,
             open: None,
+            paused: None,
             framer,
             is_mid_request: false,
             is_counted: false,
@@ -270,37 +285,41 @@ impl RawConnection {
     }
 
     async fn connect(
-        &self,
+        &mut self,
         network: &RawNetwork,
         limit: Option<Duration>,
         out: &mut OperationOutcome,
     ) -> Result<Open, Fault> {
+        let began = Instant::now();
+        if let Some(paused) = self.paused.take() {
+            let (handshake, route) = *paused;
+            let secured = within(limit, handshake.finish()).await;
+            if let Some(route) = route {
+                route.note_handshake(&self.host, secured.as_ref().err());
+            }
+            let stream = secured.map_err(Fault::in_handshake)?;
+            out.tls = Some(began.elapsed());
+            return Ok(Open::new(stream));
+        }
         let tls = match &self.security {
             Security::Plain => None,
-            Security::Tls(config) => Some(TlsConnector::service(Arc::clone(config))),
-            Security::Unusable => return Err(Fault::Handshake),
+            Security::Tls(config, name) => Some((Arc::clone(config), server_name(name.as_deref())?)),
+            Security::Unusable => return Err(Fault::Unusable),
         };
-        let began = Instant::now();
         let (tcp, route) = dialing::dial(network, self, limit).await?;
         // The kernel refuses this only for a dead connection, which the next step notices.
         let _ = tcp.set_nodelay(true);
         out.connect = Some(began.elapsed());
-        let stream = match tls {
-            None => Stream::Plain(tcp),
-            Some(tls) => {
-                let began = Instant::now();
-                let secured = within(limit, tls.call(Connection::new(ServerName(self.host.clone()), tcp))).await;
-                if let Some(route) = route {
-                    route.note_handshake(&self.host, secured.as_ref().err());
-                }
-                let secured = secured.map_err(|fault| {
-                    if fault == Fault::Timeout { Fault::HandshakeTimeout } else { Fault::Handshake }
-                })?;
-                out.tls = Some(began.elapsed());
-                Stream::Tls(Box::new(secured.into_parts().0))
-            }
-        };
-        Ok(Open { stream, counted: ConnectionGuard::new(), used_at: Instant::now(), has_answered: false })
+        let Some((config, name)) = tls else { return Ok(Open::new(Stream::Plain(tcp))) };
+        let began = Instant::now();
+        let begun = within(limit, PausedHandshake::begin(tcp, config, name)).await;
+        if let (Some(route), Err(fault)) = (&route, &begun) {
+            route.note_handshake(&self.host, Some(fault));
+        }
+        let handshake = begun.map_err(Fault::in_handshake)?;
+        (out.tls, out.bytes) = (Some(began.elapsed()), handshake.certificates());
+        self.paused = Some(Box::new((handshake, route)));
+        Err(Fault::Unjudged)
     }
 
     /// Reads until the response is complete, cannot be followed, or fills a piece.
@@ -343,6 +362,10 @@ impl RawConnection {
 }
 
 impl Open {
+    fn new(stream: Stream) -> Self {
+        Self { stream, counted: ConnectionGuard::new(), used_at: Instant::now(), has_answered: false }
+    }
+
     /// Whether nothing has come while it was idle, be it its end.
     fn is_usable(&mut self) -> bool {
         let has_ended =
@@ -384,6 +407,12 @@ impl Open {
             Poll::Ready(Ok(input.filled().len()))
         })
     }
+}
+
+/// An address is not sent in a handshake, so one stands for no name.
+fn server_name(name: Option<&str>) -> Result<ServerName<'static>, Fault> {
+    let Some(name) = name else { return Ok(ServerName::IpAddress(Ipv4Addr::UNSPECIFIED.into())) };
+    ServerName::try_from(name.to_owned()).map_err(|_| Fault::Handshake)
 }
 
 async fn within<T>(limit: Option<Duration>, step: impl Future<Output = io::Result<T>>) -> Result<T, Fault> {

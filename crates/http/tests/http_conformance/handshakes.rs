@@ -105,10 +105,30 @@ async fn raw_connections_that_are_spread_leave_it_too() {
     let network = RawNetwork::new(None, pin_addresses(port));
     let mut faults = Vec::new();
     for number in 0..12 {
-        let mut connection = RawConnection::new("server.test".into(), port, Security::Tls(trust_all()), number);
+        let mut connection = RawConnection::new("server.test".into(), port, Security::Tls(trust_all(), None), number);
         let (mut outcome, timeouts) = (OperationOutcome::default(), Timeouts { connect: Some(STALL), transfer: None });
         connection.perform(&network, Operation::Connect, timeouts, &mut outcome).await;
+        if outcome.fault == Some(Fault::Unjudged) {
+            connection.perform(&network, Operation::Connect, timeouts, &mut outcome).await;
+        }
         faults.extend(outcome.fault);
     }
     assert_eq!(faults, [Fault::HandshakeTimeout; 3]);
+}
+
+#[actix_rt::test]
+async fn a_raw_connection_sends_its_request_only_when_the_certificates_are_accepted() {
+    let (port, network) = (start_servers(b"").await, RawNetwork::new(None, Arc::from([])));
+    let mut connection = RawConnection::new("127.0.0.1".into(), port, Security::Tls(trust_all(), None), 0);
+    let exchange = || Operation::Exchange { bytes: "GET / HTTP/1.1\r\n\r\n".into(), body: None, is_stream: false };
+    // The server closes each connection, and the next one is judged again.
+    for _ in 0..2 {
+        let (mut paused, mut done) = (OperationOutcome::default(), OperationOutcome::default());
+        connection.perform(&network, exchange(), Timeouts::default(), &mut paused).await;
+        assert_eq!((paused.fault, paused.is_exchange), (Some(Fault::Unjudged), false));
+        // The length in three bytes, and the tag with which a certificate begins.
+        assert!(matches!(paused.bytes[..], [0, _, _, 0x30, ..]), "{:?}", paused.bytes);
+        connection.perform(&network, exchange(), Timeouts::default(), &mut done).await;
+        assert_eq!((done.fault, done.regular.map(|regular| regular.status)), (None, Some(204)));
+    }
 }

@@ -28,8 +28,10 @@ def count_response(shapes: Shapes, response: Any, length: int, url: Any) -> None
     with contextlib.suppress(Exception):
         if 0 < (status := int(response.status_code)) < 1000:
             key = status, max(int(length), 0), find_landing(response, url)
-            is_html = (response.headers.get("content-type") or "").lower().startswith("text/html")
-            shapes.setdefault(key, [0, is_html])[0] += 1
+            if known := shapes.get(key):
+                known[0] += 1
+            else:
+                shapes[key] = [1, (response.headers.get("content-type") or "").lower().startswith("text/html")]
 
 
 def find_landing(response: Any, url: Any) -> str | None:

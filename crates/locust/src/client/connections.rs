@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use akrida_http::raw::{LargeBody, Operation, OperationOutcome, RawConnection, RawNetwork, Security, Timeouts};
-use akrida_tls::client::{TlsOptions, build_without_system_roots};
+use akrida_tls::delegated::{self, ClientConfig, Offer};
 use bytes::BytesMut;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::UnixStream;
@@ -34,7 +34,7 @@ enum Slot {
 struct Connections {
     network: RawNetwork,
     slots: RefCell<BTreeMap<u64, Slot>>,
-    tls_settings: RefCell<BTreeMap<Tls, Security>>,
+    tls_settings: RefCell<BTreeMap<Tls, Option<Arc<ClientConfig>>>>,
     /// At most one reply for each connection.
     unwritten: RefCell<BytesMut>,
     has_replies: Notify,
@@ -85,8 +85,8 @@ impl Connections {
     fn execute(self: &Rc<Self>, number: u64, command: Command, bodies: &mut Bodies) -> io::Result<()> {
         let mut slots = self.slots.borrow_mut();
         match command {
-            Command::Define(Server { host, port, tls }) => {
-                let security = tls.map_or(Security::Plain, |tls| self.security(tls));
+            Command::Define(Server { host, port, name, tls }) => {
+                let security = tls.map_or(Security::Plain, |tls| self.security(tls, name));
                 slots.insert(number, Slot::Idle(Box::new(RawConnection::new(host, port, security, number))));
             }
             Command::Perform(operation, timeouts) => {
@@ -123,23 +123,26 @@ impl Connections {
         }
     }
 
-    fn security(&self, tls: Tls) -> Security {
+    fn security(&self, tls: Tls, name: Option<Box<str>>) -> Security {
         let mut known = self.tls_settings.borrow_mut();
         if known.len() >= limits::CLIENT_TLS_SETTINGS_MAX && !known.contains_key(&tls) {
             known.clear();
         }
-        known.entry(tls).or_insert_with_key(load).clone()
+        known
+            .entry(tls)
+            .or_insert_with_key(load)
+            .clone()
+            .map_or(Security::Unusable, |config| Security::Tls(config, name))
     }
 }
 
-fn load(tls: &Tls) -> Security {
-    let Tls { roots, offers_alpn, certificate, key } = tls.clone();
-    let options =
-        TlsOptions { insecure: roots.is_none(), ca_file: roots, client_certificate: certificate, client_key: key };
-    // Python then tries these files itself, and reports what is wrong with them.
-    let Ok(mut config) = build_without_system_roots(&options) else { return Security::Unusable };
-    if !offers_alpn {
-        Arc::make_mut(&mut config).alpn_protocols.clear();
-    }
-    Security::Tls(config)
+fn load(tls: &Tls) -> Option<Arc<ClientConfig>> {
+    delegated::build(&Offer {
+        cipher_suites: &tls.cipher_suites,
+        groups: &tls.groups,
+        signature_schemes: &tls.signature_schemes,
+        protocols: &tls.protocols,
+        checks_signatures: tls.checks_signatures,
+        identity: tls.identity.as_ref().map(|(chain, key)| (chain.as_str(), key.as_str())),
+    })
 }

@@ -3,10 +3,9 @@
 //! Python numbers its connections and never uses a number twice. Each operation gets exactly one reply, and a connection
 //! has at most one operation at a time.
 
-use std::io;
-use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
+use std::{fmt, io};
 
 use akrida_http::raw::{Fault, LargeBody, Operation, OperationOutcome, Regular, Timeouts};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -23,7 +22,7 @@ pub(super) type Bodies = [Option<Rc<LargeBody>>; limits::CLIENT_BODIES_MAX + 1];
 /// What Python wants of a connection.
 #[derive(Debug, PartialEq)]
 pub(super) enum Command {
-    /// Sets the connection's server. No reply.
+    /// Sets the connection's server, and drops what it had open. No reply.
     Define(Server),
     Perform(Operation, Timeouts),
     /// Ends it. An operation under way gets its reply at once.
@@ -36,16 +35,27 @@ pub(super) enum Command {
 pub(super) struct Server {
     pub(super) host: Box<str>,
     pub(super) port: u16,
+    /// The name for the handshake, if any.
+    pub(super) name: Option<Box<str>>,
     pub(super) tls: Option<Tls>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+/// The fields of [`akrida_tls::delegated::Offer`].
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 pub(super) struct Tls {
-    /// `None` accepts any certificate.
-    pub(super) roots: Option<PathBuf>,
-    pub(super) offers_alpn: bool,
-    pub(super) certificate: Option<PathBuf>,
-    pub(super) key: Option<PathBuf>,
+    pub(super) cipher_suites: Vec<u16>,
+    pub(super) groups: Vec<u16>,
+    pub(super) signature_schemes: Vec<u16>,
+    pub(super) protocols: Vec<String>,
+    pub(super) checks_signatures: bool,
+    pub(super) identity: Option<(String, String)>,
+}
+
+/// It may hold a private key.
+impl fmt::Debug for Tls {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Tls").finish_non_exhaustive()
+    }
 }
 
 /// Removes the first command and returns it with its connection, if it is complete.
@@ -117,6 +127,8 @@ fn number_of(fault: Fault) -> i32 {
         Fault::Lookup => -3,
         Fault::Handshake => -4,
         Fault::Tls => -5,
+        Fault::Unjudged => -6,
+        Fault::Unusable => -7,
     }
 }
 

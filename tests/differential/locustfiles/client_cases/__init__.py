@@ -11,6 +11,7 @@ from . import (
     responses,
     sessions,
     statistics,
+    tls_contexts,
     transports,
 )
 from .case import CASES
@@ -27,5 +28,6 @@ __all__ = [
     "responses",
     "sessions",
     "statistics",
+    "tls_contexts",
     "transports",
 ]

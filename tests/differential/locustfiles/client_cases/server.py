@@ -106,6 +106,7 @@ class Connection:
         subject = (self.stream.getpeercert() or {}).get("subject")
         protocol = self.stream.selected_alpn_protocol()
         self.tls = {"server name": getattr(self.stream, "sni", None), "protocol": protocol, "client": subject}
+        self.tls |= {"version": self.stream.version(), "cipher": self.stream.cipher()[0]}
 
     def exchange(self):
         while len(self.buffer) < 1:

@@ -96,6 +96,11 @@ def tls_verify_argument(t):
         t.see(attempt(t.get, verify=verify))
 
 
+@case(HTTP, settings=secure("other"))
+def tls_own_certificate_for_another_name(t):
+    return t.get(verify=certificate("other.pem"))
+
+
 @case(HTTP, settings=secure())
 def tls_verify_changed(t):
     for t.client.verify in (False, True, certificate("ca.pem")):

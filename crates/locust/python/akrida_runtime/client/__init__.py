@@ -9,7 +9,19 @@ from __future__ import annotations
 import importlib
 from typing import Any
 
-from . import features, hosts, link, pinned, self_check, shortcut, unanswered, uncounted, waits
+from . import (
+    features,
+    hosts,
+    link,
+    pinned,
+    self_check,
+    shortcut,
+    stock_path,
+    tls_contexts,
+    unanswered,
+    uncounted,
+    waits,
+)
 
 
 def install(configuration: dict[str, Any]) -> None:
@@ -24,6 +36,8 @@ def install(configuration: dict[str, Any]) -> None:
 
 def install_native(descriptor: int | None, allowed: Any) -> None:
     link.link.open(descriptor)
+    tls_contexts.install()
+    stock_path.install()
     for library, switches in (("requests", features.of_requests), ("fasthttp", features.of_fasthttp)):
         switches.warn_on_first_use()
         try:

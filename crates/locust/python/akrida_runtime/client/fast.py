@@ -152,8 +152,8 @@ def send(
         if route is None:
             return verify(form.evidence, line != "", head.encode(), body)
     pool = pool_of(owner, route)
-    if not pool.idle and (sockets.patches.reason() or route.server in sockets.failed_handshakes):
-        return Call("")
+    if not pool.idle and (obstacle := pool.find_obstacle()):
+        return Call(obstacle)
     queued_us = pool.await_free() if pool.free <= 0 else 0
     connection, (connect_s, transfer_s) = pool.acquire(), timeouts_s or route.timeouts_s
     began = perf_counter()

@@ -40,6 +40,7 @@ from .forms import ORIGIN, Form, NotFast, add_form, split_url, split_urls
 from .link import EXCHANGE, STREAM
 from .patches import Watch
 from .shortcut import NO_CONTEXT
+from .stock_path import SKIPPED, note_call
 from .tally import tally
 
 # The position of `stream` among the arguments of `request` after the name.
@@ -100,12 +101,16 @@ def install() -> None:
     def send_request(session: Any, method: Any, url: Any, **options: Any) -> Any:
         clock = clock_of_greenlet()
         is_stream, clock.is_stream = clock.is_stream, False
-        sent = clock.upcoming or send(session.client, method, url, options, is_stream)
+        sent = clock.upcoming or (
+            Call(SKIPPED) if session.akrida_skips_fast_path else send(session.client, method, url, options, is_stream)
+        )
         if is_stream and not isinstance(sent, Call):
             sent, opened = open_stream(sent)
         if isinstance(sent, Call):
             sent.owner, sent.is_stream = getattr(session.client, "clientpool", None), is_stream
-            return with_native_times(sent.run(lambda: stock_send(session, method, url, **options)))
+            response = sent.run(lambda: stock_send(session, method, url, **options))
+            note_call(session, sent)
+            return with_native_times(response) if sent.has_native_hop else response
         tally.fast += 1
         clock.add_fast_call(sent.total)
         response = response_of(sent, {"akrida_exchange": sent, "akrida_phases": sent.phases()})
@@ -131,6 +136,7 @@ def install() -> None:
             is_stream = options.get("stream") or (len(arguments) > STREAM_POSITION and arguments[STREAM_POSITION])
             if (
                 arguments
+                or session.akrida_skips_fast_path
                 or (is_stream and not counts_stream_length)
                 or "files" in options
                 or type(url) is not str

@@ -11,6 +11,7 @@ from locust.contrib.fasthttp import FastRequest
 
 from .cookies import Site
 from .fasthttp_objects import CONTENT_TYPES, LENGTH_NAME
+from .fasthttp_transport import has_own_tls
 from .forms import COOKIE_LINE, LENGTH, Form, header_line, merge_headers
 
 # The kind of a body that gets no further header but its length.
@@ -22,6 +23,9 @@ last_settings: tuple[dict[str, Any], frozenset[tuple[str, Any]]] = ({}, frozense
 def settings_of(pool: Any) -> dict[str, Any]:
     """The arguments of the pool's clients, with values that can be hashed."""
     settings: dict[str, Any] = pool.client_args
+    if has_own_tls(settings):
+        # They do not decide on the route, and each user may have its own.
+        settings = {**settings, "ssl_context_factory": None, "ssl_options": None}
     return {**settings, "headers": tuple(settings["headers"].items())} if "headers" in settings else settings
 
 

@@ -23,7 +23,7 @@ IS_EXCHANGE, IS_UNCONNECTED, HAS_ENDED, WAS_CHUNKED, IS_ENCODED, SETS_COOKIES, K
     1 << bit for bit in range(7)
 )
 # Positive faults are error numbers.
-TIMEOUT, HANDSHAKE_TIMEOUT, LOOKUP_FAILED, HANDSHAKE_FAILED, TLS_FAILED = range(-1, -6, -1)
+TIMEOUT, HANDSHAKE_TIMEOUT, LOOKUP_FAILED, HANDSHAKE_FAILED, TLS_FAILED, UNJUDGED, TLS_UNUSABLE = range(-1, -8, -1)
 NO_TIMEOUT = -1.0
 
 COMMAND = struct.Struct("<IQBBdd")
@@ -64,36 +64,34 @@ class Reply(NamedTuple):
 
     def followed_by(self, later: Reply) -> Reply:
         """The later reply, with the times of both."""
-        took_us, first_byte_us = self.took_us + later.took_us, self.took_us + later.first_byte_us
+        took_us, first_byte_us = (
+            self.took_us + later.took_us,
+            later.first_byte_us and self.took_us + later.first_byte_us,
+        )
         times_us = (took_us, self.connect_us + later.connect_us, self.tls_us + later.tls_us, first_byte_us)
         return Reply(*later[:6], *times_us, later.head, later.body)
-
-
-class Tls(NamedTuple):
-    # The file with the roots to trust; None accepts any certificate.
-    roots: str | None
-    offers_alpn: bool
-    certificate: str | None = None
-    key: str | None = None
 
 
 class Server(NamedTuple):
     host: str
     port: int
-    tls: Tls | None
+    # None without TLS. Otherwise it finds the `tls.Settings` of a session.
+    tls: Any
 
 
 class Connection:
     """The parent connects when it has to. Numbers are never reused, so a late reply cannot reach another request."""
 
-    __slots__ = ("is_closed", "number", "was_kept")
+    __slots__ = ("definition", "is_closed", "number", "tls", "was_kept")
     numbers = itertools.count()
 
-    def __init__(self, server: Server) -> None:
-        self.number, self.is_closed = next(self.numbers), False
+    def __init__(self, server: Server, tls: Any) -> None:
+        """`tls` is the `PoolTls` of its pool, if that has one."""
+        self.number, self.is_closed, self.tls = next(self.numbers), False, tls
         # Whether the server has kept it after its last response on the transport path.
         self.was_kept = False
-        link.define(self.number, json.dumps(server._asdict()).encode())
+        self.definition = tls.definition if tls else json.dumps(server._asdict()).encode()
+        link.define(self.number, self.definition)
 
     def close(self) -> None:
         if not self.is_closed:
@@ -103,7 +101,7 @@ class Connection:
     def as_closed(self) -> Connection:
         """A copy that nothing can be done with."""
         closed = object.__new__(Connection)
-        closed.number, closed.is_closed = self.number, True
+        closed.number, closed.is_closed, closed.tls = self.number, True, self.tls
         return closed
 
     # A user that has ended loses its connections to the garbage collector, as in Locust.
@@ -191,7 +189,7 @@ class Link:
         if hub is None:
             return aborted(number)
         if len(body) < LARGE_BYTES:
-            payload, cached = payload + body, 0
+            payload, body, cached = payload + body, b"", 0
         else:
             cached = self.cache(body)
         self.waiting[number] = getcurrent()
@@ -212,7 +210,11 @@ class Link:
         ended = perf_counter()
         if counts_lag and ended > tally.startup_ends:
             tally.lags_us.append(int((ended - began) * 1e6) - reply.took_us)
-        return reply
+        if reply.fault != UNJUDGED:
+            return reply
+        if not connection.tls.judge(connection, reply.body):
+            return reply._replace(fault=HANDSHAKE_FAILED, body=b"")
+        return reply.followed_by(self.perform(connection, kind, payload, body, connect_s, transfer_s, counts_lag))
 
     def cache(self, body: bytes) -> int:
         """Returns the number under which the parent has this very object."""

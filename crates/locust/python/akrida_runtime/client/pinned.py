@@ -7,7 +7,7 @@ from typing import Any, Callable
 
 import gevent.socket
 
-from . import sockets
+from . import pools
 
 
 def install(entries: list[tuple[str, int, list[str]]]) -> None:
@@ -18,7 +18,7 @@ def install(entries: list[tuple[str, int, list[str]]]) -> None:
     for module in (socket, gevent.socket):
         vars(module).update(getaddrinfo=with_table(module.getaddrinfo, table))
     # Akrida's connections have the same table, so this patch is no reason to avoid them.
-    sockets.patches.remember()
+    pools.patches.remember()
 
 
 def with_table(stock: Callable[..., list[Any]], table: dict[tuple[str, str], list[str]]) -> Callable[..., list[Any]]:

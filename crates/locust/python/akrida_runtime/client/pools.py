@@ -10,9 +10,13 @@ from typing import Any
 from gevent.event import Event
 
 from .link import NO_TIMEOUT, Connection, Server
+from .patches import watch_sockets
 from .tally import tally
+from .tls import PoolTls
 
 ROUTES_MAX = 4096
+
+patches = watch_sockets()
 
 
 class Route:
@@ -32,12 +36,16 @@ route_to = functools.lru_cache(maxsize=ROUTES_MAX)(Route)
 
 
 class Pool:
-    __slots__ = ("free", "has_free", "idle", "route")
+    __slots__ = ("free", "has_free", "idle", "route", "tls")
 
-    def __init__(self, route: Route) -> None:
-        self.route, self.free = route, route.busy_max
+    def __init__(self, route: Route, tls: PoolTls | None = None) -> None:
+        self.route, self.free, self.tls = route, route.busy_max, tls
         self.idle: list[Connection] = []
         self.has_free: Any = None
+
+    def find_obstacle(self) -> str | None:
+        """Why it cannot create a connection now. Call it before `acquire`, unless one is idle."""
+        return patches.reason() or (self.tls.find_obstacle() if self.tls else None)
 
     def await_free(self) -> int:
         """Returns the microseconds that it took. They are response time, as in Locust, and are also reported apart."""
@@ -53,7 +61,7 @@ class Pool:
     def acquire(self) -> Connection:
         """Call it while one is free."""
         self.free -= 1
-        return self.idle.pop() if self.idle else Connection(self.route.server)
+        return self.idle.pop() if self.idle else Connection(self.route.server, self.tls)
 
     def release(self, connection: Connection) -> None:
         if len(self.idle) >= self.route.idle_max:
@@ -70,7 +78,8 @@ def pool_of(owner: Any, route: Route) -> Pool:
     try:
         pool: Pool = owner.akrida_pools[route]
     except (AttributeError, KeyError):
-        pool = vars(owner).setdefault("akrida_pools", {})[route] = Pool(route)
+        tls = PoolTls(route.server, owner) if route.server.tls else None
+        pool = vars(owner).setdefault("akrida_pools", {})[route] = Pool(route, tls)
     return pool
 
 

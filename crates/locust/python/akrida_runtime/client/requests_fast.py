@@ -46,6 +46,7 @@ from .requests_objects import Arguments, response_of
 from .requests_session import has_stock_redirects, is_overridden
 from .requests_transport import logging_reason
 from .shortcut import NO_CONTEXT
+from .stock_path import SKIPPED, note_call
 from .tally import tally
 
 PLAIN_OPTIONS = frozenset(("allow_redirects", "data", "files", "headers", "json"))
@@ -91,7 +92,9 @@ def install() -> None:
         if isinstance(sent, Call):
             if type(files := options.get("files")) is requests_uploads.Upload:
                 sent.began -= files.took_s
-            return sent.run(lambda: stock_send(session, method, url, **options))
+            response = sent.run(lambda: stock_send(session, method, url, **options))
+            note_call(session, sent)
+            return response
         tally.fast += 1
         clock.add_fast_call(sent.total)
         response = response_of(sent, caught_type if sent.error else Response)
@@ -161,6 +164,8 @@ def install() -> None:
 
 
 def send(session: Any, method: Any, url: Any, options: dict[str, Any]) -> Exchange | Call:
+    if session.akrida_skips_fast_path:
+        return Call(SKIPPED)
     try:
         changed = stock.patches.reason_in_batch()
         if changed or not features.templates:

@@ -27,6 +27,7 @@ from .features import of_requests as features
 from .forms import CONTENT_TYPE, COOKIE_LINE, LENGTH, ORIGIN, Form, NotFast, header_line, merge_headers
 from .link import NO_TIMEOUT
 from .requests_objects import cookie_request
+from .requests_tls import shared_settings
 
 CONTENT_TYPES = {"json": "application/json", "form": "application/x-www-form-urlencoded", "multipart": CONTENT_TYPE}
 STOCK_ADAPTERS = (clients.LocustHttpAdapter, HTTPAdapter)
@@ -70,7 +71,7 @@ def pool_settings_of(adapter: Any) -> tuple[object, ...]:
         or manager.pool_classes_by_scheme is not urllib3.poolmanager.pool_classes_by_scheme
     ):
         raise NotFast("a custom connection pool")
-    return kind.cert_verify, *manager.connection_pool_kw.items()
+    return kind.cert_verify, *shared_settings(manager).items()
 
 
 class Statuses(NamedTuple):

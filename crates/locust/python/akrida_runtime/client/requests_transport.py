@@ -7,8 +7,6 @@ import functools
 import http.client
 import logging
 import math
-import os
-import ssl
 import types
 from typing import Any, Callable
 from urllib.parse import urlparse
@@ -19,27 +17,18 @@ from locust import clients
 from requests.utils import prepend_scheme_if_needed, select_proxy
 from urllib3 import connection, connectionpool
 from urllib3.util import parse_url
-from urllib3.util.ssl_ import resolve_cert_reqs
 
 from ..patching import wrap
-from . import hosts
+from . import hosts, requests_tls
 from .caches import ENTRIES_MAX
 from .call import Call, UseStock, clock_of_greenlet, count_stock_exchange, current_call, time_module
 from .forms import ORIGIN
-from .link import Server, Tls
+from .link import Server
 from .pools import Route, close_pools, route_to
-from .sockets import HandshakeTimeout, NativeSocket, Restart, check_body, check_native
+from .sockets import HandshakeTimeout, LeavePool, NativeSocket, Restart, check_body, check_native
 from .tally import tally
 
-CUSTOM_TLS = (
-    "assert_fingerprint",
-    "assert_hostname",
-    "ca_cert_dir",
-    "key_password",
-    "ssl_maximum_version",
-    "ssl_minimum_version",
-    "ssl_version",
-)
+CONNECTION_OPTIONS = frozenset(("blocksize", "ssl_context", *requests_tls.CONNECTION_ARGUMENTS))
 DEFAULT_PORTS = {"http": 80, "https": 443}
 
 
@@ -53,6 +42,7 @@ def install() -> None:
     wrap(connectionpool.HTTPConnectionPool, "urlopen", urlopen)
     wrap(http.client.HTTPConnection, "getresponse", getresponse)
     wrap(urllib3.PoolManager, "clear", clear)
+    requests_tls.install()
 
 
 def send(session: Any, request: Any, **options: Any) -> Any:
@@ -124,6 +114,9 @@ def urlopen(stock: Callable[..., Any], pool: Any, *arguments: Any, **options: An
     is_hop = call is not None and call.address is not None and (pool.proxy or call.address == (pool.host, pool.port))
     if call is None or not is_hop or isinstance(pool, NativePool):
         return stock(pool, *arguments, **options)
+    call.stock_reason = call.stock_reason or vars(pool).get("akrida_stock_reason")
+    if call.stock_reason and not call.replays:
+        return stock(pool, *arguments, **options)
     try:
         body = arguments[2] if len(arguments) > 2 else options.get("body")
         route = None if call.replays else route_of(call, pool, body)
@@ -135,6 +128,8 @@ def urlopen(stock: Callable[..., Any], pool: Any, *arguments: Any, **options: An
             response = stock(native, *arguments, **options)
     except UseStock as fallback:
         call.stock_reason = fallback.reason
+        if type(fallback) is LeavePool:
+            pool.akrida_stock_reason = fallback.reason
     else:
         response.akrida_head_s = native.socket.head_s()
         return response
@@ -142,7 +137,6 @@ def urlopen(stock: Callable[..., Any], pool: Any, *arguments: Any, **options: An
 
 
 def route_of(call: Call, pool: Any, body: object) -> Route:
-    context = pool.conn_kw.get("ssl_context")
     reason = "a proxy" if pool.proxy else logging_reason()
     if reason:
         raise UseStock(reason)
@@ -150,20 +144,9 @@ def route_of(call: Call, pool: Any, body: object) -> Route:
     is_stock_pool = type(pool) in NATIVE_POOLS and pool.ConnectionCls is NATIVE_POOLS[type(pool)].stock_connection
     if not is_stock_pool or pool.pool is None or call.owner is None:
         raise UseStock("a custom connection pool")
-    if not {"blocksize", "ssl_context"}.issuperset(pool.conn_kw):
+    if not CONNECTION_OPTIONS.issuperset(pool.conn_kw):
         raise UseStock("custom socket options")
-    is_stock_context = context is None or context is getattr(clients, "_preloaded_ssl_context", None)
-    if not is_stock_context or any(getattr(pool, name, None) is not None for name in CUSTOM_TLS):
-        raise UseStock("custom TLS settings")
-    tls = None
-    if pool.scheme == "https":
-        roots = pool.ca_certs or (context and requests.utils.DEFAULT_CA_BUNDLE_PATH)
-        is_verified = resolve_cert_reqs(pool.cert_reqs) != ssl.CERT_NONE
-        if is_verified and not roots:
-            raise UseStock("custom TLS settings")
-        tls = Tls(
-            path_of(is_verified and roots), True, path_of(pool.cert_file), path_of(pool.key_file or pool.cert_file)
-        )
+    tls = requests_tls.RequestsTls.of(pool, call.owner) if pool.scheme == "https" else None
     route = route_to(
         Server(pool.host, pool.port, tls), pool.pool.maxsize, pool.pool.maxsize if pool.block else math.inf
     )
@@ -174,10 +157,6 @@ def route_of(call: Call, pool: Any, body: object) -> Route:
 def logging_reason() -> str | None:
     """Its lines about connections are true only of its own."""
     return "urllib3 logs at level DEBUG" if connectionpool.log.isEnabledFor(logging.DEBUG) else None
-
-
-def path_of(file: Any) -> str | None:
-    return os.path.abspath(os.fsdecode(file)) if file else None
 
 
 def getresponse(stock: Callable[..., Any], http_connection: Any, *arguments: Any, **options: Any) -> Any:
@@ -231,8 +210,8 @@ class NativeConnection:
             self.sock = types.FunctionType(stock.__code__, names)(self)
         except HandshakeTimeout as timeout:
             raise timeout.as_python_has_it() from None
-        tls = self.sock.pool.route.server.tls
-        self.is_verified = bool(tls and tls.roots)
+        tls = self.sock.connection.tls
+        self.is_verified = bool(tls and tls.is_verified)
 
 
 def native_twin(stock: Any, mixin: type, **attributes: object) -> Any:

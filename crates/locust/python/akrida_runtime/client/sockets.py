@@ -15,13 +15,12 @@ from gevent import GreenletExit, Timeout
 from ..ledger import note_silent_stream, note_stream_data
 from . import link as wire
 from .call import Call, Replay, UseStock
-from .link import Connection, Reply, Server, link
-from .patches import watch_sockets
-from .pools import Pool, Route, pool_of, seconds
+from .link import Connection, Reply, link
+from .pools import Pool, Route, patches, pool_of, seconds
 from .tally import SILENT_BODY_S, tally
+from .tls import HANDSHAKE_REASON, UNUSABLE_REASON
 
 PART_BYTES = 1024 * 1024
-HANDSHAKE_REASON = "the TLS handshake failed on the native connection"
 # This machine is at its limit. The texts are those of `GeneratorFault` in Rust.
 GENERATOR_ERRORS = {
     errno.EMFILE: "too many open files in this process",
@@ -31,16 +30,14 @@ GENERATOR_ERRORS = {
 
 # The body of a stream is no part of its response time.
 UNTIMED = Call("")
-patches = watch_sockets()
-# Python's TLS library talks to some servers that ours does not, and has its own texts for the others.
-failed_handshakes: set[Server] = set()
 
 
 def check_native(call: Call, route: Route) -> None:
     """Raises `UseStock` unless a request may use our connections."""
-    reason = call.stock_reason or patches.reason() or (route.server in failed_handshakes and HANDSHAKE_REASON)
+    pool = pool_of(call.owner, route)
+    reason = call.stock_reason or (patches.reason() if pool.idle else pool.find_obstacle())
     if reason:
-        raise UseStock(reason)
+        raise LeavePool(reason) if pool.tls and reason == pool.tls.failure else UseStock(reason)
 
 
 def check_body(body: object) -> None:
@@ -71,6 +68,9 @@ class NativeSocket:
         else:
             assert route is not None
             self.pool = pool_of(call.owner, route)
+            if self.pool.tls and not self.pool.tls.definition:
+                # The session was closed since the route was checked.
+                check_native(call, route)
             if self.pool.free <= 0:
                 call.waited_us += self.pool.await_free()
             self.connection = self.pool.acquire()
@@ -139,9 +139,9 @@ class NativeSocket:
         server = self.pool.route.server
         if fault == wire.LOOKUP_FAILED:
             return UseStock("the name lookup failed")
-        if fault == wire.HANDSHAKE_FAILED:
-            failed_handshakes.add(server)
-            return UseStock(HANDSHAKE_REASON)
+        if fault in (wire.HANDSHAKE_FAILED, wire.TLS_UNUSABLE):
+            reason = HANDSHAKE_REASON if fault == wire.HANDSHAKE_FAILED else UNUSABLE_REASON
+            return UseStock(self.connection.tls.note_failure(self.connection, reason))
         if fault == wire.HANDSHAKE_TIMEOUT:
             return HandshakeTimeout()
         if fault == wire.TIMEOUT:
@@ -254,6 +254,10 @@ class SocketReader(io.RawIOBase):
             self.socket.readers -= 1
             if self.socket.is_closed:
                 self.socket.close()
+
+
+class LeavePool(UseStock):
+    """All later requests of the session to this server need Python's own connections, too."""
 
 
 class Restart(BaseException):

@@ -1,0 +1,72 @@
+//! A TLS handshake in two halves. Between them the caller judges the server's certificates, and until then the server
+//! gets nothing but the `ClientHello`: in particular, not the client's certificate.
+
+use std::io;
+use std::sync::Arc;
+
+use actix_rt::net::TcpStream;
+use rustls::pki_types::ServerName;
+use rustls::{ClientConfig, ClientConnection};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio_rustls::TlsConnector;
+
+use crate::stream::Stream;
+
+/// Most servers' first flight fits.
+const FLIGHT_BYTES: usize = 8 * 1024;
+
+/// A handshake in which the server has shown its certificates.
+pub(super) struct PausedHandshake {
+    tcp: TcpStream,
+    session: ClientConnection,
+    config: Arc<ClientConfig>,
+    name: ServerName<'static>,
+}
+
+impl PausedHandshake {
+    pub(super) async fn begin(
+        mut tcp: TcpStream,
+        config: Arc<ClientConfig>,
+        name: ServerName<'static>,
+    ) -> io::Result<Self> {
+        let mut session = ClientConnection::new(Arc::clone(&config), name.clone()).map_err(io::Error::other)?;
+        let mut bytes = Vec::with_capacity(FLIGHT_BYTES);
+        while session.peer_certificates().is_none() {
+            while session.wants_write() {
+                session.write_tls(&mut bytes)?;
+            }
+            tcp.write_all(&bytes).await?;
+            bytes.clear();
+            if tcp.read_buf(&mut bytes).await? == 0 {
+                return Err(io::ErrorKind::UnexpectedEof.into());
+            }
+            let mut unread = bytes.as_slice();
+            while !unread.is_empty() {
+                // It takes nothing after the server has announced the end.
+                if session.read_tls(&mut unread)? == 0 {
+                    return Err(io::ErrorKind::UnexpectedEof.into());
+                }
+                session.process_new_packets().map_err(io::Error::other)?;
+            }
+            bytes.clear();
+        }
+        Ok(Self { tcp, session, config, name })
+    }
+
+    /// Each as DER, after its length in three bytes, as TLS 1.2 lists them.
+    pub(super) fn certificates(&self) -> Vec<u8> {
+        let mut list = Vec::new();
+        for certificate in self.session.peer_certificates().unwrap_or_default() {
+            list.extend_from_slice(&(certificate.len() as u32).to_be_bytes()[1..]);
+            list.extend_from_slice(certificate);
+        }
+        list
+    }
+
+    pub(super) async fn finish(self) -> io::Result<Stream> {
+        let Self { tcp, session, config, name } = self;
+        // tokio-rustls has no other way to adopt a session.
+        let stream = TlsConnector::from(config).connect_with(name, tcp, |unused| *unused = session).await?;
+        Ok(Stream::Tls(Box::new(stream)))
+    }
+}
