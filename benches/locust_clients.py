@@ -105,18 +105,20 @@ def cost(programs: dict[str, list[str]], client: str, case: str, nginx: Nginx, p
 
 
 def memory(programs: dict[str, list[str]], client: str, nginx: Nginx, place: Place) -> Goal:
-    """What further users add to the resident memory of the process tree."""
+    """What further users add to the anonymous memory of the process tree."""
     window, few, many = Window(warm_up_s=1.0, watch_s=2.0), 100, 100 + WAITING_USERS
 
     def resident_bytes(program: list[str], users: int) -> int:
         drain(nginx)
         command = invocation(program, client, "waits", nginx.url("small"), users, window.run_s)
-        with Process(command.command, place.log, place.cpu, place.nice, command.env) as generator:
+        # With huge pages, equal runs differ by several megabytes, which would be as many kB for each user.
+        variables = {**command.env, "MIMALLOC_ALLOW_THP": "0"}
+        with Process(command.command, place.log, place.cpu, place.nice, variables) as generator:
             await_connections(nginx, users, generator)
             watch(nginx, generator, window)
             if generator.has_ended():
                 raise BenchError(f"{program[0]} has ended: {generator.last_words()}")
-            return generator.rss_bytes()
+            return generator.anonymous_bytes()
 
     ours_kb, stock_kb = (
         (resident_bytes(programs[name], many) - resident_bytes(programs[name], few)) / (many - few) / 1000

@@ -121,6 +121,18 @@ class Process:
         """Resident memory of all processes of the session."""
         return sum(int(fields[21]) for fields in self._members()) * PAGE_BYTES
 
+    def anonymous_bytes(self) -> int:
+        """The same without mapped files, of which the page cache decides how much is resident."""
+        pages = 0
+        for statm in Path("/proc").glob("[0-9]*/statm"):
+            try:
+                if os.getsid(int(statm.parent.name)) == self.pid:
+                    resident, shared = map(int, statm.read_text().split()[1:3])
+                    pages += resident - shared
+            except OSError:
+                continue
+        return pages * PAGE_BYTES
+
     def peak_rss_bytes(self) -> int:
         """The largest resident memory that the command itself has had."""
         for line in Path(f"/proc/{self.pid}/status").read_text().splitlines():
