@@ -27,6 +27,7 @@ pub mod log_line;
 pub mod message;
 mod missing_load;
 pub mod python;
+mod python_time;
 pub mod report;
 pub mod samples;
 pub mod session;

@@ -32,6 +32,19 @@ pub const SPAWN_WAIT: Duration = Duration::from_secs(1);
 /// A process that runs alone and has sent no report by then is blocked, as by a database driver in `test_start`.
 pub const FIRST_REPORT_MAX: Duration = Duration::from_millis(1_900);
 
+/// The least sampled CPU time of which a run gives shares, in microseconds. They are then exact to a few per cent.
+pub const SAMPLED_US_MIN: u64 = 1_000_000;
+
+/// The sampled CPU time from which an active run gives them, so that they are there when `generator_cpu` is.
+pub const SAMPLED_US_EARLY: u64 = 7_000_000;
+
+/// Lines of a locustfile whose sampled time is kept apart.
+pub const SAMPLED_LINES_MAX: usize = 2_000;
+
+/// Functions of a locustfile that a notice names, and the characters of each name and file.
+pub const BUSIEST_FUNCTIONS_MAX: usize = 5;
+pub const FUNCTION_CHARS_MAX: usize = 60;
+
 /// How long after a change a process may report the wrong user counts before the spawn command is resent.
 pub const SPAWN_AGAIN: Duration = Duration::from_secs(1);
 

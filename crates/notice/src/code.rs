@@ -79,6 +79,12 @@ impl Code {
         self.row().level == Level::Gap && self != self.row().evidence.code()
     }
 
+    /// False if it only explains another notice, and is listed only with that. Such a one is never stored as a plain text.
+    #[must_use]
+    pub fn stands_alone(self) -> bool {
+        self != Self::PythonTime
+    }
+
     /// The error for an unknown name, which suggests the nearest of some codes.
     pub(crate) fn describe_unknown(name: &str, codes: impl Iterator<Item = Self>) -> String {
         let hint = closest(name, codes.map(Self::as_str)).map(|code| format!(", did you mean `{code}`?"));

@@ -373,6 +373,9 @@ codes! {
     FastPathDisabled "fast_path_disabled" Time Warning 8:
         "The installed libraries differ from those that the native client reproduces, which costs CPU."
         "Install the versions of the libraries that Locust pins.",
+    PythonTime "python_time" Time Note 8:
+        "Where a worker's saturated Python processes spent their CPU time. It explains `generator_cpu` or `schedule_lag`."
+        "If the locustfile's share is large, speed up the functions in the message. Otherwise add workers or `--processes`.",
     ResetMissed "reset_missed" Requests Warning 8:
         "A reset reached a worker late, so requests around that time may be miscounted."
         "Repeat the run, or use a warm-up.",

@@ -41,7 +41,7 @@ impl Run {
     #[must_use]
     pub fn accepts_notice(&self, worker: Option<&WorkerId>, notice: &Notice) -> bool {
         if !self.keeps_notices() {
-            return self.accepts_warning(worker, &notice.text);
+            return notice.code().stands_alone() && self.accepts_warning(worker, &notice.text);
         }
         let all = &self.extension.notices;
         let Some(notice) = notice.fit(all.iter().map(|known| &known.notice)) else { return false };

@@ -327,7 +327,9 @@ impl FromWorker {
     pub fn into_protocol(self, protocol: u8) -> Option<Self> {
         match self {
             Self::ExchangeRows { .. } | Self::NoLeader if protocol < 6 => None,
-            Self::Notice { run, notice } if protocol < 8 => Some(Self::Warning { run, text: notice.text }),
+            Self::Notice { run, notice } if protocol < 8 => {
+                notice.code().stands_alone().then_some(Self::Warning { run, text: notice.text })
+            }
             Self::DebugReport(_) if protocol < 8 => None,
             known => Some(known),
         }

@@ -17,6 +17,7 @@ from .channel import OWN_REPORT, Channel
 from .controller import Controller, load_of
 from .lifecycle import UserLifecycle
 from .patching import wrap
+from .profiler import Profiler
 from .ramp_steps import LocalSteps
 from .run_limits import hold_tasks_after_run_time
 from .run_link import RunLink
@@ -34,6 +35,7 @@ class LocalController(Controller):
         super().__init__(channel, environment)
         self.process = psutil.Process()
         self.reporter: Any = None
+        self.profiler = Profiler()
         # The users of an open model.
         self.pool: ArrivalPool | None = None
         self.deadline: Any = None
@@ -132,6 +134,7 @@ class LocalController(Controller):
         late_users = self.steps.count_late()
         self.has_late_users |= late_users > 0
         report = {**self.recorder.take_report(is_last), "akrida_late_users": late_users}
+        self.profiler.add_to(report, is_last)
         self.send("stats", {**report, "user_classes_count": self.users.count_by_class()})
 
     def log_exception(self, log: Callable[..., None], node_id: str, msg: str, formatted_tb: str) -> None:

@@ -27,6 +27,7 @@ from .locust_private import get_listeners
 from .memory import ForkMemory
 from .notices import notices
 from .patching import module_of, wrap
+from .profiler import Profiler
 from .ramp_steps import WorkerSteps
 from .recorder import Recorder
 from .run_limits import hold_tasks_after_run_time
@@ -97,6 +98,7 @@ class Worker:
         get_listeners(environment.events.quitting).insert(0, lambda **_: runner.stats.errors.clear())
         # A worker would forget what it has reported, and code that watches the statistics would see next to nothing.
         self.recorder = Recorder(environment, on_reset=lambda: None)
+        self.profiler = Profiler()
         if self.configuration["capture"]:
             self.recorder.sampler.configure(self.configuration["capture"])
         handlers = get_listeners(environment.events.report_to_master)
@@ -153,6 +155,7 @@ class Worker:
         limit_report_interval()
         self.recorder.sampler.flush(self.notify)
         data.update(self.recorder.take_report(is_last=self.stop.phase is Phase.REPORTING))
+        self.profiler.add_to(data, is_last=self.stop.phase >= Phase.REPORTING)
         statistics = self.runner.stats
         keep_last(ERRORS_KEPT, statistics.errors)
         for entry in (statistics.total, *statistics.entries.values()):

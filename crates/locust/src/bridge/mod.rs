@@ -33,6 +33,7 @@ use tokio::sync::{mpsc, oneshot};
 use crate::limits;
 use crate::message::from_worker::{self, FromWorker};
 use crate::message::to_worker::{File, ToWorker};
+use crate::python_time::PythonTime;
 use crate::session::assignment::Counts;
 use crate::session::{Send, Session, SessionOptions};
 use crate::zmtp::router::{ConnectionId, Event, Router};
@@ -57,6 +58,7 @@ pub struct Bridge {
     master_side: Option<MasterSide>,
     /// With those that it has sent.
     notices: Option<(NoticeSender, Notices)>,
+    python_time: PythonTime,
     /// Of the run, if the processes are our own.
     capture: Arc<RunCapture>,
     /// The number of statistics resets that were sent to the processes.
@@ -137,6 +139,7 @@ impl Bridge {
             classes: Vec::new(),
             master_side: None,
             notices: None,
+            python_time: PythonTime::default(),
             capture: Arc::default(),
             resets: 0,
             unreported: BTreeSet::new(),
@@ -259,6 +262,9 @@ impl Bridge {
                         if self.processes.are_running() {
                             self.raise(Code::LocustProcessFault, NOT_EXITED);
                         }
+                        if let Some(notice) = self.python_time.finish() {
+                            self.forward(notice);
+                        }
                         (self.master_side, self.notices) = (None, None);
                     }
                     _ = waiting.done.send(outcome);
@@ -334,8 +340,11 @@ impl Handler<Event> for Bridge {
                     return self.flush(context);
                 }
                 Ok(said) => {
-                    if matches!(said, FromWorker::Stats(_)) {
+                    if let FromWorker::Stats(report) = &said {
                         self.unreported.remove(&connection);
+                        if let Some(notice) = self.python_time.add(report) {
+                            self.forward(notice);
+                        }
                     }
                     self.relay_stock_message(connection, &said, &body);
                     let answer = self.session.receive(connection, said, now, self.clock.now_us());

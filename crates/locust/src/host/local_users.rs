@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use akrida_actors::engine::user_pool::{Acknowledgement, ExternalRunner, UserPool};
 use akrida_actors::engine::{EngineServices, RunLinks};
+use akrida_actors::worker::NoticeSender;
 use akrida_cluster::worker::Sealed;
 use akrida_model::assignment::Assignment;
 use akrida_model::ids::UserIndex;
@@ -14,6 +15,7 @@ use akrida_model::rows::ranges::RowRange;
 use akrida_model::samples::Samples;
 use akrida_model::side::Side;
 use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements};
+use akrida_notice::Notice;
 use akrida_samples::capture::RunCapture;
 use akrida_scenario::model::Scenario;
 use akrida_users::clock::PlanClock;
@@ -27,6 +29,7 @@ use super::{Host, Request};
 use crate::extensions::Extensions;
 use crate::message::from_worker::{FromWorker, Vitals};
 use crate::missing_load::MissingLoad;
+use crate::python_time::PythonTime;
 use crate::stall_detector::StallDetector;
 use crate::{limits, report, samples};
 
@@ -42,6 +45,8 @@ pub(super) struct LocalReports {
     not_started: MissingLoad,
     vitals: Vitals,
     stalls: StallDetector,
+    python_time: PythonTime,
+    notices: Option<NoticeSender>,
     measured: Measurements,
     /// Held back like `measured`.
     samples: Samples,
@@ -58,7 +63,8 @@ pub(super) struct LocalReports {
 impl LocalReports {
     pub(super) fn new(scenario: &Scenario, links: &RunLinks) -> Self {
         let classes: Vec<_> = scenario.classes.iter().map(|class| Arc::clone(&class.name)).collect();
-        Self { users: vec![0; classes.len()], classes, capture: Arc::clone(&links.capture), ..Self::default() }
+        let (capture, notices) = (Arc::clone(&links.capture), Some(links.notices.clone()));
+        Self { users: vec![0; classes.len()], classes, capture, notices, ..Self::default() }
     }
 
     pub(super) fn add(&mut self, message: FromWorker) {
@@ -69,6 +75,8 @@ impl LocalReports {
                 let mut measured = report::measurements(&report, self.clock.map_or(0, |clock| clock.now_us()));
                 self.stalls.add_unsent("0", &report, &mut measured);
                 self.measured.merge(&measured);
+                let early = self.python_time.add(&report);
+                self.raise(early);
                 self.late_users = Some(report.late_users);
                 self.users = report::in_order(&self.classes, &report.user_classes_count.unwrap_or_default());
             }
@@ -98,6 +106,14 @@ impl LocalReports {
         self.users.fill(0);
         self.late_users = Some(0);
         self.has_stopped = true;
+        let last = self.python_time.finish();
+        self.raise(last);
+    }
+
+    fn raise(&self, notice: Option<Notice>) {
+        if let Some((notices, notice)) = self.notices.as_ref().zip(notice) {
+            notices.raise(notice);
+        }
     }
 
     pub(super) fn has_stopped(&self) -> bool {

@@ -20,3 +20,15 @@ pub struct ReportedTime {
     pub overrun_us: u64,
     pub after_end_us: u64,
 }
+
+/// The CPU time of a saturated process, by whose code used it. `profiler.py` samples it.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+pub struct SampledTime {
+    pub file_us: u64,
+    pub locust_us: u64,
+    pub akrida_us: u64,
+    /// That of other threads than the main one, which are not sampled.
+    pub threads_us: u64,
+    /// The busiest lines of `file_us`: function, file, the function's first line, the line, and its microseconds.
+    pub lines: Vec<(String, String, u32, u32, u64)>,
+}

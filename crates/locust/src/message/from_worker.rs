@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde::de::{self, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
-use super::evidence::{ReportedTime, ShapeCount};
+use super::evidence::{ReportedTime, SampledTime, ShapeCount};
 use crate::samples::Captured;
 
 /// A message from a Locust worker.
@@ -152,6 +152,9 @@ pub struct Report {
     /// The servers that the process has connected to, in a paired run.
     #[serde(rename = "akrida_destinations", deserialize_with = "or_default")]
     pub destinations: Vec<String>,
+    /// `None` unless the process was saturated.
+    #[serde(rename = "akrida_python_time", deserialize_with = "or_default")]
+    pub python_time: Option<SampledTime>,
 }
 
 /// All of `environment.stats`.

@@ -42,7 +42,7 @@ fn a_healthy_run_has_none() {
 
 #[test]
 fn no_raised_notice_changes_a_strict_verdict_unless_its_row_says_so() {
-    let is_new = |code: &Code| code.row().since == RELEASE_0_5 && *code != Code::InternalError;
+    let is_new = |code: &Code| code.row().since == RELEASE_0_5 && *code != Code::InternalError && code.stands_alone();
     for code in Code::ALL.iter().copied().filter(is_new) {
         let spec = RunSpec { notices: [Notice::new(code, "before")].into_iter().collect(), ..strict(&[]) };
         let view = run(spec, &[("a", Notice::new(code, "during"))], |_| {});

@@ -1,8 +1,11 @@
 //! The notices that processes have raised about a run, and the few derived ones that no released key lists.
 
+use std::collections::BTreeSet;
+
+use akrida_criteria::search::step::{GeneratorLimit, Step, StepVerdict};
 use akrida_model::ids::WorkerId;
 use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
-use akrida_notice::{Code, Notice};
+use akrida_notice::{Code, Notice, OVERFLOW_SUBJECT};
 use akrida_state::limits::WARNINGS_MAX;
 use akrida_state::raised_notice::RaisedNotice;
 use akrida_state::run::Run;
@@ -25,8 +28,29 @@ pub(super) fn list_harmless(run: &Run, checks: &[Check]) -> Vec<ListedNotice> {
         let notice = Notice::new(Code::WorkerExcluded, text).about(&worker.0);
         ListedNotice { workers: vec![worker.clone()], ..ListedNotice::from(&notice) }
     });
-    let raised = harmless.map(|raised| describe(&raised));
+    let (alone, of_python): (Vec<_>, _) = harmless.partition(|raised| raised.notice.code().stands_alone());
+    let of_python = if is_saturated(run, checks) { keep_latest(of_python) } else { Vec::new() };
+    let raised = alone.into_iter().chain(of_python).map(|raised| describe(&raised));
     raised.chain(excluded).chain(derived.map(|notice| ListedNotice::from(&notice))).collect()
+}
+
+/// Whether the results say that the generator was too busy. A process cannot know that: a few busy seconds do no harm.
+fn is_saturated(run: &Run, checks: &[Check]) -> bool {
+    let is_limited =
+        |step: &Step| matches!(step.verdict, StepVerdict::Limited(GeneratorLimit::Cpu | GeneratorLimit::ScheduleLag));
+    checks.iter().any(|check| matches!(check.code, Code::GeneratorCpu | Code::ScheduleLag))
+        || run.search().is_some_and(|search| search.steps().iter().any(is_limited))
+}
+
+/// Each worker's last notice that found room, which covers the time of its earlier one.
+fn keep_latest(mut all: Vec<RaisedNotice>) -> Vec<RaisedNotice> {
+    all.retain(|raised| raised.notice.subject.as_deref() != Some(OVERFLOW_SUBJECT));
+    let mut seen = BTreeSet::new();
+    for raised in all.iter_mut().rev() {
+        raised.counts_by_worker.retain(|worker, _| seen.insert(worker.clone()));
+    }
+    all.retain(|raised| raised.count() > 0);
+    all
 }
 
 /// Those that can fail a run are checks, like derived ones.
@@ -43,6 +67,7 @@ pub(crate) fn check_failing(run: &Run) -> Vec<Check> {
 pub(super) fn check_as_released(run: &Run) -> Vec<Check> {
     let of_storage = list_earlier(run).filter(|notice| notice.code() == Code::SecretsInPlainText);
     let harmless = run.list_notices().filter(|raised| !raised.notice.code().row().level.can_fail_run());
+    let harmless = harmless.filter(|raised| raised.notice.code().stands_alone());
     let texts = harmless.flat_map(|RaisedNotice { notice, counts_by_worker }| {
         let own = (notice.count > 0).then(|| notice.text.to_string());
         own.into_iter().chain(counts_by_worker.into_keys().map(move |id| format!("worker {id}: {}", notice.text)))
