@@ -80,8 +80,9 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let of_users = ledger.as_ref().filter(|_| of_arrivals.is_none()).map_or(1.0, Ledger::find_delivered_share);
     let percent = shares.reduce(f64::min).map(|share| 100.0 * share * of_users);
     let iterations = || view.loads.iter().filter_map(|load| load.iterations);
+    let users = Users::from_run(run).count();
     let amounts = [
-        (Users::from_run(run).count(), "users"),
+        (users, "users"),
         (view.arrivals.map_or((0, 0), |arrivals| (arrivals.started, arrivals.due)), "arrivals"),
         ((iterations().map(|one| one.completed).sum(), iterations().map(|one| one.planned).sum()), "iterations"),
     ];
@@ -89,7 +90,10 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let mut parts: Vec<_> = amounts
         .map(|((actual, expected), unit)| format!("{} of {} {unit}", grouped(actual), grouped(expected)))
         .collect();
-    parts.extend(percent.map(|percent| format!("{percent:.1} % delivered")));
+    // The share is of what was due, which is less than was asked for if the run ended in its ramp-up.
+    let ends_early = ledger.is_some() && !planned::is_reached(users.0, users.1) && percent > Some(99.0);
+    let until = if ends_early { " of the part of the ramp-up that ran" } else { "" };
+    parts.extend(percent.map(|percent| format!("{percent:.1} % delivered{until}")));
     parts.extend(undelivered);
     parts.extend(run.has_unknown_user_time().then(|| "the time of some users is unknown".to_owned()));
     let out_of_rows = view.incidents.users_out_of_rows.0.values().copied().fold(0, u64::saturating_add);
