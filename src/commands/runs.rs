@@ -12,6 +12,7 @@ use akrida_os::stdio::{print_all, print_to_stderr};
 use akrida_report::csv::CsvWriter;
 use akrida_report::fit::Layout;
 use akrida_report::html::{self, Theme};
+use akrida_report::percentiles::Columns;
 use akrida_report::{console, json, junit, markdown, summary};
 use akrida_results::view::{RunView, Status};
 use akrida_run::outputs::write;
@@ -47,7 +48,7 @@ async fn done(client: &Rc<ClusterClient>, command: &RunsCommand) -> anyhow::Resu
         RunsCommand::Follow(arguments) => return follow(client, named(client, &arguments.run).await?, arguments).await,
         RunsCommand::Show { run, json: true } => print_all(summary::to_text(&view(client, run).await?))?,
         RunsCommand::Show { run, json: false } => {
-            print_all(console::summary(&view(client, run).await?, layout))?;
+            print_all(console::render(&view(client, run).await?, &Columns::default(), layout))?;
         }
         RunsCommand::Compare { base, new, options } => {
             let new = view(client, new).await?;

@@ -7,15 +7,16 @@ use akrida_model::stats::histogram::Histogram;
 pub struct Columns {
     /// From 0 to 1.
     pub quantiles: Vec<f64>,
-    /// Whether a percentile is the value above its share of all values, as in Locust, and not the last one within it.
-    pub has_locusts_rank: bool,
+    /// Whether a percentile is the value above its share of all values, and not the last one within it, and a terminal gets
+    /// whole tables.
+    pub is_as_in_locust: bool,
 }
 
 impl Default for Columns {
     /// Those of Locust.
     fn default() -> Self {
         let quantiles = vec![0.5, 0.66, 0.75, 0.8, 0.9, 0.95, 0.98, 0.99, 0.999, 0.9999, 1.0];
-        Self { quantiles, has_locusts_rank: false }
+        Self { quantiles, is_as_in_locust: false }
     }
 }
 
@@ -31,7 +32,7 @@ impl Columns {
     }
 
     pub(crate) fn value_us(&self, histogram: &Histogram, quantile: f64) -> Option<u64> {
-        let (count, is_shifted) = (histogram.count() as f64, self.has_locusts_rank && quantile < 1.0);
+        let (count, is_shifted) = (histogram.count() as f64, self.is_as_in_locust && quantile < 1.0);
         at_us(histogram, if is_shifted { ((count * quantile).floor() + 0.5) / count } else { quantile })
     }
 }
@@ -75,8 +76,8 @@ mod tests {
     fn the_ranks_differ_only_at_an_exact_boundary() {
         let exact = Exact { sum_us: 5_950, min_us: 10, max_us: 1_000 };
         let times = Histogram::from_counts(3, [(10, 95), (1_000, 5)], exact);
-        for (has_locusts_rank, expected) in [(false, [10, 10, 1_000]), (true, [10, 1_000, 1_000])] {
-            let columns = Columns { quantiles: vec![0.949, 0.95, 0.951], has_locusts_rank };
+        for (is_as_in_locust, expected) in [(false, [10, 10, 1_000]), (true, [10, 1_000, 1_000])] {
+            let columns = Columns { quantiles: vec![0.949, 0.95, 0.951], is_as_in_locust };
             assert_eq!(Vec::from_iter(columns.values_us(&times)), expected);
             assert_eq!(Vec::from_iter(columns.values_us(&Histogram::new(3))), [0; 3]);
             assert_eq!(Vec::from_iter(columns.titles()), ["94.9%", "95%", "95.1%"]);

@@ -54,7 +54,7 @@ impl Outputs {
         let csv = wanted.csv_prefix.as_deref();
         let settings = &options.locust.stats_settings;
         let quantiles = settings.percentiles.clone().unwrap_or(Columns::default().quantiles);
-        let columns = Columns { quantiles, has_locusts_rank: options.locust.is_drop_in };
+        let columns = Columns { quantiles, is_as_in_locust: options.locust.is_drop_in };
         let csv = csv.map(|prefix| CsvWriter::create(prefix, wanted.csv_full_history, columns.clone())).transpose()?;
         let to_interval = |seconds: f64| Duration::from_secs_f64(seconds.clamp(1.0, SPAN_MAX.as_secs_f64()));
         Ok(Self {
@@ -192,7 +192,7 @@ pub(crate) fn print_progress(view: &RunView, columns: &Columns) {
 
 /// The tables that are printed at the end.
 pub fn print_summary(view: &RunView, columns: &Columns) {
-    print_to_stderr(&console::summary_with(view, columns, Layout::of_stderr()));
+    print_to_stderr(&console::render(view, columns, Layout::of_stderr()));
 }
 
 #[cfg(test)]

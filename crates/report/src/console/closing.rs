@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use akrida_analysis::comparison::Comparison;
+use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::plan::arrivals::Distribution;
 use akrida_model::stats::metrics::builtin::SENT_BEFORE_RESET;
 use akrida_notice::{Code, Level};
@@ -11,7 +12,7 @@ use akrida_results::view::{ArrivalsView, RunView};
 use akrida_text::excerpt::summary;
 use akrida_text::numbers::count_of;
 
-use super::{Rates, printable, tables};
+use super::{Extent, Rates, brief, printable, tables};
 use crate::failure_groups::{describe, describe_time};
 use crate::fit::Layout;
 use crate::percentiles::Columns;
@@ -33,17 +34,21 @@ const FAILURE_GROUPS_SHOWN: usize = 10;
 
 const SLOWEST_SHOWN: usize = 3;
 
-pub(super) fn block(view: &RunView, columns: &Columns, layout: Layout) -> String {
+pub(super) fn block(view: &RunView, columns: &Columns, layout: Layout, extent: Extent) -> String {
     let mut text = String::new();
     if !view.groups.is_empty() {
         text += "Transactions (not part of the aggregate)\n";
-        text += &tables::requests(&view.groups, None, Rates::WholeRun, columns, layout);
+        text += &match extent {
+            Extent::Whole => tables::requests(&view.groups, None, Rates::WholeRun, columns, layout),
+            Extent::Brief => brief::table(&view.groups, None, columns, layout),
+        };
         text += "\n";
     }
     text += &crate::metrics::console(view, layout);
     text += &crate::replay::to_text(view, layout);
     if !view.exceptions.is_empty() {
         let rows = view.exceptions.iter().map(|exception| (exception.count, exception.message.to_string()));
+        let rows = if extent == Extent::Brief { brief::select_frequent(rows.collect()) } else { rows.collect() };
         text += &tables::occurrences("Exceptions", "Message", rows, layout);
         text += "\n";
     }
@@ -51,7 +56,7 @@ pub(super) fn block(view: &RunView, columns: &Columns, layout: Layout) -> String
     text.extend(view.search.as_ref().map(|search| crate::search::to_text(search, layout)));
     text += &layout.wrap(&thresholds(view), 4);
     text.extend(view.comparison().map(|result| comparison(result, view, layout)));
-    text + &layout.wrap(&labelled_lines(view, layout), LABEL_WIDTH + 3)
+    text + &layout.wrap(&labelled_lines(view, layout, extent), LABEL_WIDTH + 3)
 }
 
 fn failure_groups(view: &RunView) -> String {
@@ -71,23 +76,34 @@ fn failure_groups(view: &RunView) -> String {
     text + "\n"
 }
 
-fn labelled_lines(view: &RunView, layout: Layout) -> String {
-    let mut text = capacity(view);
-    for (at, (name, figures)) in crate::culprits::list_slowest(view, SLOWEST_SHOWN).iter().enumerate() {
+/// The brief form leaves out what its table or the evidence shows as well.
+fn labelled_lines(view: &RunView, layout: Layout, extent: Extent) -> String {
+    let (mut text, is_whole) = (capacity(view), extent == Extent::Whole);
+    let slowest = if is_whole || view.endpoints.len() > SLOWEST_SHOWN { SLOWEST_SHOWN } else { 0 };
+    for (at, (name, figures)) in crate::culprits::list_slowest(view, slowest).iter().enumerate() {
         text += &line(if at == 0 { "Slowest endpoints" } else { "" }, &printable(&format!("{name}: {figures}")));
     }
     text += &load_text::warm_up(view).map_or_else(|| reset(view), |warm_up| line("Warm-up", &warm_up));
-    text.extend(view.loads.iter().map(|load| line("Load", &printable(&loads::in_words(load)))));
+    let shown_loads = view.loads.iter().filter(|_| is_whole || view.loads.len() > 1);
+    text.extend(shown_loads.map(|load| line("Load", &printable(&loads::in_words(load)))));
     for (at, sentence) in crate::replay::summary(view).iter().enumerate() {
         text += &line(if at == 0 { "Replay" } else { "" }, &printable(sentence));
     }
-    text.extend(loads::iterations_in_words(view).map(|counts| line("Iterations", &printable(&counts))));
-    text += &view.arrivals.map_or_else(String::new, |arrivals| line("Arrivals", &arrivals_text(arrivals)));
-    let lag = view.schedule_lag.as_ref().and_then(load_text::schedule_lag);
+    let is_complete = view.loads.iter().filter_map(|load| load.iterations).all(|all| all.completed == all.planned);
+    let iterations = loads::iterations_in_words(view).filter(|_| is_whole || !is_complete);
+    text.extend(iterations.map(|counts| line("Iterations", &printable(&counts))));
+    let arrivals = view.arrivals.filter(|all| is_whole || [all.late, all.dropped, all.missed] != [0; 3]);
+    text.extend(arrivals.map(|arrivals| line("Arrivals", &arrivals_text(arrivals))));
+    text.extend(describe_service_time(view).filter(|_| !is_whole).map(|times| line("Service time", &times)));
+    let lag = view.schedule_lag.as_ref().and_then(load_text::schedule_lag).filter(|_| is_whole);
     text += &lag.map_or_else(String::new, |lag| line("Schedule lag", &lag));
     text.extend(crate::origin::facts(&view.run.origin).map(|(label, fact)| line(label, &printable(&fact))));
-    text += &line("HTTP exchanges", &view.http_exchanges.to_string());
-    text += &line("Interrupted", &view.interrupted.to_string());
+    if is_whole || view.http_exchanges != view.total.requests {
+        text += &line("HTTP exchanges", &view.http_exchanges.to_string());
+    }
+    if is_whole || view.interrupted > 0 {
+        text += &line("Interrupted", &view.interrupted.to_string());
+    }
     text += &unanswered(view);
     if let count @ 1.. = SENT_BEFORE_RESET.count_in(&view.builtins) {
         text += &line("Left out", &format!("{}, sent before the statistics began", count_of(count, "request")));
@@ -113,6 +129,12 @@ fn labelled_lines(view: &RunView, layout: Layout) -> String {
         text += &line(if at == 0 { "Findings" } else { "" }, &printable(&finding.text));
     }
     text
+}
+
+fn describe_service_time(view: &RunView) -> Option<String> {
+    let latency = view.total.service_latency.as_ref().filter(|_| view.arrivals.is_some())?;
+    let at = |quantile| latency.quantile_us(quantile).map(crate::milliseconds::for_table);
+    Some(format!("p50 {} ms, p95 {} ms, p99 {} ms, from sending", at(0.5)?, at(0.95)?, at(0.99)?))
 }
 
 fn notices(view: &RunView) -> String {
@@ -151,7 +173,15 @@ fn thresholds(view: &RunView) -> String {
     let results = view.thresholds.iter();
     let lines =
         results.map(|result| format!("{} {}\n", mark(result.verdict.is_kept()), printable(&result.to_string())));
-    format!("{}\n{}\n", load_text::thresholds_title(view), lines.collect::<String>())
+    format!("{}\n{}\n", load_text::thresholds_title(view), lines.chain(explain_unsent(view)).collect::<String>())
+}
+
+/// Without this, the share of failures in a threshold contradicts that in the table.
+fn explain_unsent(view: &RunView) -> Option<String> {
+    let is_of_failures = |text: &str| parse(text, Options::default()).is_ok_and(|one| one.metric.is_of_failures());
+    (view.thresholds.iter().any(|result| is_of_failures(&result.text))
+        && view.notices().iter().any(|notice| notice.code == Code::RequestsUnsent))
+    .then(|| "  Thresholds also count unsent requests as failures; the tables have only sent ones\n".to_owned())
 }
 
 /// What was measured before a reset is in no table, and may be what a threshold would have found.

@@ -5,8 +5,10 @@
 //! the validity of the results. In an open model, where latency is measured from when a request was due, a second table
 //! of percentiles measures from when it was sent.
 //!
-//! A terminal that is too narrow for Locust's layout gets compact tables, with fewer columns and shortened names.
+//! A terminal that is too narrow for Locust's layout gets compact tables, with fewer columns and shortened names. Where a
+//! person reads it, [`render`] gives a brief form.
 
+mod brief;
 mod closing;
 mod tables;
 #[cfg(test)]
@@ -27,34 +29,58 @@ enum Rates {
     WholeRun,
 }
 
+/// How much is printed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Extent {
+    Whole,
+    Brief,
+}
+
+impl Extent {
+    /// The terminal of a CI job writes a log, which programs parse.
+    fn choose(columns: &Columns, layout: Layout) -> Self {
+        let is_watched = layout != Layout::Pipe && crate::live::is_wanted(|name| std::env::var(name).ok());
+        if is_watched && !columns.is_as_in_locust { Self::Brief } else { Self::Whole }
+    }
+}
+
+/// What is printed at the end of a run: the [`summary`], or its brief form.
+#[must_use]
+pub fn render(view: &RunView, columns: &Columns, layout: Layout) -> String {
+    match Extent::choose(columns, layout) {
+        Extent::Whole => summary_with(view, columns, layout),
+        Extent::Brief => brief::summary(view, columns, layout),
+    }
+}
+
 /// The table that is printed every few seconds while a run lasts.
 #[must_use]
 pub fn periodic(view: &RunView, columns: &Columns, layout: Layout) -> String {
-    tables::requests(&view.endpoints, Some(&view.total), Rates::Current, columns, layout)
-        + &closing::capacity(view)
-        + "\n"
-        + &crate::metrics::console(view, layout)
+    let table = match Extent::choose(columns, layout) {
+        Extent::Whole => tables::requests(&view.endpoints, Some(&view.total), Rates::Current, columns, layout),
+        Extent::Brief => brief::periodic(view, columns, layout),
+    };
+    table + &closing::capacity(view) + "\n" + &crate::metrics::console(view, layout)
 }
 
-/// Everything that is printed at the end of a run.
+/// All tables of an ended run, and its verdict.
 #[must_use]
 pub fn summary(view: &RunView, layout: Layout) -> String {
     summary_with(view, &Columns::default(), layout)
 }
 
 /// The same with other percentiles.
-#[must_use]
-pub fn summary_with(view: &RunView, columns: &Columns, layout: Layout) -> String {
+fn summary_with(view: &RunView, columns: &Columns, layout: Layout) -> String {
     let mut text = opening(view, layout);
     text += &tables::requests(&view.endpoints, Some(&view.total), Rates::WholeRun, columns, layout);
     text += "\n";
     text += &percentiles(view, columns, layout);
     text += "\n";
     if !view.errors.is_empty() {
-        text += &tables::errors(&view.errors, layout);
+        text += &tables::occurrences("Error report", "Error", tables::list_errors(view.errors.iter()), layout);
         text += "\n";
     }
-    text + &closing::block(view, columns, layout)
+    text + &closing::block(view, columns, layout, Extent::Whole)
 }
 
 /// The answer of a compared run, and where a failed run went wrong.

@@ -25,6 +25,26 @@ const REQUESTS_FIT: Fit =
 const PERCENTILES_FIT: Fit =
     Fit { dropped: &["66%", "80%", "98%", "99.99%", "75%", "# reqs", "99.9%", "90%", "100%", "Type"], ..REQUESTS_FIT };
 
+const COMBINED_FIT: Fit =
+    Fit { dropped: &["66%", "80%", "98%", "99.99%", "75%", "Min", "99.9%", "90%", "Avg", "Type"], ..REQUESTS_FIT };
+
+/// What [`requests`] and [`percentiles`] have, in one compact table.
+pub(super) fn combined(
+    lines: &[EndpointView],
+    total: Option<&EndpointView>,
+    columns: &Columns,
+    layout: Layout,
+) -> String {
+    let first = ["# reqs", "# fails", "Avg", "Min"].map(str::to_owned);
+    let titles = first.into_iter().chain(columns.titles()).chain(["req/s".to_owned()]).collect();
+    let cells = |line: &EndpointView| {
+        let [requests, failures, mean, min, _, _, rps, _] = request_cells(line, Rates::WholeRun, columns);
+        let times = columns.values_us(&line.latency).map(milliseconds::for_table);
+        [requests, failures, mean, min].into_iter().chain(times).chain([rps]).collect()
+    };
+    Table::from_lines(lines.iter(), total, titles, Vec::new(), cells).to_compact_text(COMBINED_FIT, layout)
+}
+
 /// Requests, failures, times and rates of each line, and of all together if there is a total.
 pub(super) fn requests(
     lines: &[EndpointView],
@@ -84,27 +104,22 @@ pub(super) fn percentiles(
 }
 
 /// What went wrong, and how often.
-pub(super) fn errors(errors: &[ErrorView], layout: Layout) -> String {
-    let rows = errors.iter().map(|error| {
+pub(super) fn list_errors<'e>(errors: impl Iterator<Item = &'e ErrorView>) -> Vec<(u64, String)> {
+    let rows = errors.map(|error| {
         let method = if error.method.is_empty() { String::new() } else { format!("{} ", error.method) };
         (error.occurrences, format!("{method}{}: {}", error.name, error.error))
     });
-    occurrences("Error report", "Error", rows, layout)
+    rows.collect()
 }
 
 /// A table of counts and texts.
-pub(super) fn occurrences(
-    title: &str,
-    column: &str,
-    rows: impl Iterator<Item = (u64, String)>,
-    layout: Layout,
-) -> String {
+pub(super) fn occurrences(title: &str, column: &str, rows: Vec<(u64, String)>, layout: Layout) -> String {
     let line_width = match layout {
         Layout::Pipe => ERRORS_LINE_WIDTH,
         Layout::Terminal { columns } => columns.clamp(40, ERRORS_LINE_WIDTH),
     };
     let separator = format!("{}|{}\n", "-".repeat(18), "-".repeat(line_width - 19));
-    let rows = rows.map(|(count, text)| format!("{count:<18} {}\n", printable(&text))).collect::<String>();
+    let rows = rows.iter().map(|(count, text)| format!("{count:<18} {}\n", printable(text))).collect::<String>();
     format!("{title}\n{:<18} {column}\n{separator}{rows}{separator}", "# occurrences")
 }
 

@@ -141,8 +141,8 @@ fn all_tables_under_the_name_locust_have_its_median() {
     [100_000, 200_000, 300_000, 400_000].into_iter().for_each(|us| line.latency.record(us));
     line.name = "checkout".into();
     (view.endpoints, view.groups) = (vec![line.clone()], vec![line]);
-    let medians = |has_locusts_rank| {
-        let columns = Columns { has_locusts_rank, ..Columns::default() };
+    let medians = |is_as_in_locust| {
+        let columns = Columns { is_as_in_locust, ..Columns::default() };
         let text = periodic(&view, &columns, Layout::Pipe) + &summary_with(&view, &columns, Layout::Pipe);
         let rows = text.lines().filter(|row| row.contains("checkout") && row.contains('|'));
         Vec::from_iter(rows.filter_map(|row| Some(row.split('|').nth(1)?.split_whitespace().last()?.to_owned())))

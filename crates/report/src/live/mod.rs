@@ -20,3 +20,4 @@ pub use keys::{Edit, KeyAction, Refused, edit_of};
 pub use log_lines::LogLines;
 pub use screen::restore_terminal;
 pub use terminal::LiveView;
+pub(crate) use terminal::is_wanted;

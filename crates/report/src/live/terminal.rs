@@ -102,7 +102,7 @@ fn in_foreground() -> bool {
     nix::unistd::tcgetpgrp(io::stdin()).map_or(true, |group| group == nix::unistd::getpgrp())
 }
 
-fn is_wanted(variable: impl Fn(&str) -> Option<String>) -> bool {
+pub(crate) fn is_wanted(variable: impl Fn(&str) -> Option<String>) -> bool {
     let dumb = matches!(variable("TERM").as_deref(), None | Some("" | "dumb"));
     let ci = !matches!(variable("CI").as_deref(), None | Some("" | "0" | "false"));
     !dumb && !ci
