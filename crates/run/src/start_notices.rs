@@ -91,6 +91,16 @@ pub fn log_of_test(scenario: &Scenario, features: &Features, params: &RunParams)
     log_notices(&notices);
 }
 
+/// For a process that generates load. It is no notice, since it changes no verdict: validity measures what it warns of.
+pub fn log_unoptimised() {
+    if env!("AKRIDA_OPT_LEVEL") == "0" {
+        tracing::info!(
+            "this build is not optimised: it generates far less load, and adds to response times; for real tests, build \
+             with --release"
+        );
+    }
+}
+
 /// Anyone who may see the run reads them, so they show neither secrets nor the directories of this machine.
 fn mask(notices: &Notices, scenario: &Scenario) -> Notices {
     if notices.is_empty() {

@@ -65,7 +65,9 @@ use crate::{hangup, limits, monitoring, node_start, web_parts};
 pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
     let mut part = RunMode::new(test, role)?;
     node_start::begin(&role.config.node.name, &role.config.warnings, part.options(), LogLines)?;
-    if !role.runs_users {
+    if role.runs_users {
+        akrida_run::start_notices::log_unoptimised();
+    } else {
         // The allocator asks for them, and a page of 2 MiB is resident as soon as any of it is used. A master has many
         // threads that each keep a little, so most of its memory would be nearly empty pages. Users lie densely.
         akrida_os::memory::disable_huge_pages();

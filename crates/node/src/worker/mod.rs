@@ -46,6 +46,7 @@ use crate::{hangup, link_security, node_start};
 /// Runs a worker until it is asked to shut down, or no master accepts it.
 pub fn run(test: &Arc<dyn Test>, role: &WorkerRole) -> anyhow::Result<Exit> {
     node_start::begin(&role.config.node_id, &role.config.warnings, &role.options, std::io::stderr())?;
+    akrida_run::start_notices::log_unoptimised();
     actix_rt::System::new().block_on(async {
         let mut signals = Signals::listen()?;
         hangup::listen(None, false)?;
