@@ -22,6 +22,7 @@ pub struct MasterUrl {
     authorization: Option<Authorization>,
     /// For a stored credential: the id of its cluster, and whether this master has shown that id. Clones share it.
     own_cluster: Option<Arc<(String, OnceLock<()>)>>,
+    is_guessed: bool,
 }
 
 /// A port and its protocol.
@@ -125,6 +126,20 @@ impl Authorization {
 }
 
 impl MasterUrl {
+    /// Where a master of this machine would be, for a command that knows of no cluster.
+    ///
+    /// # Errors
+    /// None in practice.
+    pub fn guess_local() -> Result<Self, String> {
+        Ok(Self { is_guessed: true, ..format!("127.0.0.1:{WEB_PORT}").parse()? })
+    }
+
+    /// Whether nothing has named it.
+    #[must_use]
+    pub fn is_guessed(&self) -> bool {
+        self.is_guessed
+    }
+
     /// What to sign in with, if anything. Nothing while the port or the cluster is unknown: another service may listen there.
     #[must_use]
     pub fn authorization(&self) -> Option<&Authorization> {
@@ -260,6 +275,7 @@ impl FromStr for MasterUrl {
             trust: None,
             authorization,
             own_cluster: None,
+            is_guessed: false,
         })
     }
 }

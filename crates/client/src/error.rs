@@ -48,6 +48,12 @@ pub enum ClientError {
     },
 }
 
+/// For a command that names no masters, and finds none at the address of this machine's.
+#[must_use]
+pub fn describe_no_cluster(address: &str) -> String {
+    format!("no cluster: --masters and AKRIDA_MASTERS name none, and no master is on this machine ({address})")
+}
+
 impl ClientError {
     /// Whether the cluster reports that there is no such run.
     #[must_use]

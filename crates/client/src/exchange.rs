@@ -16,7 +16,7 @@ use serde_json::Value;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::cluster_client::get_local_status;
-use crate::error::ClientError;
+use crate::error::{ClientError, describe_no_cluster};
 use crate::fault::Fault;
 use crate::http_client::http_client;
 use crate::limits;
@@ -127,13 +127,20 @@ impl Masters {
                 return Err(ClientError::Unreachable { masters: self.names(), waited: started.elapsed(), last });
             }
             if rounds == 1 {
-                let total_s = self.retry_policy.total.as_secs();
-                tracing::warn!(
-                    "no master is available ({last}); retrying for {total_s} s (--masters or AKRIDA_MASTERS \
-                     names others)"
-                );
+                tracing::warn!("{}", self.describe_wait(&last));
             }
             sleep(pause).await;
+        }
+    }
+
+    fn describe_wait(&self, fault: &str) -> String {
+        let total_s = self.retry_policy.total.as_secs();
+        if self.all.iter().all(MasterUrl::is_guessed) && !self.answered.get() {
+            format!("{}; waiting {total_s} s in case one is starting", describe_no_cluster(&self.names()))
+        } else {
+            format!(
+                "no master is available ({fault}); retrying for {total_s} s (--masters or AKRIDA_MASTERS names others)"
+            )
         }
     }
 

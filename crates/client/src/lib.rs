@@ -22,7 +22,7 @@ mod setup;
 mod token_command;
 
 pub use cluster_client::{ClusterClient, Detail};
-pub use error::ClientError;
+pub use error::{ClientError, describe_no_cluster};
 pub use follow::{FollowedRun, follow};
 pub use host_link::host_link;
 pub use http_client::http_client;
