@@ -23,15 +23,15 @@ pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         return concluded(Err(anyhow::Error::new(error).context("cannot reach the program that has started Akrida")));
     }
     match invocation(arguments.clone(), &Environment::of_process()) {
-        Ok((invocation, test)) => concluded_by(invocation, &test),
+        Ok((invocation, test)) => concluded_with_advice(execute(invocation, &test), &arguments),
         Err(error) => match error.downcast_ref::<CliError>() {
             Some(error) => refused(error, &arguments),
-            None => concluded(Err(error)),
+            None => concluded_with_advice(Err(error), &arguments),
         },
     }
 }
 
-/// What the arguments ask for. A command that is newer than a user class of its name yields to that.
+/// What the arguments ask for. A command, file or URL yields to a user class of its name, if releases ran that.
 fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Result<(Invocation, Arc<dyn Test>)> {
     match cli::as_user_class(&arguments) {
         Some((class, as_run)) => {
@@ -47,7 +47,9 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
                 },
             }
         }
-        None => parse_with_test(arguments, environment),
+        None => cli::with_operand_as_class(&arguments, environment)
+            .and_then(|(class, as_run)| find_class(&class, as_run, environment))
+            .map_or_else(|| parse_with_test(arguments, environment), Ok),
     }
 }
 
@@ -56,7 +58,9 @@ fn invocation(arguments: Vec<OsString>, environment: &Environment) -> anyhow::Re
 fn find_class(class: &str, as_run: Vec<OsString>, environment: &Environment) -> Option<(Invocation, Arc<dyn Test>)> {
     let file = cli::parse(as_run.clone(), environment).ok()?.options_mut()?.scenario.clone();
     let may_have_it = |text: String| text.contains(class) || text.contains("import *") || text.contains("include");
-    fs::read_to_string(&file).map_or(true, may_have_it).then_some(())?;
+    // Only a scenario's classes have names other than identifiers.
+    let is_possible = !class.contains(['.', '/']) || !(akrida_locustfile::is_one(&file) || kinds::is_script(&file));
+    (is_possible && fs::read_to_string(&file).map_or(true, may_have_it)).then_some(())?;
     let (mut run, test) = parse_with_test(as_run.clone(), environment).ok()?;
     let mut options = run.options_mut()?.clone();
     let named = std::mem::take(&mut options.user_classes);
@@ -102,7 +106,11 @@ fn purpose_of(invocation: &Invocation) -> Purpose {
     }
 }
 
-pub(crate) fn concluded_by(mut invocation: Invocation, test: &Arc<dyn Test>) -> ExitCode {
+pub(crate) fn concluded_by(invocation: Invocation, test: &Arc<dyn Test>) -> ExitCode {
+    concluded(execute(invocation, test))
+}
+
+fn execute(mut invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::Result<Exit> {
     akrida_telemetry::monitoring::set_commit(env!("AKRIDA_BUILT_FROM"));
     clear_reports(&invocation);
     if matches!(invocation, Invocation::Worker(_)) || purpose_of(&invocation) != Purpose::Inspect {
@@ -112,7 +120,7 @@ pub(crate) fn concluded_by(mut invocation: Invocation, test: &Arc<dyn Test>) -> 
     let exit = commands::execute(invocation, test);
     exit.iter().for_each(|exit| locust_log::log_shutdown(is_drop_in, exit.code()));
     akrida_telemetry::logging::finish();
-    concluded(exit)
+    exit
 }
 
 fn clear_reports(invocation: &Invocation) {
@@ -142,6 +150,13 @@ pub(crate) fn refused(error: &CliError, arguments: &[OsString]) -> ExitCode {
     stale_reports::clear(&stale_reports::find_in(&[&error.arguments, arguments].concat()));
     print_to_stderr(error.text());
     error.exit().into()
+}
+
+fn concluded_with_advice(exit: anyhow::Result<Exit>, arguments: &[OsString]) -> ExitCode {
+    let advice = exit.as_ref().err().map(|error| cli::hints::for_error(arguments, &format!("{error:#}")));
+    let code = concluded(exit);
+    advice.iter().flatten().for_each(|advice| print_to_stderr(&format!("hint: {advice}\n")));
+    code
 }
 
 fn concluded(exit: anyhow::Result<Exit>) -> ExitCode {

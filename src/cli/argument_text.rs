@@ -4,20 +4,31 @@ use std::error::Error;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
+use super::advice;
+
+/// From 0 to 1. With clap's own limit, `--out` is like `--locustfile`.
+const LIKENESS_MIN: f64 = 0.85;
+
 /// What is wrong with a command line.
 pub(crate) fn message_of(error: &clap::Error) -> String {
     if error.kind() == ErrorKind::UnknownArgument
         && let Some(name) = unknown_argument(error)
     {
+        if let Some(advice) = advice::look_up(name) {
+            return format!("unknown option {name}; {advice}");
+        }
         return match error.get(ContextKind::SuggestedArg) {
-            _ if ["--workers", "--detach"].contains(&name) => {
-                format!("unknown option {name}; it is for 'akrida run', and needs masters")
+            Some(ContextValue::String(known)) if is_alike(name, known) => {
+                format!("unknown option {name}; did you mean {known}?")
             }
-            Some(ContextValue::String(known)) => format!("unknown option {name}; did you mean {known}?"),
             _ => format!("unknown option {name}"),
         };
     }
     first_paragraph(error)
+}
+
+fn is_alike(typed: &str, known: &str) -> bool {
+    strsim::jaro_winkler(typed.trim_start_matches('-'), known.trim_start_matches('-')) >= LIKENESS_MIN
 }
 
 /// The name of the option that clap does not know.

@@ -154,6 +154,7 @@ fn filled_in(flags: &Flags, environment: &Environment, decided: Decided) -> RunO
     RunOptions {
         scenario,
         scenario_text: None,
+        introduction: Vec::new(),
         locust: LocustOptions {
             python: selection.python.clone(),
             arguments: Vec::new(),

@@ -126,7 +126,7 @@ impl MastersArgs {
     /// The masters that were named, or the one of this machine, with only the certificates to trust.
     pub(super) fn without_credentials(&self, environment: &Environment) -> Result<Vec<MasterUrl>, String> {
         let named = self.parse_named(environment)?;
-        self.trusted(named.map_or_else(|| parse_list(&format!("127.0.0.1:{WEB_PORT}")), Ok)?, environment)
+        self.trusted(named.map_or_else(|| MasterUrl::guess_local().map(|local| vec![local]), Ok)?, environment)
     }
 
     /// What to sign in with, here or in the surroundings.
@@ -152,7 +152,7 @@ impl MastersArgs {
     /// The masters that were named, or the one of this machine.
     pub(crate) fn named_or_local(&self, environment: &Environment) -> Result<Vec<MasterUrl>, String> {
         let named = self.named(environment)?;
-        let local = || self.signed_in(parse_list(&format!("127.0.0.1:{WEB_PORT}"))?, environment);
+        let local = || self.signed_in(vec![MasterUrl::guess_local()?], environment);
         named.map_or_else(local, Ok)
     }
 }

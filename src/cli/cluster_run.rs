@@ -3,45 +3,22 @@
 //! The options of a run come from the same layers as without a cluster. Those of the cluster are few, and are taken out
 //! of the command line before.
 
-use std::ffi::OsString;
-use std::time::Duration;
+use std::ffi::{OsStr, OsString};
 
-use akrida_api::MasterUrl;
 use akrida_kind::option_problem::Problem;
 use akrida_state::command::LossPolicy;
 use clap::{CommandFactory, FromArgMatches};
 
-use super::cluster_args::ClusterRunArgs;
+use super::cluster_args::{ClusterRunArgs, MASTERS_VARIABLE, MastersArgs};
 use super::locustfile_options::{Claims, name_of, text_of};
 use super::scenario_source::Source;
-use super::{CliError, Environment, Invocation, argument_text, own_options, parse_run, role_help};
+use super::{CliError, ClusterRun, Environment, Invocation, argument_text, own_options, parse_run, role_help};
 
 /// The name of the command.
-const NAME: &str = "run";
+pub(super) const NAME: &str = "run";
 
 /// Options of the cluster that 0.1.0 did not have: a locustfile that defines one keeps it.
 const CONTESTED: [&str; 2] = ["--workers", "--detach"];
-
-/// Where and how a run uses a cluster.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClusterRun {
-    /// The masters; at least one.
-    pub masters: Vec<MasterUrl>,
-    /// The name under which the scenario is kept; it is the masters' own if `None`.
-    pub save_as: Option<String>,
-    /// Only workers with all these tags take part; all if there are none.
-    pub select_workers: Vec<String>,
-    /// What happens when a worker is lost; as the masters are configured if `None`.
-    pub on_loss: Option<LossPolicy>,
-    /// How many workers it owns; all that are selected if `None`.
-    pub workers: Option<u32>,
-    /// Whether the program returns once the run is started or queued.
-    pub detaches: bool,
-    /// How long it waits for busy workers.
-    pub wait_for_turn: Duration,
-    /// Whether the masters are given the scenario for later runs, and nothing is started.
-    pub keeps_scenario: bool,
-}
 
 /// The options of the cluster alone.
 #[derive(clap::Parser, Clone, Debug)]
@@ -54,6 +31,15 @@ struct Line {
 /// Whether the first argument after the program's name is this command.
 pub(super) fn is_named_by(arguments: &[OsString]) -> bool {
     arguments.get(1).is_some_and(|first| first == NAME)
+}
+
+/// Whether anything says that this command is meant for a cluster. An empty variable does: in a pipeline, it has lost
+/// its value, and the load of a cluster must not start on the pipeline's machine.
+pub(super) fn names_cluster(arguments: &[OsString], environment: &Environment) -> bool {
+    let (own, _) = own_options::split(arguments.to_vec(), &Line::command(), &[], |_, _| true);
+    own.len() > 1
+        || environment.variables.contains_key(OsStr::new(MASTERS_VARIABLE))
+        || !matches!(MastersArgs::default().named(environment), Ok(None))
 }
 
 /// Reads a command line whose first argument is this command; `source` is one for a cluster.
@@ -101,7 +87,8 @@ fn cluster_run(own: Vec<OsString>, environment: &Environment) -> Result<ClusterR
     let masters = line.args.masters.named(environment).map_err(problem)?;
     let masters = masters.ok_or_else(|| {
         problem(
-            "this command needs --masters or AKRIDA_MASTERS; to run a test without a cluster, give no subcommand"
+            "this command needs --masters or AKRIDA_MASTERS; without a cluster's options, 'akrida run FILE' runs on this \
+             machine"
                 .to_owned(),
         )
     })?;

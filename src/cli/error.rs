@@ -6,6 +6,8 @@ use std::fmt;
 use akrida_cluster::exit::Exit;
 use akrida_kind::option_problem::Problem;
 
+const MORE: &str = "\nFor more, try 'akrida --help'.\n";
+
 /// Help, version, or everything that is wrong. It is printed as it is, and the program ends with its exit code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CliError {
@@ -28,7 +30,7 @@ impl CliError {
                 text
             }
         };
-        text.push_str("\nFor more, try 'akrida --help'.\n");
+        text.push_str(MORE);
         Self { exit: Exit::Usage, text, arguments: Vec::new() }
     }
 
@@ -40,6 +42,12 @@ impl CliError {
     /// The same for options that came to these arguments.
     pub(super) fn with_arguments(self, arguments: &[OsString]) -> Self {
         Self { arguments: arguments.to_vec(), ..self }
+    }
+
+    /// The same with advice after its problems, unless one of them has it.
+    pub(super) fn with_advice(self, advice: Option<String>) -> Self {
+        let Some(advice) = advice.filter(|advice| !self.text.contains(advice)) else { return self };
+        Self { text: self.text.replace(MORE, &format!("\nhint: {advice}\n{MORE}")), ..self }
     }
 
     /// The problems in one line.

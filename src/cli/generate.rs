@@ -5,21 +5,25 @@ use std::io;
 use clap::{Args, Command};
 use clap_complete::Shell;
 
-use super::Flags;
+use super::{Flags, completion};
 
 /// The synopsis of the man page. Clap's own names every option.
-const SYNOPSIS: &str = "akrida [OPTIONS] [USER_CLASS]...\nakrida COMMAND ...\nakrida COMMAND --help";
+const SYNOPSIS: &str =
+    "akrida URL [OPTIONS]\nakrida run FILE [OPTIONS]\nakrida [OPTIONS] [USER_CLASS]...\nakrida COMMAND ...";
 
 /// The completion script for `shell`.
 #[must_use]
 pub fn completions(shell: Shell) -> Vec<u8> {
+    if shell == Shell::Bash {
+        return completion::BASH_SCRIPT.into();
+    }
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut with_options_of_roles(), "akrida", &mut script);
+    clap_complete::generate(shell, &mut completion::with_codes(with_options_of_roles()), "akrida", &mut script);
     script
 }
 
 /// The command line with what may follow the roles, which the parser takes as options of a run and does not name.
-fn with_options_of_roles() -> Command {
+pub(super) fn with_options_of_roles() -> Command {
     ["master", "worker", "bridge"].into_iter().fold(super::command(), |line, role| {
         line.mut_subcommand(role, |known| {
             Flags::augment_args(Command::new(role)).about(known.get_about().cloned().unwrap_or_default())

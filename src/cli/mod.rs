@@ -7,29 +7,36 @@
 
 mod abbreviations;
 mod access_args;
+mod advice;
 mod argument_text;
 mod checked;
 mod class_changes;
 mod cluster_args;
 mod cluster_run;
 mod compare_args;
+mod completion;
 pub mod drill_args;
 mod duration;
 pub mod environment;
 mod error;
 pub mod flags;
 pub mod generate;
+mod help;
+pub(crate) mod hints;
 mod import_args;
+mod invocation;
 pub mod layers;
 mod local_master;
 mod locustfile_options;
 mod login_args;
 mod node_file;
 mod opentelemetry;
+mod operand;
 mod option_notices;
 pub mod option_table;
 mod otlp;
 mod own_options;
+mod quick_test;
 mod replay_args;
 mod replay_format_args;
 mod replay_run;
@@ -41,7 +48,6 @@ pub mod scenario_source;
 mod schedule_args;
 mod script_options;
 mod setup_args;
-mod short_help;
 mod start_mode;
 mod stored_logins;
 mod subcommand;
@@ -52,10 +58,8 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 pub use access_args::AccessCommand;
-use akrida_api::MasterUrl;
 pub use akrida_cluster::exit::Exit;
 use akrida_config::ConfigFile;
-use akrida_drill_runner::DrillCommand;
 pub use akrida_kind::option_problem::{Origin, Problem};
 use akrida_kind::options::LocustOptions;
 pub use akrida_kind::options::{self as run_options, ExpectedWorkers, RunOptions, SPAN_MAX, StartMode};
@@ -64,7 +68,6 @@ use akrida_notice::{Code, Notice};
 use clap::FromArgMatches;
 use clap::builder::NonEmptyStringValueParser;
 pub use cluster_args::{ClusterCommand, DoctorArgs, ExportTo, FollowArgs, MASTERS_VARIABLE, RestoreArgs, RunsCommand};
-pub use cluster_run::ClusterRun;
 pub use compare_args::{CompareArgs, RuleArgs};
 pub use environment::Environment;
 pub use error::CliError;
@@ -72,6 +75,7 @@ use flags::CommandLine;
 pub use flags::gate::GateFlags;
 pub use flags::{Flags, command};
 pub use import_args::{ImportArgs, ImportFrom};
+pub use invocation::{ClusterRun, Invocation};
 use layers::{Effective, Reading};
 use locustfile_options::{Claims, OfLocustfile};
 pub use login_args::LoginCommand;
@@ -83,147 +87,8 @@ pub(crate) use setup_args::read_text;
 pub use setup_args::{BalancerArgs, BalancerSource, ConfigCommand, Setup, TokenCommand};
 pub use stored_logins::{LoginFile, StoredLogin};
 pub use subcommand::as_user_class;
-pub(crate) use subcommand::has_other_options;
+pub(crate) use subcommand::{has_other_options, with_operand_as_class};
 pub use target_args::TargetArgs;
-
-/// What the program was asked to do.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Invocation {
-    /// Run a scenario on this machine, at once and without the web UI.
-    Run(Box<RunOptions>),
-    /// Be a master, of a cluster or of a run on this machine.
-    Master(Box<MasterRole>),
-    /// Be a worker.
-    Worker(Box<WorkerRole>),
-    /// Run one user and print all that it does.
-    DebugUser {
-        /// Whether secrets are printed too.
-        secrets: bool,
-        /// Bytes of each body that are printed; as many as usual if `None`.
-        body_bytes: Option<u64>,
-        /// Which scenario and class, and how long.
-        options: Box<RunOptions>,
-    },
-    /// Print the names of the user classes of a scenario.
-    List(Box<RunOptions>),
-    /// Print what a replay would send.
-    DryRun(Box<RunOptions>),
-    /// Print the shares of the tasks of a scenario.
-    TaskRatio {
-        /// As JSON instead of a table.
-        json: bool,
-        /// Which scenario, classes, tags and number of users.
-        options: Box<RunOptions>,
-    },
-    /// Run a scenario on a cluster.
-    RunOnCluster {
-        /// Where, and on which workers.
-        cluster: ClusterRun,
-        /// The same as of a run on this machine.
-        options: Box<RunOptions>,
-    },
-    /// Do something about the runs of a cluster.
-    Runs {
-        /// The masters; at least one.
-        masters: Vec<MasterUrl>,
-        /// What.
-        command: RunsCommand,
-    },
-    /// Do something about the named scenarios of a cluster.
-    Scenarios {
-        /// The masters; at least one.
-        masters: Vec<MasterUrl>,
-        /// What.
-        command: ScenariosCommand,
-    },
-    /// Do something about the schedules of a cluster.
-    Schedules {
-        /// The masters; at least one.
-        masters: Vec<MasterUrl>,
-        /// What.
-        command: SchedulesCommand,
-    },
-    /// Do something about a cluster.
-    Cluster {
-        /// The masters; at least one.
-        masters: Vec<MasterUrl>,
-        /// What.
-        command: ClusterCommand,
-    },
-    /// Make this machine a node of a cluster.
-    Setup(Box<Setup>),
-    /// Check a host and a cluster.
-    Doctor(DoctorArgs),
-    /// Run the built-in demonstration.
-    Demo,
-    /// Do drills on a cluster.
-    Drill(DrillCommand),
-    /// Write a first scenario.
-    Init {
-        /// The file to write, which must not exist.
-        file: PathBuf,
-    },
-    /// Make a scenario of a file of another tool.
-    Import(ImportArgs),
-    /// Check scenario files without running them.
-    Check {
-        /// The files; at least one.
-        files: Vec<PathBuf>,
-        /// The Python that has Locust, if one is named.
-        python: Option<PathBuf>,
-    },
-    /// Check configuration files of masters and workers and print the effective settings.
-    CheckConfig {
-        /// The files; at least one.
-        files: Vec<PathBuf>,
-        /// The master whose settings are meant; the first one if `None`.
-        node: Option<String>,
-    },
-    /// Sign in to a cluster or out of it, or show as whom.
-    Login {
-        /// The masters to ask.
-        masters: Vec<MasterUrl>,
-        /// What to do there.
-        command: LoginCommand,
-    },
-    /// Read a password and print its hash.
-    HashPassword,
-    /// Print what a code means, or list all.
-    Explain(Option<Code>),
-    /// Run a command, with Akrida in place of Locust.
-    Exec(Vec<OsString>),
-    /// Print the JSON Schema of scenario files.
-    Schema,
-    /// Compare summaries.
-    Compare {
-        /// The baselines, then the new run.
-        paths: Vec<PathBuf>,
-        /// How, and what to write.
-        options: CompareArgs,
-    },
-    /// Run the built-in target server.
-    Target(TargetArgs),
-    /// Print a completion script.
-    Completions(clap_complete::Shell),
-    /// Print the man page.
-    Man,
-}
-
-impl Invocation {
-    /// The options of a run that it has, unless it is a worker or has none.
-    pub fn options_mut(&mut self) -> Option<&mut RunOptions> {
-        match self {
-            Self::Master(role) => Some(&mut role.options),
-            Self::Run(options)
-            | Self::List(options)
-            | Self::DryRun(options)
-            | Self::DebugUser { options, .. }
-            | Self::TaskRatio { options, .. }
-            | Self::RunOnCluster { options, .. } => Some(options),
-            _ => None,
-        }
-    }
-}
 
 /// Reads `arguments`, of which the first is the program's name, with the variables and files of `environment`.
 ///
@@ -252,12 +117,20 @@ pub fn parse_with_claims(
 }
 
 fn parse_any(arguments: Vec<OsString>, environment: &Environment, claims: Claims) -> Result<Invocation, CliError> {
-    parse_command(arguments, environment, claims).map(|parsed| option_notices::add_ignored(parsed, environment, false))
+    let advice = hints::for_first_word(&arguments);
+    let parsed = parse_command(arguments, environment, claims).map_err(|error| error.with_advice(advice))?;
+    Ok(option_notices::add_ignored(parsed, environment, false))
 }
 
 fn parse_command(arguments: Vec<OsString>, environment: &Environment, claims: Claims) -> Result<Invocation, CliError> {
-    if let Some(help) = short_help::asked_for(&arguments, environment.is_named_locust) {
-        return Err(CliError::of_answer(help.to_owned()));
+    if let Some(help) = help::find_short(&arguments, environment.is_named_locust) {
+        return Err(CliError::of_answer(help));
+    }
+    if let Some(help) = role_help::asked_for(&arguments) {
+        return Err(CliError::of_answer(help));
+    }
+    if let Some(at) = operand::find(&arguments, environment) {
+        return operand::parse(arguments, at, environment, claims);
     }
     if cluster_run::is_named_by(&arguments) {
         return cluster_run::parse(arguments, environment, &Source::FileForCluster, claims);
@@ -267,9 +140,6 @@ fn parse_command(arguments: Vec<OsString>, environment: &Environment, claims: Cl
     }
     if let Some(save) = scenario_save::parse_save(&arguments, environment, &Source::FileForCluster, claims) {
         return save;
-    }
-    if let Some(help) = role_help::asked_for(&arguments) {
-        return Err(CliError::of_answer(help));
     }
     if let Some(arguments) = subcommand::with_role_as_option(&arguments) {
         return parse_run(arguments, environment, &Source::File, claims);
@@ -354,6 +224,9 @@ fn parse_layers(
     let (arguments, of_script) = script_options::set_aside(arguments);
     let (Reading { settings, mut problems, repeated, .. }, of_locustfile) = match source {
         Source::File | Source::FileForCluster => locustfile_options::read(arguments, environment, claims)?,
+        Source::Url | Source::UrlForCluster => {
+            (quick_test::keep_own_settings(layers::read(arguments, environment, &|_| false)?), None)
+        }
         Source::Program(_) | Source::ProgramForCluster(_) | Source::Log | Source::LogForCluster => {
             (layers::read(arguments, environment, &|_| false)?, None)
         }

@@ -10,15 +10,12 @@ use super::locustfile_options::Claims;
 use super::own_options::{self, name_of_option};
 use super::replay_args::ReplayArgs;
 use super::scenario_source::Source;
-use super::{CliError, Environment, Invocation, argument_text, cluster_run, parse_run, role_help};
+use super::{CliError, Environment, Invocation, argument_text, cluster_run, parse_run};
 
 pub(super) const NAME: &str = "replay";
 
 /// Reads a command line whose first argument is this command.
 pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Result<Invocation, CliError> {
-    if let Some(help) = role_help::asked_for(&arguments) {
-        return Err(CliError::of_answer(help));
-    }
     let refuse = |message: String| CliError::of_problems(&[Problem::on_command_line(message)]);
     let is_value = |option: &str, next: &str| option != "--busiest" || duration_of(next).is_ok();
     let (own, mut rest) = own_options::split(arguments, &ReplayArgs::command(), &[], is_value);

@@ -14,14 +14,17 @@ use super::replay_args::ReplayArgs;
 struct Role {
     name: &'static str,
     mode: Mode,
+    /// The options that `-h` shows.
+    common: &'static str,
 }
 
 /// They apply, and say only what the command says itself.
 const IMPLIED: [&str; 2] = ["master", "worker"];
 const IMPLIED_BY_RUN: [&str; 2] = ["headless", "print-stats"];
 
-const RUN: Role = Role { name: "run", mode: Mode::Client };
-const REPLAY: Role = Role { name: "replay", mode: Mode::Headless };
+const RUN: Role = Role { name: "run", mode: Mode::Client, common: "masters token host users spawn-rate run-time" };
+const REPLAY: Role =
+    Role { name: "replay", mode: Mode::Headless, common: "speed busiest only dry-run host against html masters" };
 
 /// The help of options that mean something else to `run`.
 const OF_RUN: [(&str, &str); 3] = [
@@ -38,23 +41,32 @@ const OF_REPLAY: [(&str, &str); 4] = [
 ];
 
 /// A replay has no scenario and no ramp, so its help has only these headings, and these options of other ones.
-const HEADINGS_OF_REPLAY: [&str; 5] = ["Replay", "Connection", "Output", "Samples and traces", "Logging"];
+const HEADINGS_OF_REPLAY: [&str; 6] = ["Replay", "Pass/fail", "Connection", "Output", "Samples and traces", "Logging"];
 const OTHERS_OF_REPLAY: [&str; 10] =
     ["host", "against", "users", "run-time", "stop-timeout", "processes", "masters", "token", "workers", "detach"];
 
 const ROLES: [Role; 5] = [
     RUN,
     REPLAY,
-    Role { name: "master", mode: Mode::Master },
-    Role { name: "worker", mode: Mode::Worker },
-    Role { name: "bridge", mode: Mode::Bridge },
+    Role {
+        name: "master",
+        mode: Mode::Master,
+        common: "config node locustfile web-port master-bind-port data-dir headless expect-workers",
+    },
+    Role {
+        name: "worker",
+        mode: Mode::Worker,
+        common: "config master-host master-port locustfile processes worker-tags allow-host",
+    },
+    Role { name: "bridge", mode: Mode::Bridge, common: "config master-host master-port listen worker-tags" },
 ];
 
 /// The help that is asked for, if it is that of one of these commands: by `akrida run ... --help` or `akrida help run`.
 pub(super) fn asked_for(arguments: &[OsString]) -> Option<String> {
     let word = |at: usize| arguments.get(at).and_then(|word| word.to_str());
     let name = if word(1) == Some("help") { word(2) } else { word(1).filter(|_| has_help_option(arguments)) };
-    ROLES.iter().find(|role| Some(role.name) == name).map(Role::help)
+    let is_short = word(1) != Some("help") && arguments.iter().all(|argument| argument != "--help");
+    ROLES.iter().find(|role| Some(role.name) == name).map(|role| role.help(is_short))
 }
 
 fn has_help_option(arguments: &[OsString]) -> bool {
@@ -62,22 +74,31 @@ fn has_help_option(arguments: &[OsString]) -> bool {
 }
 
 impl Role {
-    fn help(&self) -> String {
+    fn help(&self, is_short: bool) -> String {
         let known = command();
         let about = known.find_subcommand(self.name).and_then(Command::get_about).cloned().unwrap_or_default();
         let line = Command::new("akrida").bin_name(format!("akrida {}", self.name));
         let line = match self.name {
-            "run" => ClusterRunArgs::augment_args(line),
+            "run" => ClusterRunArgs::augment_args(line).override_usage("akrida run [OPTIONS] [FILE] [USER_CLASS]..."),
             "replay" => ReplayArgs::augment_args(ClusterRunArgs::augment_args(line))
                 .override_usage("akrida replay <LOG>... -H <URL> [OPTIONS]"),
             _ => line,
         };
         // The options bring a description of their own.
         let line = Flags::augment_args(line).about(about).disable_help_flag(true).arg(help_option());
+        if is_short {
+            let is_common = |option: &Arg| self.common.split(' ').any(|key| option.get_long() == Some(key));
+            let show = |option| self.describe(option).help_heading("Common options");
+            let line = line.mut_args(|option| if is_common(&option) { show(option) } else { option.hide(true) });
+            let more = format!("'akrida {} --help' lists all options.", self.name);
+            return line.max_term_width(120).after_help(more).render_help().to_string();
+        }
         line.mut_args(|option| if self.has(&option) { self.describe(option) } else { option.hide(true) })
             .max_term_width(120)
             .after_help(if self.name == REPLAY.name {
                 "It takes the other options of a run too; 'akrida --help' lists them."
+            } else if self.name == RUN.name {
+                "On this machine it also takes the options of connections; 'akrida --help' lists them."
             } else {
                 "Other options of a run are accepted and have no effect; 'akrida --help' lists them."
             })

@@ -11,12 +11,9 @@ use clap::FromArgMatches;
 use super::flags::{CommandLine, Subcommand};
 use super::login_args::{self, LoginCommand};
 use super::{
-    CliError, ClusterCommand, DoctorArgs, Environment, ImportArgs, Invocation, RestoreArgs, Setup, command,
-    local_master,
+    CliError, ClusterCommand, DoctorArgs, Environment, ImportArgs, Invocation, RestoreArgs, Setup, command, completion,
+    help, local_master, operand, scenario_source,
 };
-
-/// Wrong, missing, added or swapped letters that a name is still recognised with.
-const MISTAKES_MAX: usize = 1;
 
 /// The option that makes a worker a bridge, and a bridge's default listen address.
 const LISTEN: &str = "--listen";
@@ -44,12 +41,27 @@ pub fn as_user_class(arguments: &[OsString]) -> Option<(&'static str, Vec<OsStri
     let is_class = |word: &OsString| !word.to_string_lossy().starts_with('-');
     let others =
         Vec::from_iter(arguments.drain(1..1 + arguments[1..].iter().take_while(|word| is_class(word)).count()));
+    Some((name, with_classes(arguments, [class].into_iter().chain(others))))
+}
+
+/// The file or URL that these arguments name without an option, and the arguments that run the class of that name.
+pub(crate) fn with_operand_as_class(
+    arguments: &[OsString],
+    environment: &Environment,
+) -> Option<(String, Vec<OsString>)> {
+    let (at, mut arguments) = (operand::find(arguments, environment)?, arguments.to_vec());
+    let class = arguments.remove(at);
+    Some((class.to_str()?.to_owned(), with_classes(arguments, [class])))
+}
+
+/// Adds words after `--`, where they are always user classes.
+fn with_classes(mut arguments: Vec<OsString>, classes: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let at = arguments.iter().position(|word| word == "--").unwrap_or_else(|| {
         arguments.push("--".into());
         arguments.len() - 1
     });
-    arguments.splice(at + 1..at + 1, [class].into_iter().chain(others));
-    Some((name, arguments))
+    arguments.splice(at + 1..at + 1, classes);
+    arguments
 }
 
 /// Whether the arguments have an option that a subcommand does not take.
@@ -64,14 +76,6 @@ pub(crate) fn has_other_options(subcommand: &str, arguments: &[OsString]) -> boo
 /// Whether the first argument after the program's name is that of a subcommand.
 pub(super) fn is_named_by(arguments: &[OsString]) -> bool {
     arguments.get(1).is_some_and(|first| first == "help" || command().find_subcommand(first).is_some())
-}
-
-/// The subcommand that a word without any other meaning may have been meant to be.
-pub(super) fn meant_by(word: &str) -> Option<String> {
-    command()
-        .get_subcommands()
-        .map(|subcommand| subcommand.get_name().to_owned())
-        .find(|name| strsim::damerau_levenshtein(name, word) <= MISTAKES_MAX)
 }
 
 /// Rewrites `akrida master ...` to use `--master`, and likewise for workers; `None` if the command line does not begin
@@ -114,7 +118,7 @@ fn is_listen(argument: &OsStr) -> bool {
 /// Help, or what clap has against it.
 pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Result<Invocation, CliError> {
     if arguments.len() == 2 && arguments[1] == "help" {
-        return Err(CliError::of_answer(command().render_help().to_string()));
+        return Err(CliError::of_answer(help::render_full()));
     }
     let matches = command().try_get_matches_from(arguments)?;
     match CommandLine::from_arg_matches(&matches)?.command {
@@ -176,7 +180,10 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
         Some(Subcommand::Import(arguments)) => {
             Ok(Invocation::Import(ImportArgs { python: python(arguments.python, environment), ..arguments }))
         }
-        Some(Subcommand::Check { files, python: asked }) => {
+        Some(Subcommand::Check { mut files, python: asked }) => {
+            if files.is_empty() {
+                files.push(scenario_source::find_implied(environment).map_err(on_command_line)?);
+            }
             Ok(Invocation::Check { files, python: python(asked, environment) })
         }
         Some(Subcommand::CheckConfig { files, node }) => Ok(Invocation::CheckConfig { files, node }),
@@ -186,7 +193,10 @@ pub(super) fn parse(arguments: Vec<OsString>, environment: &Environment) -> Resu
         Some(Subcommand::Exec { command }) => Ok(Invocation::Exec(command)),
         Some(Subcommand::Schema) => Ok(Invocation::Schema),
         Some(Subcommand::Target(arguments)) => Ok(Invocation::Target(arguments)),
-        Some(Subcommand::Completions { shell }) => Ok(Invocation::Completions(shell)),
+        Some(Subcommand::Completions { shell, words }) if words.is_empty() => Ok(Invocation::Completions(shell)),
+        Some(Subcommand::Completions { words, .. }) => {
+            Ok(Invocation::Complete(completion::answer(&words, environment)))
+        }
         Some(Subcommand::Man) => Ok(Invocation::Man),
         Some(
             Subcommand::Run { .. }

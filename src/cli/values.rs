@@ -10,7 +10,7 @@ use akrida_http::pinned_addresses::parse_address;
 use akrida_model::limits;
 use url::Url;
 
-use super::duration;
+use super::{advice, duration};
 
 /// The most arbiters that `--processes` accepts.
 pub(crate) const PROCESSES_MAX: usize = 1_024;
@@ -89,7 +89,10 @@ pub(crate) fn spawn_rate(text: &str) -> Result<f64, String> {
 
 /// The thresholds of a run, written as in a scenario.
 pub(crate) fn threshold(text: &str) -> Result<Threshold, String> {
-    parse(text, Options::default()).map_err(|error| format!("\"{text}\": {error}"))
+    parse(text, Options::default()).map_err(|error| match advice::translate_threshold(text) {
+        Some(meant) => format!("\"{text}\" is not a threshold; did you mean '{meant}'?"),
+        None => format!("\"{text}\": {error}"),
+    })
 }
 
 /// A probability.
@@ -142,6 +145,10 @@ pub(crate) fn autoquit(text: &str) -> Result<Autoquit, String> {
 /// A base URL of any protocol, kept as it was written.
 pub(crate) fn host(text: &str) -> Result<String, String> {
     match Url::parse(text) {
+        // In curl, wrk and hey, -H adds a header, whose value may be a secret.
+        _ if text.contains(": ") && !text.contains("://") => {
+            Err(format!("expected a base URL; {}", advice::IN_REQUEST))
+        }
         // Without its scheme, `localhost:8000` parses as a URL of the scheme `localhost`.
         Ok(_) if !text.contains("://") => refused_host(text, "has no scheme"),
         Ok(url) if url.host_str().is_none_or(str::is_empty) => refused_host(text, "has no host"),

@@ -31,11 +31,13 @@ mod submission;
 mod target;
 mod trend_text;
 
+use std::io::{ErrorKind, IsTerminal};
+use std::net::TcpStream;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use akrida_api::MasterUrl;
-use akrida_client::{ClientError, ClusterClient, RetryPolicy};
+use akrida_client::{ClientError, ClusterClient, RetryPolicy, describe_no_cluster};
 use akrida_cluster::exit::Exit;
 use akrida_kind::options::Log;
 use akrida_kind::{Test, logging};
@@ -75,7 +77,10 @@ pub(crate) fn execute(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::R
         Invocation::Drill(command) => return akrida_drill_runner::run(command),
         Invocation::Init { file } => {
             init::write(&file).with_context(|| format!("{} was not written", file.display()))?;
-            print_all(format!("{} is written; run it with 'akrida -f {0}'\n", file.display()))?;
+            print_all(format!(
+                "{} is written; try it with 'akrida -f {0} --debug-user', and run it with 'akrida run {0}'\n",
+                file.display()
+            ))?;
         }
         Invocation::Import(arguments) => return import::translate(&arguments),
         Invocation::Check { files, python } => return check::check(&files, python.as_deref()),
@@ -87,6 +92,7 @@ pub(crate) fn execute(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::R
         Invocation::Schema => print_all(akrida_scenario::schema::SCHEMA)?,
         Invocation::Target(arguments) => target::serve(&arguments)?,
         Invocation::Completions(shell) => print_all(cli::generate::completions(shell))?,
+        Invocation::Complete(answer) => print_all(answer)?,
         Invocation::Man => print_all(cli::generate::man_page()?)?,
     }
     Ok(Exit::Passed)
@@ -95,6 +101,12 @@ pub(crate) fn execute(invocation: Invocation, test: &Arc<dyn Test>) -> anyhow::R
 /// The name that a cluster without authentication records as the owner of what this process starts or saves.
 fn local_user() -> Option<String> {
     ["USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok().filter(|user| !user.is_empty()))
+}
+
+/// A script may have just started the master that it asks, so only a person is spared the wait. An interactive shell
+/// gives each command a process group of its own, which a script does not.
+fn is_typed_at_prompt() -> bool {
+    std::io::stderr().is_terminal() && nix::unistd::getpgrp() == nix::unistd::getpid()
 }
 
 /// Asks something of a cluster. A refusal is printed to standard error and decides the exit code.
@@ -115,6 +127,14 @@ fn ask_any(
     patience: RetryPolicy,
     asked: impl AsyncFnOnce(&Rc<ClusterClient>) -> anyhow::Result<Exit>,
 ) -> anyhow::Result<Exit> {
+    if let [only] = &masters[..]
+        && only.is_guessed()
+        && is_typed_at_prompt()
+        && TcpStream::connect(only.to_string()).is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused)
+    {
+        print_to_stderr(&format!("akrida: {}\n", describe_no_cluster(&only.to_string())));
+        return Ok(Exit::Failed { code: 1 });
+    }
     logging::start(&Log::default(), std::io::stderr())?;
     actix_rt::System::new().block_on(async {
         let client = Rc::new(ClusterClient::new(masters, patience));

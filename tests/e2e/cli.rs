@@ -7,6 +7,7 @@ mod clusters;
 mod codes;
 mod document;
 mod every_option;
+mod first_guesses;
 mod never_panics;
 mod of_locust;
 mod option_scope;

@@ -16,6 +16,7 @@ mod drills;
 mod editing;
 mod feed;
 mod feeders;
+mod first_use;
 mod fuzz_corpus;
 mod grpc;
 mod headers;

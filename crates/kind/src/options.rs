@@ -33,6 +33,8 @@ pub struct RunOptions {
     pub scenario: PathBuf,
     /// The scenario in JSON, if the command line amounts to one. `scenario` is only its name then.
     pub scenario_text: Option<String>,
+    /// What Akrida has chosen where the command line is silent, to be logged before the run.
+    pub introduction: Vec<String>,
     /// What only locustfiles take.
     pub locust: LocustOptions,
     pub script: ScriptOptions,

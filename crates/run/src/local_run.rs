@@ -41,6 +41,7 @@ pub fn run(test: &Arc<dyn Test>, options: &RunOptions) -> anyhow::Result<Exit> {
     start_notices::add_of_process(&mut options, &scenario, &features, advice);
     logging::start(&options.log, LogLines)?;
     start_notices::log_unoptimised();
+    options.introduction.iter().for_each(|line| tracing::info!("{line}"));
     let of_log = scenario.find_replay().into_iter().flat_map(|(_, prepared)| &prepared.index.summary);
     of_log.for_each(|line| tracing::info!("{line}"));
     logging::log_notices(&options.notices);

@@ -11,6 +11,8 @@ use clap::builder::NonEmptyStringValueParser;
 
 use crate::cli::{duration, values};
 
+const WEB_UI: &str = "Web UI";
+
 /// Masters and workers.
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Cluster")]
@@ -37,37 +39,37 @@ pub struct ClusterFlags {
     #[arg(long, value_name = "SPAN", value_parser = duration::parse, allow_negative_numbers = true)]
     pub expect_workers_max_wait: Option<Duration>,
     /// Address that the web UI listens on [default: 0.0.0.0]
-    #[arg(long, value_name = "IP", value_parser = network::listen_host)]
+    #[arg(long, value_name = "IP", value_parser = network::listen_host, help_heading = WEB_UI)]
     pub web_host: Option<String>,
     /// Port of the web UI; 0 picks a free one [default: 8089]
-    #[arg(short = 'P', long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true)]
+    #[arg(short = 'P', long, value_name = "PORT", value_parser = values::port, allow_negative_numbers = true, help_heading = WEB_UI)]
     pub web_port: Option<u16>,
     /// URL of the web UI to print [default: its listen address]
-    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new(), help_heading = WEB_UI)]
     pub web_host_display_name: Option<String>,
     /// Path prefix of the web UI, such as /locust
-    #[arg(long, value_name = "PATH", value_parser = base_path::base_path)]
+    #[arg(long, value_name = "PATH", value_parser = base_path::base_path, help_heading = WEB_UI)]
     pub web_base_path: Option<String>,
     /// Accepted for compatibility with Locust; always on
     #[arg(long, hide = true)]
     pub enable_rebalancing: bool,
     /// Let Locust's web UI and /swarm choose the user classes that run
-    #[arg(long)]
+    #[arg(long, help_heading = WEB_UI)]
     pub class_picker: bool,
     /// Directory of another front end, such as Locust's, to be served in place of the web UI
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help_heading = WEB_UI)]
     pub build_path: Option<PathBuf>,
     /// TLS certificate (PEM) of the web UI; reloaded when it changes
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = WEB_UI)]
     pub tls_cert: Option<PathBuf>,
     /// Private key (PEM) of --tls-cert
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = WEB_UI)]
     pub tls_key: Option<PathBuf>,
     /// Require authentication: refuse to start without a user in --web-auth or the configuration
-    #[arg(long)]
+    #[arg(long, help_heading = WEB_UI)]
     pub web_login: bool,
     /// The only credentials of the web UI; prefer AKRIDA_WEB_AUTH, since other users can read command lines
-    #[arg(long, value_name = "USER:PASSWORD", value_parser = Credentials::parse)]
+    #[arg(long, value_name = "USER:PASSWORD", value_parser = Credentials::parse, help_heading = WEB_UI)]
     pub web_auth: Option<Credentials>,
     /// Parent of the master's data directory, which has the master's name [default: /var/lib/akrida, or ./akrida-data if
     /// that cannot be written; for a run on this machine none, so that its runs are not stored]

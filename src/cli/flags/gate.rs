@@ -6,24 +6,26 @@ use akrida_state::gate::Gate;
 
 use crate::cli::values;
 
+pub(super) const HEADING: &str = "Pass/fail";
+
 // Not a doc comment, which clap would show as the description of a command.
 #[allow(missing_docs)]
 #[derive(clap::Args, Clone, Debug, Default, PartialEq, Eq)]
 pub struct GateFlags {
     /// Exit code of a failed run; with 0, a missed threshold passes too [default: 1]
-    #[arg(long, value_name = "CODE", value_parser = values::exit_code, allow_negative_numbers = true)]
+    #[arg(help_heading = HEADING, long, value_name = "CODE", value_parser = values::exit_code, allow_negative_numbers = true)]
     pub exit_code_on_error: Option<u8>,
     /// Exit with 3 if the measurement is INVALID
-    #[arg(long)]
+    #[arg(help_heading = HEADING, long)]
     pub fail_on_invalid: bool,
-    /// Fail on a gap or on missing evidence; implies --fail-on-invalid
-    #[arg(long)]
+    /// Also fail if load is missing, an endpoint never succeeded, or the measurement is INVALID
+    #[arg(help_heading = HEADING, long)]
     pub strict: bool,
-    /// Gap that does not fail a strict run, such as name_never_succeeded=/login; may be repeated
-    #[arg(long, value_name = "CODE[=NAME]", value_parser = Selector::parse_gap)]
+    /// Gap that --strict allows, such as name_never_succeeded=/login; may be repeated
+    #[arg(help_heading = HEADING, long, value_name = "CODE[=NAME]", value_parser = Selector::parse_gap)]
     pub accept_gap: Vec<Selector>,
     /// Notice that fails the run, such as worker_lost; may be repeated. 'akrida explain' lists the codes
-    #[arg(long, value_name = "CODE[=NAME]", value_parser = Selector::parse)]
+    #[arg(help_heading = HEADING, long, value_name = "CODE[=NAME]", value_parser = Selector::parse)]
     pub fail_on: Vec<Selector>,
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use akrida_api::RunParams;
 use akrida_criteria::threshold::Threshold;
 
-use super::gate::GateFlags;
+use super::gate::{self, GateFlags};
 use crate::cli::duration;
 use crate::cli::values::{self, Autoquit, Processes};
 
@@ -53,7 +53,7 @@ pub struct LoadFlags {
     #[arg(long, value_name = "N", value_parser = values::processes, allow_negative_numbers = true)]
     pub processes: Option<Processes>,
     /// Pass/fail criterion in addition to the scenario's thresholds, such as 'p95 < 300ms'; may be repeated
-    #[arg(long, value_name = "LIMIT", value_parser = values::threshold)]
+    #[arg(help_heading = gate::HEADING, long, value_name = "LIMIT", value_parser = values::threshold)]
     pub threshold: Vec<Threshold>,
     /// Whether it passes.
     #[command(flatten)]

@@ -37,21 +37,21 @@ pub struct Flags {
     /// How much load for how long.
     #[command(flatten)]
     pub load: load::LoadFlags,
-    /// How the target is reached.
-    #[command(flatten)]
-    pub connection: connection::ConnectionFlags,
-    /// Masters and workers.
-    #[command(flatten)]
-    pub cluster: cluster::ClusterFlags,
     /// What is printed and written.
     #[command(flatten)]
     pub output: output::OutputFlags,
-    /// What is captured of single requests.
-    #[command(flatten)]
-    pub capture: capture::CaptureFlags,
     /// Baselines and queries.
     #[command(flatten)]
     pub analysis: analysis::AnalysisFlags,
+    /// How the target is reached.
+    #[command(flatten)]
+    pub connection: connection::ConnectionFlags,
+    /// What is captured of single requests.
+    #[command(flatten)]
+    pub capture: capture::CaptureFlags,
+    /// Masters and workers.
+    #[command(flatten)]
+    pub cluster: cluster::ClusterFlags,
     /// What is logged.
     #[command(flatten)]
     pub logging: logging::LoggingFlags,
@@ -81,7 +81,7 @@ pub(crate) struct CommandLine {
 /// What stands beside the flags.
 #[derive(clap::Subcommand, Clone, Debug)]
 pub(crate) enum Subcommand {
-    /// Run a scenario on a cluster, follow it, and exit with its result
+    /// Run a test on this machine, or on a cluster with --masters, and exit with its verdict
     Run {
         #[command(flatten)]
         cluster: ClusterRunArgs,
@@ -153,7 +153,7 @@ pub(crate) enum Subcommand {
         #[arg(long)]
         json: bool,
     },
-    /// Run a demonstration against a built-in target
+    /// Show a test that survives a failover, on a local cluster and a built-in target
     Demo,
     /// Run a failover drill and measure its impact; exit with 1 if a goal is missed
     Drill {
@@ -168,12 +168,12 @@ pub(crate) enum Subcommand {
         #[arg(value_name = "FILE", default_value = DEFAULT_SCENARIO)]
         file: PathBuf,
     },
-    /// Create a scenario from a HAR, an OpenAPI description, a Postman collection, a locustfile or an access log
+    /// Create a scenario from a HAR, OpenAPI, Postman, a locustfile or an access log
     Import(ImportArgs),
-    /// Check scenario files and list all errors
+    /// Check a test without running it, and list all errors
     Check {
-        /// Scenario files, and locustfiles, which Locust loads
-        #[arg(value_name = "FILE", required = true)]
+        /// Scenario files, k6 scripts or locustfiles [default: the file that 'akrida' runs]
+        #[arg(value_name = "FILE")]
         files: Vec<PathBuf>,
         /// The Python that has Locust, or its virtual environment [env: AKRIDA_PYTHON]
         #[arg(long, value_name = "PATH")]
@@ -230,6 +230,9 @@ pub(crate) enum Subcommand {
         /// The shell to write the completions for
         #[arg(value_name = "SHELL")]
         shell: clap_complete::Shell,
+        /// The words that the script for bash wants completed
+        #[arg(last = true, hide = true)]
+        words: Vec<String>,
     },
     /// Print the man page
     Man,
@@ -249,7 +252,7 @@ pub fn command() -> clap::Command {
     CommandLine::command().disable_help_flag(true).arg(help_option().global(true)).args(removed::arguments())
 }
 
-/// The complete help, one line for each option. `short_help` answers `-h` first where that would fill several screens.
+/// The complete help, one line for each option. `help` answers `-h` first where that would fill several screens.
 pub(super) fn help_option() -> Arg {
     let help = Arg::new("help").short('h').long("help").action(ArgAction::HelpShort).help("Print help");
     help.help_heading(Resettable::Reset)

@@ -10,7 +10,7 @@ use clap::{Arg, ArgMatches};
 
 use super::{Reading, Setting, SettingValue};
 use crate::cli::option_table::{self, OptionKind, OptionSpec};
-use crate::cli::{CliError, argument_text, command};
+use crate::cli::{CliError, argument_text, command, help};
 use crate::stale_reports::find_values;
 
 /// Unknown options that are reported; each costs a parse.
@@ -38,7 +38,7 @@ pub(super) fn read(mut arguments: Vec<OsString>) -> Result<Reading, CliError> {
         };
         match error.kind() {
             // The untyped command does not know the allowed values, which the help names.
-            ErrorKind::DisplayHelp => return Err(CliError::of_answer(command().render_help().to_string())),
+            ErrorKind::DisplayHelp => return Err(CliError::of_answer(help::render_full())),
             ErrorKind::DisplayVersion => return Err(error.into()),
             _ => problems.push(Problem::on_command_line(argument_text::message_of(&error))),
         }

@@ -46,6 +46,7 @@ pub(super) fn run(test: &Arc<dyn Test>, cluster: &ClusterRun, options: &RunOptio
     start_notices::add_of_process(&mut options, &packed.scenario, &features, found);
     let options = &options;
     logging::start(&options.log, LogLines)?;
+    options.introduction.iter().for_each(|line| tracing::info!("{line}"));
     packed.listing.log();
     logging::log_notices(&options.notices);
     start_notices::log_of_test(&packed.scenario, &features, &options.params);

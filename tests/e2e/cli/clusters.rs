@@ -14,6 +14,10 @@ fn masters(named: &[&str]) -> Vec<MasterUrl> {
     named.iter().map(|name| name.parse().unwrap()).collect()
 }
 
+fn guessed() -> Vec<MasterUrl> {
+    vec![MasterUrl::guess_local().unwrap()]
+}
+
 #[test]
 fn a_run_on_a_cluster_takes_the_options_of_a_run() {
     let surroundings = Surroundings::with_scenario().variable("LOCUST_USERS", "7");
@@ -77,7 +81,8 @@ fn masters_come_from_a_variable_too() {
         let named = Invocation::Cluster { masters: masters(&["m3"]), command: status.clone() };
         assert_eq!(surroundings.parse(&arguments), Ok(named));
     }
-    let local = Invocation::Cluster { masters: masters(&["127.0.0.1"]), command: status };
+    assert_eq!(guessed()[0].to_string(), "127.0.0.1:8089");
+    let local = Invocation::Cluster { masters: guessed(), command: status };
     assert_eq!(Surroundings::empty().parse(&["cluster", "status"]), Ok(local));
 }
 
@@ -116,10 +121,10 @@ fn commands_about_runs_and_masters_are_recognised() {
         priority: -1,
     };
     let parsed = empty.parse(&["cluster", "add", "m4", "10.0.0.4", "--web-port", "90", "--priority", "-1"]);
-    assert_eq!(parsed, Ok(Invocation::Cluster { masters: masters(&["127.0.0.1"]), command: add }));
+    assert_eq!(parsed, Ok(Invocation::Cluster { masters: guessed(), command: add }));
     let readmit = ClusterCommand::Readmit { name: "w1".to_owned() };
     let parsed = empty.parse(&["cluster", "readmit", "w1"]);
-    assert_eq!(parsed, Ok(Invocation::Cluster { masters: masters(&["127.0.0.1"]), command: readmit }));
+    assert_eq!(parsed, Ok(Invocation::Cluster { masters: guessed(), command: readmit }));
 }
 
 #[test]

@@ -116,7 +116,8 @@ fn a_misspelt_or_late_command_is_recognised() {
 #[test]
 fn a_scenario_without_its_option_is_no_user_class() {
     let two = Surroundings::with_scenario().file("here/shop.yml", "");
-    let expected = "shop.yml is a file, not a user class; name a scenario after -f: 'akrida -f shop.yml'";
+    let expected = "shop.yml is a file, not a user class; 'akrida run shop.yml' runs a file, and 'akrida -f shop.yml' \
+                    opens it in the web UI";
     assert_eq!(two.problems(&["shop.yml"]), [expected]);
     assert_eq!(two.problems(&["--master", "shop.yml"]), [expected]);
     assert!(two.problems(&["chekc", "shop.yml"])[0].contains("did you mean the command 'akrida check'?"));

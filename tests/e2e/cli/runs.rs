@@ -20,6 +20,7 @@ use super::surroundings::Surroundings;
 fn defaults_are_those_of_locust() {
     let expected = RunOptions {
         scenario_text: None,
+        introduction: Vec::new(),
         against: None,
         scenario: PathBuf::from("akrida.yml"),
         script: Default::default(),

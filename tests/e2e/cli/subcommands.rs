@@ -159,9 +159,10 @@ fn help_and_version_are_no_errors() {
 
 #[test]
 fn completions_and_man_page_know_the_options() {
-    for shell in [Shell::Bash, Shell::Zsh, Shell::Fish, Shell::PowerShell, Shell::Elvish] {
+    for shell in [Shell::Zsh, Shell::Fish, Shell::PowerShell, Shell::Elvish] {
         let script = String::from_utf8(generate::completions(shell)).unwrap();
         assert!(script.contains("spawn-rate") && script.contains("access-log"), "{shell}");
+        assert!(script.contains("users_not_reached") || ![Shell::Zsh, Shell::Fish].contains(&shell), "{shell}");
     }
     let page = String::from_utf8(generate::man_page().unwrap()).unwrap();
     assert!(page.contains("spawn\\-rate"), "{page}");
@@ -176,10 +177,14 @@ fn completions_and_man_page_know_the_options() {
 }
 
 #[test]
-fn the_options_of_a_worker_are_completed_after_its_name() {
-    let script = String::from_utf8(generate::completions(Shell::Bash)).unwrap();
-    let of_worker = script.split("akrida__subcmd__worker)").last().unwrap().split(";;").next().unwrap();
-    assert!(of_worker.contains("--master-host"), "{of_worker}");
+fn help_begins_with_what_a_newcomer_needs() {
+    let help = |option| Surroundings::empty().parse(&[option]).expect_err("help").text().to_owned();
+    let (short, full) = (help("-h"), help("--help"));
+    assert!(["akrida run FILE", "--debug-user", "--strict"].iter().all(|word| short.contains(word)), "{short}");
+    let places =
+        ["akrida run FILE", "\n  init ", "--users <", "--threshold <", "--html <", "--master ", "\n  cluster "]
+            .map(|word| full.find(word).expect(word));
+    assert!(places.is_sorted(), "{full}");
 }
 
 #[test]
@@ -194,6 +199,7 @@ fn the_help_of_a_role_has_the_options_that_have_an_effect_there() {
     ] {
         let text = help(&[role, "--help"]);
         assert_eq!(text, help(&["help", role]));
+        assert!(help(&[role, "-h"]).lines().count() < 24, "{role}");
         assert!(text.contains(&format!("Usage: akrida {role} [OPTIONS]")), "{text}");
         let named = |option: &&str| text.split([' ', '\n', ',']).any(|word| word == *option);
         assert!(has.iter().all(named), "{text}");

@@ -53,6 +53,11 @@ impl Surroundings {
         self
     }
 
+    pub(crate) fn named_locust(mut self) -> Self {
+        self.environment.is_named_locust = true;
+        self
+    }
+
     /// With a variable more.
     pub(crate) fn variable(mut self, name: &str, value: impl Into<OsString>) -> Self {
         self.environment.variables.insert(name.into(), value.into());

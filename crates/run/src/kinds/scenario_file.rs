@@ -147,6 +147,11 @@ pub fn read(file: &Path) -> Result<Arc<Scenario>, ScenarioFileError> {
     text_of(file)?.compile_with(&|name| read_named(file, name), &open_log)
 }
 
+/// The same without the time that a log takes: a scenario that replays one is an error.
+pub fn read_without_logs(file: &Path) -> Result<Arc<Scenario>, ScenarioFileError> {
+    text_of(file)?.compile(&|name| read_named(file, name))
+}
+
 /// A data file or a variable that the scenario in `file` names.
 fn read_named(file: &Path, name: &str) -> io::Result<Vec<u8>> {
     environment(name).unwrap_or_else(|| read_data(&in_directory_of(file, name)))
