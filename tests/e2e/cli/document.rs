@@ -1,5 +1,6 @@
 //! The manual names everything that the parser knows.
 
+use akrida::cli::flags::removed;
 use akrida::cli::option_table::options;
 use akrida::cli::{Exit, command};
 
@@ -8,9 +9,10 @@ const MANUAL: &str = include_str!("../../../docs/reference/command-line.md");
 
 #[test]
 fn every_option_is_in_the_manual_with_its_variable() {
-    for option in options() {
+    // Those that Locust has removed are explained by their errors.
+    for option in options().iter().filter(|option| removed::refusal(&option.key).is_none()) {
         let name = if option.positional { "`USER_CLASS...`".to_owned() } else { format!("`--{}", option.key) };
-        let row = MANUAL.lines().find(|line| line.split('|').nth(2).is_some_and(|cell| names(cell, &name)));
+        let row = MANUAL.lines().find(|line| line.split('|').nth(1).is_some_and(|cell| names(cell, &name)));
         let row = row.unwrap_or_else(|| panic!("{name} has no row in docs/reference/command-line.md"));
         // The manual says once that each of Locust's variables has a twin of ours.
         if let Some(variable) = option.locust_variable.as_ref().or(option.akrida_variables.first()) {
