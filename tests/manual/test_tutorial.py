@@ -25,6 +25,7 @@ def test_readme(reader):
     }
     reader.open("../README.md", changes)
     reader.start_target()
+    load_one_url(reader)
     reader.follow("--debug-user")
     reader.follow("--strict")
     assert "passed" in reader.read("report.html").lower()
@@ -62,6 +63,13 @@ def test_reading_a_result(reader):
     assert len(codes) > 15 and [code for code in codes if f"| `{code}` |" not in known] == []
 
 
+def load_one_url(reader):
+    """Returns the number of requests."""
+    sent = reader.requests(reader.follow("akrida http://"))["Aggregated"]
+    assert 0 < sent == reader.received() <= 100
+    return sent
+
+
 def stop_everything(reader):
     reader.follow("kill $(jobs")
     assert reader.type("wait").code == 0
@@ -69,11 +77,12 @@ def stop_everything(reader):
 
 def write_and_run(reader):
     reader.start_target()
+    before = load_one_url(reader)
     reader.follow("akrida check")
     output = reader.follow("--debug-user")
     assert "shopper-1" in output and "/cart/1" in output
-    assert reader.received() == 4
-    output = reader.follow("--headless")
+    assert reader.received() - before == 4
+    output = reader.follow("akrida run")
     assert "PASSED" in output and re.search("VALID|DEGRADED", output)
     assert set(reader.requests(output)) == {"/login", "/account", "/cart", "/cart/[id]", "Aggregated"}
 
@@ -96,7 +105,8 @@ def gate_pipeline(reader):
     expected = (3, False) if "INVALID" in done.output else (0, True)
     assert (done.code, "ready to deploy" in done.output) == expected
     assert "fail_ratio < 1%" not in failed_cases()
-    assert "ready to deploy" not in reader.follow("gate.sh", code=1)
+    done = reader.type(reader.take("gate.sh"))
+    assert (done.code, "ready to deploy" in done.output) == (3 if "INVALID" in done.output else 1, False)
     assert "fail_ratio < 1%" in failed_cases()
 
 
