@@ -121,7 +121,6 @@ async fn a_raw_connection_sends_its_request_only_when_the_certificates_are_accep
     let (port, network) = (start_servers(b"").await, RawNetwork::new(None, Arc::from([])));
     let mut connection = RawConnection::new("127.0.0.1".into(), port, Security::Tls(trust_all(), None), 0);
     let exchange = || Operation::Exchange { bytes: "GET / HTTP/1.1\r\n\r\n".into(), body: None, is_stream: false };
-    // The server closes each connection, and the next one is judged again.
     for _ in 0..2 {
         let (mut paused, mut done) = (OperationOutcome::default(), OperationOutcome::default());
         connection.perform(&network, exchange(), Timeouts::default(), &mut paused).await;
@@ -129,6 +128,10 @@ async fn a_raw_connection_sends_its_request_only_when_the_certificates_are_accep
         // The length in three bytes, and the tag with which a certificate begins.
         assert!(matches!(paused.bytes[..], [0, _, _, 0x30, ..]), "{:?}", paused.bytes);
         connection.perform(&network, exchange(), Timeouts::default(), &mut done).await;
-        assert_eq!((done.fault, done.regular.map(|regular| regular.status)), (None, Some(204)));
+        assert_eq!((done.fault, done.bytes.get(..12)), (None, Some(&b"HTTP/1.1 204"[..])));
+        // The server closes the connection, and the next one is judged again.
+        let mut end = OperationOutcome::default();
+        connection.perform(&network, Operation::Read, Timeouts::default(), &mut end).await;
+        assert!(end.has_ended);
     }
 }

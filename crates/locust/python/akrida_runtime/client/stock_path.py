@@ -1,4 +1,4 @@
-"""Keeps the stock path as cheap as Locust, although Akrida records more of each request.
+"""Lowers the cost of the stock path, on which Akrida records more of each request than Locust does.
 
 A session that keeps taking it no longer tries the fast path, and stock code is spared work whose result is known.
 """
