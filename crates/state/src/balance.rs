@@ -1,11 +1,13 @@
 //! Balances the slots of a run between its workers: at its start, when workers join, and when loads differ.
 
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
+use akrida_model::plan::class_mix::SlotClasses;
 
+use crate::cluster_version::{RELEASE_0_4, RELEASE_0_5};
 use crate::command::{LossPolicy, Refusal, Strategy};
 use crate::participant::{Participant, ParticipantState};
 use crate::run::{Run, RunPhase};
-use crate::slots::{AdoptionPolicy, Moves, Share};
+use crate::slots::{AdoptionPolicy, Moves, PlannedUsers, Share};
 use crate::{ClusterState, Effect};
 
 /// CPU use of all workers together, in thousandths, below which no worker counts as busier than the others.
@@ -71,11 +73,17 @@ impl ClusterState {
 impl Run {
     /// Assigns all slots; no worker has users yet.
     pub(super) fn deal_afresh(&mut self) -> Vec<Effect> {
-        let users = self.plan().users_max();
-        // Classes alternate as workers do. Masters before 0.4.0 must deal alike, and arrivals have no class by slot.
-        let mixes_classes = self.keeps_evidence() && self.spec().classes.len() > 1 && self.plan().arrivals().is_none();
-        let concerned = self.slots.deal(&self.shares(), users, mixes_classes);
+        // How release 0.4.0 spreads classes: its masters and its logs must come to the same slots.
+        let rotates_rounds =
+            self.rules_version() == RELEASE_0_4 && self.spec().classes.len() > 1 && self.plan().arrivals().is_none();
+        let concerned = self.slots.deal(&self.shares(), &self.planned_users(), rotates_rounds);
         self.slots_changed(concerned)
+    }
+
+    pub(super) fn planned_users(&self) -> PlannedUsers {
+        let mixes_classes = self.rules_version() >= RELEASE_0_5;
+        let classes = mixes_classes.then(|| SlotClasses::of(self.plan(), &self.spec.shares)).flatten();
+        PlannedUsers { count: self.plan().users_max(), classes }
     }
 
     /// The shares of those who take part, at the start or as long as nothing is known of their load.
@@ -130,7 +138,7 @@ impl Run {
             LossPolicy::Replace => AdoptionPolicy::Everybody,
             LossPolicy::Continue | LossPolicy::Fail => AdoptionPolicy::Nobody,
         };
-        self.slots.moves(&self.shares_by_load(), adopts, self.plan().users_max())
+        self.slots.moves(&self.shares_by_load(), adopts, &self.planned_users())
     }
 
     fn moves_for_joiner(&self, position: usize) -> Moves {
@@ -138,7 +146,7 @@ impl Run {
             LossPolicy::Replace => AdoptionPolicy::Everybody,
             LossPolicy::Continue | LossPolicy::Fail => AdoptionPolicy::Only(position as u16),
         };
-        self.slots.moves(&self.shares_by_load(), adopts, self.plan().users_max())
+        self.slots.moves(&self.shares_by_load(), adopts, &self.planned_users())
     }
 
     fn begin_moves(&mut self, moves: &Moves) -> Vec<Effect> {

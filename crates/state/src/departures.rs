@@ -174,8 +174,7 @@ impl Run {
 
     fn pass_on(&mut self, position: usize, to_others: bool) -> Vec<Effect> {
         let shares = if to_others { self.shares() } else { Vec::new() };
-        let users = self.plan().users_max();
-        let concerned = self.slots.pass_on(position, &shares, users);
+        let concerned = self.slots.pass_on(position, &shares, &self.planned_users());
         self.slots_changed(concerned)
     }
 

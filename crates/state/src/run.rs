@@ -89,6 +89,7 @@ pub enum RunPhase {
 }
 
 impl Run {
+    /// A run whose slots are not dealt yet.
     pub(super) fn new(id: RunId, spec: RunSpec, participants: Vec<Participant>, time_ms: u64) -> Self {
         let rows = spec.distribution.unique_rows.iter().map(|unique| unique.map(FeederRows::new)).collect();
         let master_side = spec.distribution.master_side.map(|_| MasterSide::default());
@@ -125,7 +126,6 @@ impl Run {
         if run.spec.distribution.requirements.is_some() {
             run.extension.placed_workers = run.participants.len() as u64;
         }
-        run.deal_afresh();
         run
     }
 

@@ -99,10 +99,12 @@ impl ClusterState {
             run.extension.row_sharing = Some(RowSharing::default());
         }
         run.extension.is_concurrent = self.cluster_version >= RELEASE_0_3 && self.has_active_run();
-        run.extension.keeps_accounts = self.cluster_version >= RELEASE_0_4;
         if self.cluster_version >= RELEASE_0_5 {
             run.extension.rules_version = self.cluster_version;
         }
+        // In this order, because release 0.4.0 makes a run's first deal by the rules before it.
+        run.deal_afresh();
+        run.extension.keeps_accounts = self.cluster_version >= RELEASE_0_4;
         self.push_run(run);
         self.store_content(id);
         vec![Effect::BeginRun(id, positions)]

@@ -15,7 +15,7 @@ use akrida_model::plan::spread::Dimension;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use moves::Placing;
-pub use moves::{AdoptionPolicy, Moves, Share};
+pub use moves::{AdoptionPolicy, Moves, PlannedUsers, Share};
 
 /// Whom a slot belongs to that no participant runs.
 const NOBODY: u16 = u16::MAX;
@@ -38,13 +38,13 @@ pub struct Slots {
 struct BySlot(Vec<u16>);
 
 impl Slots {
-    /// Assigns all slots to participants that run nothing yet, for a plan with `users` users. Returns the participants
-    /// whose slots changed. With `mixes_classes`, each round of slots begins with another participant.
-    pub(super) fn deal(&mut self, shares: &[Share], users: u64, mixes_classes: bool) -> Vec<usize> {
+    /// Assigns all slots to participants that run nothing yet. Returns the participants whose slots changed. With
+    /// `rotates_rounds`, each round of slots begins with another participant.
+    pub(super) fn deal(&mut self, shares: &[Share], users: &PlannedUsers, rotates_rounds: bool) -> Vec<usize> {
         let before: BTreeSet<u16> = self.owners.0.iter().copied().collect();
         (self.owners, self.next_owners) = (BySlot(vec![NOBODY; SLOTS]), BySlot::default());
         let mut all: Vec<u16> = (0..=u16::MAX).collect();
-        if mixes_classes && !shares.is_empty() {
+        if rotates_rounds && !shares.is_empty() {
             for round in all.chunks_exact_mut(shares.len()) {
                 let first = Dimension::Worker.place(round[0].into(), shares.len());
                 round.rotate_right(first);
@@ -120,7 +120,7 @@ impl Slots {
     /// Reassigns the slots of a dead participant, whose users are dead too. Moves to it are cancelled. Its slots go to
     /// their next owners, and the rest to the remaining participants by share, or stay unassigned. Returns the
     /// participants whose slots changed.
-    pub(super) fn pass_on(&mut self, from: usize, shares: &[Share], users: u64) -> Vec<usize> {
+    pub(super) fn pass_on(&mut self, from: usize, shares: &[Share], users: &PlannedUsers) -> Vec<usize> {
         let from = from as u16;
         let mut concerned = BTreeSet::new();
         let mut ownerless = Vec::new();

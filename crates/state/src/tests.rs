@@ -2,6 +2,7 @@
 
 mod access;
 mod balance;
+mod class_mix;
 mod exceptions;
 mod history;
 mod intended;

@@ -218,9 +218,7 @@ impl OpenLoad {
             if let Some(arrival) = self.peek().filter(|arrival| arrival.due_us <= now_us && is_before(arrival)) {
                 self.given_until_us = self.given_until_us.max(arrival.due_us - arrival.stagger_us + 1);
                 self.advance();
-                // Classes repeat when only fixed counts are given: then these are their shares.
-                let index = self.classes.users_max().map_or(arrival.index, |fixed| arrival.index % fixed.max(1));
-                return Some((arrival, self.classes.class_of(index)?));
+                return Some((arrival, self.classes.class_of_arrival(arrival.index)?));
             }
             let due = self.changes.pop_front_if(|next| next.at_us <= now_us)?;
             self.execute(due);

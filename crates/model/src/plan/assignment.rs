@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::collections::binary_heap::PeekMut;
 
+use super::class_mix::{CLASS_IMPORTANCE, Group, GroupCounts, SlotClasses};
 use super::slots::SLOTS_U64;
 
 /// A worker that takes slots.
@@ -115,36 +116,51 @@ pub struct Donor {
 }
 
 /// What givers give up, ascending. Of any number of the lowest slots, each giver keeps its share and the worker that
-/// gets the others has his, to within a few: so the users of small plans are shared as evenly as those of large ones.
+/// gets the others has its own, to within a few: so the users of small plans are shared as evenly as those of large ones.
+/// With `classes`, that holds for each class too.
 #[must_use]
-pub fn given_up(givers: &[Donor]) -> Vec<u16> {
+pub fn given_up(givers: &[Donor], classes: Option<&SlotClasses>) -> Vec<u16> {
     let beyond = |giver: &Donor| (giver.slots.len() as u64).saturating_sub(giver.keeps);
     let mut beyond: Vec<u64> = givers.iter().map(beyond).collect();
-    let total = beyond.iter().sum::<u64>();
-    let mut kept = vec![0; givers.len()];
-    let mut given = Vec::new();
-    for (slot, at) in by_slot(givers) {
-        let (keeps, so_far) = (givers[at].keeps, u64::from(slot) + 1);
-        // Both in slots times all slots: what it has kept and what is to be given so far, beside its share and what is given.
-        let is_due = kept[at] * SLOTS_U64 + total * so_far >= keeps * so_far + given.len() as u64 * SLOTS_U64;
-        if beyond[at] > 0 && (is_due || kept[at] == keeps) {
+    let total = beyond.iter().sum::<u64>() as i64;
+    let all = Group { index: classes.map_or(0, SlotClasses::groups), importance: CLASS_IMPORTANCE };
+    // After those of the givers come the counts of what is given, and of all slots so far.
+    let (taken, so_far) = (givers.len(), givers.len() + 1);
+    let mut counts = GroupCounts::new(givers.len() + 2, all.index + 1);
+    let (mut given, mut groups) = (Vec::new(), Vec::new());
+    for (slot, giver) in (0..=u16::MAX).zip(by_slot(givers)) {
+        groups.clear();
+        groups.push(all);
+        if let Some(classes) = classes {
+            groups.extend(classes.groups_of(slot));
+        }
+        counts.add(so_far, &groups, 1);
+        let Some(at) = giver.map(usize::from) else { continue };
+        let keeps = givers[at].keeps as i64;
+        // How much further the giver is beyond its share than the takers are, in slots times all slots.
+        let lead = |group: &Group| {
+            let held = counts.get(at, *group) - counts.get(taken, *group);
+            group.importance * (held * SLOTS_U64 as i64 - (keeps - total) * counts.get(so_far, *group))
+        };
+        if beyond[at] > 0 && (groups.iter().map(lead).sum::<i64>() >= 0 || counts.get(at, all) == keeps) {
             beyond[at] -= 1;
             given.push(slot);
+            counts.add(taken, &groups, 1);
         } else {
-            kept[at] += 1;
+            counts.add(at, &groups, 1);
         }
     }
     given
 }
 
-/// The slots of all givers, ascending, each with the place of its giver. No two givers have the same slot.
-fn by_slot(givers: &[Donor]) -> impl Iterator<Item = (u16, usize)> {
+/// The place of the giver of each slot, up to the highest that has one. No two givers have the same slot.
+fn by_slot(givers: &[Donor]) -> Vec<Option<u16>> {
     let highest = givers.iter().filter_map(|giver| giver.slots.last()).max();
     let mut places = vec![None; highest.map_or(0, |slot| usize::from(*slot) + 1)];
     for (at, giver) in givers.iter().enumerate() {
         giver.slots.iter().for_each(|slot| places[usize::from(*slot)] = Some(at as u16));
     }
-    places.into_iter().enumerate().filter_map(|(slot, at)| Some((slot as u16, usize::from(at?))))
+    places
 }
 
 #[cfg(test)]
@@ -233,7 +249,7 @@ mod tests {
             let owners = in_turn(&all_slots(), &takers(&vec![1; givers]));
             let keeps = quotas(SLOTS_U64, &vec![1; givers + joined])[givers];
             let of = |giver| owners.iter().filter(move |(_, owner)| *owner == Some(giver as u16)).map(|(slot, _)| *slot);
-            let given = given_up(&(0..givers).map(|giver| Donor { slots: of(giver).collect(), keeps }).collect::<Vec<_>>());
+            let given = given_up(&(0..givers).map(|giver| Donor { slots: of(giver).collect(), keeps }).collect::<Vec<_>>(), None);
             prop_assert_eq!(given.len() as u64, SLOTS_U64 - keeps * givers as u64);
             let part = first as f64 / SLOTS_U64 as f64;
             let is_near = |count: usize, of_all: u64| (count as f64 - part * of_all as f64).abs() <= 3.0;

@@ -58,6 +58,18 @@ impl ClassSequence {
         self.period.get(at as usize).map(|class| usize::from(*class))
     }
 
+    /// The class of an arrival. Classes repeat when only fixed counts are given: then these are their shares.
+    #[must_use]
+    pub fn class_of_arrival(&self, arrival: u64) -> Option<usize> {
+        self.class_of(self.users_max.map_or(arrival, |fixed| arrival % fixed.max(1)))
+    }
+
+    /// After how many arrivals their classes repeat.
+    #[must_use]
+    pub fn period_length(&self) -> u64 {
+        self.users_max.unwrap_or(self.period.len() as u64)
+    }
+
     /// The [`users_max`] of its classes.
     #[must_use]
     pub fn users_max(&self) -> Option<u64> {

@@ -5,6 +5,7 @@
 
 pub mod arrivals;
 pub mod assignment;
+pub mod class_mix;
 pub mod classes;
 pub mod loads;
 pub mod mixed;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use akrida_model::limits::SLOTS;
 use akrida_model::plan::assignment::{Donor, SlotRecipient, deal, given_up, quotas, users_in, with_users};
+use akrida_model::plan::class_mix::{SlotClasses, exchange};
 
 use super::{NOBODY, STAYS, Slots};
 use crate::limits::REBALANCE_SLOTS_DIVISOR;
@@ -19,6 +20,15 @@ pub struct Share {
     pub users_max: Option<u64>,
     /// Whether it has no memory for all the users that it has: it gets no more slots as long as others have room.
     pub is_full: bool,
+}
+
+/// The users that live in the slots.
+#[derive(Clone, Debug)]
+pub struct PlannedUsers {
+    /// The most that the plan has.
+    pub count: u64,
+    /// Their classes, if every worker is to have the same mix of them.
+    pub classes: Option<SlotClasses>,
 }
 
 /// Which workers take unassigned slots.
@@ -64,16 +74,16 @@ impl Moves {
 }
 
 impl Slots {
-    /// The fewest moves that give every worker its share of the slots and none too many users, for a plan with `users`
-    /// users. Moves in progress are left alone.
+    /// The fewest moves that give every worker its share of the slots and none too many users. Moves in progress are
+    /// left alone.
     #[must_use]
-    pub fn moves(&self, shares: &[Share], adopts: AdoptionPolicy, users: u64) -> Moves {
+    pub fn moves(&self, shares: &[Share], adopts: AdoptionPolicy, users: &PlannedUsers) -> Moves {
         let held = self.held(shares);
         let in_use = held.iter().map(Vec::len).sum::<usize>();
         let total = if adopts == AdoptionPolicy::Nobody { in_use } else { SLOTS };
         let quotas = quotas_of(total as u64, shares, &held);
-        let too_much = self.too_much(shares, &held, users);
-        let spare = self.spare(&held, &quotas, &too_much);
+        let too_much = self.too_much(shares, &held, users.count);
+        let spare = self.spare(&held, &quotas, &too_much, users);
         let nothing_to_adopt = adopts == AdoptionPolicy::Nobody || in_use == SLOTS;
         if nothing_to_adopt && too_much.is_empty() && spare.is_empty() {
             return Moves::default();
@@ -93,7 +103,7 @@ impl Slots {
         moves.inherited.extend(helped.into_iter().map(|(slot, next_owner)| (slot, Some(next_owner))));
         moves.inherited.extend(homeless.into_iter().map(|slot| (slot, None)));
         if adopts == AdoptionPolicy::Everybody {
-            let idle: Vec<u16> = ownerless.into_iter().filter(|slot| users_in(*slot, users) > 0).collect();
+            let idle: Vec<u16> = ownerless.into_iter().filter(|slot| users_in(*slot, users.count) > 0).collect();
             moves.adopted.extend(placing.place_by_share(&idle, shares).0);
         }
         moves
@@ -102,7 +112,7 @@ impl Slots {
     /// Assigns slots that have no owner. Also returns those that remain unassigned.
     fn adopt(
         &self,
-        placing: &mut Placing,
+        placing: &mut Placing<'_>,
         short: &mut [SlotRecipient],
         adopts: AdoptionPolicy,
     ) -> (Vec<(u16, u16)>, Vec<u16>) {
@@ -138,7 +148,7 @@ impl Slots {
     }
 
     /// What participants have beyond their share and do not give up anyway, ascending.
-    fn spare(&self, held: &[Vec<u16>], quotas: &[u64], but_not: &BTreeSet<u16>) -> Vec<u16> {
+    fn spare(&self, held: &[Vec<u16>], quotas: &[u64], but_not: &BTreeSet<u16>, users: &PlannedUsers) -> Vec<u16> {
         let giver = |(held, quota): (&Vec<u16>, &u64)| {
             let stays = held.iter().copied().filter(|slot| !but_not.contains(slot));
             // What is still on its way to it cannot go on to another worker.
@@ -147,7 +157,7 @@ impl Slots {
             (slots.len() as u64 > keeps).then_some(Donor { slots, keeps })
         };
         let beyond = held.iter().zip(quotas).filter(|(held, quota)| held.len() as u64 > **quota);
-        given_up(&beyond.filter_map(giver).collect::<Vec<_>>())
+        given_up(&beyond.filter_map(giver).collect::<Vec<_>>(), users.classes.as_ref())
     }
 
     /// The slots that each participant has or is to have, ascending.
@@ -168,16 +178,16 @@ impl Slots {
 
 /// Deals slots to takers as far as the users that they have leave them room.
 #[derive(Debug)]
-pub(super) struct Placing {
-    users: u64,
+pub(super) struct Placing<'a> {
+    users: &'a PlannedUsers,
     /// Users of each participant, by position.
     loads: Vec<u64>,
 }
 
-impl Placing {
-    pub(super) fn new(slots: &Slots, users: u64) -> Self {
+impl<'a> Placing<'a> {
+    pub(super) fn new(slots: &Slots, users: &'a PlannedUsers) -> Self {
         let mut placing = Self { users, loads: Vec::new() };
-        for slot in with_users(users) {
+        for slot in with_users(users.count) {
             let holder = slots.holder(slot);
             if holder != NOBODY {
                 placing.add(holder, slot);
@@ -191,7 +201,7 @@ impl Placing {
         if holder >= self.loads.len() {
             self.loads.resize(holder + 1, 0);
         }
-        self.loads[holder] += users_in(slot, self.users);
+        self.loads[holder] += users_in(slot, self.users.count);
     }
 
     /// Distributes all of `slots` by share. Returns the assignments and the slots left over. A worker that is full gets
@@ -211,7 +221,11 @@ impl Placing {
             let load = self.loads.get(usize::from(taker.position)).copied().unwrap_or(0);
             taker.users_max = taker.users_max.map(|most| most.saturating_sub(load));
         }
-        let dealt = deal(slots, &mut with_room, self.users);
+        let users = self.users.count;
+        let mut dealt = deal(slots, &mut with_room, users);
+        if let Some(classes) = &self.users.classes {
+            exchange(&mut dealt, &mut with_room, users, classes);
+        }
         takers.iter_mut().zip(&with_room).for_each(|(taker, after)| taker.slots_max = after.slots_max);
         let (mut placed, mut left) = (Vec::with_capacity(slots.len()), Vec::new());
         for (slot, owner) in dealt {
@@ -220,7 +234,6 @@ impl Placing {
                 None => left.push(slot),
             }
         }
-        let users = self.users;
         placed.iter().filter(|(slot, _)| users_in(*slot, users) > 0).for_each(|(slot, owner)| self.add(*owner, *slot));
         (placed, left)
     }

@@ -22,6 +22,10 @@ struct Cluster {
     users: u64,
 }
 
+fn of_one_class(count: u64) -> PlannedUsers {
+    PlannedUsers { count, classes: None }
+}
+
 /// Every 64th slot stands for all: sets of all of them are slow in a debug build.
 fn sample(slots: &Slots, position: usize) -> BTreeSet<u16> {
     (0..=u16::MAX).step_by(64).filter(|slot| slots.runs(position, *slot)).collect()
@@ -39,7 +43,7 @@ impl Cluster {
         let workers = caps.iter().map(fresh).collect();
         let mut cluster = Self { slots: Slots::default(), workers, users };
         let shares = cluster.shares();
-        cluster.slots.deal(&shares, users, false);
+        cluster.slots.deal(&shares, &of_one_class(users), false);
         (0..caps.len()).for_each(|at| cluster.tell(at));
         (0..caps.len()).for_each(|at| cluster.obey(at));
         cluster
@@ -78,11 +82,11 @@ impl Cluster {
         self.workers[at].lives = false;
         self.workers[at].runs.clear();
         let shares = self.shares();
-        self.slots.pass_on(at, &shares, self.users);
+        self.slots.pass_on(at, &shares, &of_one_class(self.users));
     }
 
     fn even_out(&mut self) {
-        let moves = self.slots.moves(&self.shares(), AdoptionPolicy::Everybody, self.users);
+        let moves = self.slots.moves(&self.shares(), AdoptionPolicy::Everybody, &of_one_class(self.users));
         let held = |slots: &Slots| (0..=u16::MAX).map(|slot| slots.holder(slot)).collect::<Vec<_>>();
         let before = held(&self.slots);
         self.slots.begin(&moves);
@@ -166,12 +170,12 @@ proptest! {
     fn as_few_slots_move_as_can(count in 1_usize..6, joiners in 1_usize..4) {
         let mut cluster = Cluster::new(&vec![None; count], 1_000);
         (0..joiners).for_each(|_| cluster.join(None));
-        let moves = cluster.slots.moves(&cluster.shares(), AdoptionPolicy::Everybody, 1_000);
+        let moves = cluster.slots.moves(&cluster.shares(), AdoptionPolicy::Everybody, &of_one_class(1_000));
         let needed = SLOTS_U64 * joiners as u64 / (count + joiners) as u64;
         prop_assert!((moves.len() as u64).abs_diff(needed) <= (count + joiners) as u64);
         cluster.even_out();
         cluster.heal();
-        prop_assert!(cluster.slots.moves(&cluster.shares(), AdoptionPolicy::Everybody, 1_000).len() <= count + joiners);
+        prop_assert!(cluster.slots.moves(&cluster.shares(), AdoptionPolicy::Everybody, &of_one_class(1_000)).len() <= count + joiners);
     }
 }
 
@@ -210,11 +214,11 @@ fn slots_come_back_from_their_bytes() {
 }
 
 #[test]
-fn every_worker_gets_users_of_every_class() {
+fn rotated_rounds_give_every_worker_users_of_every_class() {
     for (workers, classes) in [(2, 2), (2, 4), (3, 6), (4, 2), (5, 5)] {
         let share = |position| Share { position, weight: 1, users_max: Some(1_000), is_full: false };
         let (mut slots, users) = (Slots::default(), 600);
-        slots.deal(&Vec::from_iter((0..workers).map(share)), users, true);
+        slots.deal(&Vec::from_iter((0..workers).map(share)), &of_one_class(users), true);
         let mut counts = vec![0_u64; usize::from(workers * classes)];
         for (slot, owner) in slots.owned().take(users as usize) {
             counts[owner * usize::from(classes) + usize::from(slot % classes)] += 1;
