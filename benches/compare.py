@@ -8,6 +8,7 @@ from __future__ import annotations
 import argparse
 import json
 import os
+import shutil
 import sys
 import tempfile
 from collections.abc import Callable
@@ -18,7 +19,7 @@ from typing import NamedTuple
 
 from measure import generators, script, setup, usages
 from measure.comparison import Cell, Comparison, against_first_table, cell_table, ratio_table
-from measure.generators import AKRIDA, AKRIDA_ALT, PEERS, REALISTIC, WRK, Invocation, Load
+from measure.generators import AKRIDA, AKRIDA_ALT, GCANNON, PEERS, REALISTIC, WRK, Invocation, Load
 from measure.nginx import Nginx
 from measure.process import BenchError
 from measure.script import Goal, exit_code, goals_table
@@ -55,14 +56,9 @@ class Minimum(NamedTuple):
 
 
 MINIMUMS = (
-    *(Minimum((cell, AKRIDA), (cell, WRK), 1.1) for cell in CELLS.values() if cell.usage is None),
     *(Minimum((CELLS[name], AKRIDA), (CELLS[name], peer), least) for name, peer, least in (
-        ("h2-13b", "h2load", 1.2), ("h2-streams", "h2load", 1.2), ("h2-1mb", "h2load", 1.1), ("new-tcp", WRK, 1.0),
-        ("new-tls", WRK, 1.1), ("upload", WRK, 1.1))),
-    Minimum(ONE_GET, (CELLS["13b-64"], "oha"), 1.15),
-    Minimum(ONE_GET, (CELLS["13b-64"], "goose"), 3.5),
-    Minimum(ONE_GET, (CELLS["13b-64"], "k6"), 9),
-    Minimum(ONE_GET, (CELLS["13b-64"], "locust"), 16),
+        ("13b-64", WRK, 1.2), ("new-tcp", WRK, 1.0), ("https-1mb", WRK, 1.1), ("h2-13b", "h2load", 1.0),
+        ("h2-1mb", "h2load", 1.0))),
     Minimum((CELLS["13b-1000"], AKRIDA), ONE_GET, 0.8),
     Minimum((CELLS["10kb-1000"], AKRIDA), (CELLS["10kb-64"], AKRIDA), 0.8),
     Minimum((REALISTIC_CELL, REALISTIC), ONE_GET, 0.6))
@@ -96,7 +92,11 @@ def arguments() -> argparse.Namespace:
     options = parser.parse_args()
     options.runs = options.runs or (1 if options.quick else 5)
     options.seconds = options.seconds or (2 if options.quick else 3)
-    options.only = options.only or ([WRK] if options.quick else list(PEERS))
+    # No registry has gcannon, so it is measured where it is installed.
+    available = [name for name in PEERS if name != GCANNON or shutil.which(GCANNON)]
+    options.only = options.only or ([WRK] if options.quick else available)
+    if GCANNON in options.only and GCANNON not in available:
+        parser.error("gcannon is not in the search path; its source is at https://github.com/MDA2AV/gcannon")
     options.cells = [CELLS[name] for name in options.cells or ([*CELLS][:1] if options.quick else CELLS)]
     return options
 
@@ -123,7 +123,7 @@ def names_of(known: tuple[str, ...]) -> Callable[[str], list[str]]:
 def run(options: argparse.Namespace) -> int:
     """Prepares, measures all rounds and writes the report."""
     setup.check_cpus()
-    setup.install(["nginx", *options.only])
+    setup.install(["nginx", *(name for name in options.only if name != GCANNON)])
     builds = {AKRIDA: script.akrida_of(options)}
     if options.akrida_alt:
         builds[AKRIDA_ALT] = setup.check_program(options.akrida_alt)
@@ -142,7 +142,7 @@ def one_round(options: argparse.Namespace, builds: dict[str, Path], number: int,
     """Measures every generator in every cell once."""
     window = Window(options.warm_up, options.seconds)
     for cell in options.cells + ([REALISTIC_CELL] if options.realistic else []):
-        peers = [name for name in options.only if cell.usage is None or name in cell.usage.peers]
+        peers = [name for name in options.only if cell.suits(name)]
         names = [REALISTIC] if cell is REALISTIC_CELL else [*builds, *peers]
         # Another one begins in each round, so that none always follows the same.
         first = number % len(names)

@@ -5,7 +5,7 @@
 #
 #   benches/install-peers.sh [NAME...]
 #
-# Names: wrk nginx h2load valgrind strace oha goose k6 locust; without one, all of them.
+# Names: wrk nginx h2load valgrind strace epoll oha goose k6 locust; without one, all of them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -28,6 +28,11 @@ package() {
 # compiled SOURCE...: builds a Rust program into $TOOLS/bin. Cargo leaves a published one alone if it has this version.
 compiled() {
   CARGO_TARGET_DIR="$TOOLS/build" nice -n 19 cargo install --locked -j1 --root "$TOOLS" "$@"
+}
+
+epoll() {
+  package cc build-essential
+  cc -O2 -Wall -Wextra -o "$TOOLS/bin/epoll" benches/peers/epoll.c
 }
 
 goose() {
@@ -63,14 +68,14 @@ install_one() {
       ;;
     h2load) package h2load nghttp2-client ;;
     oha) compiled "oha@$OHA_VERSION" ;;
-    goose | k6 | locust) "$1" ;;
+    epoll | goose | k6 | locust) "$1" ;;
     *)
-      echo "\"$1\" is none of wrk nginx h2load valgrind strace oha goose k6 locust" >&2
+      echo "\"$1\" is none of wrk nginx h2load valgrind strace epoll oha goose k6 locust" >&2
       return 2
       ;;
   esac
 }
 
 mkdir -p "$TOOLS/bin"
-if [[ $# -eq 0 ]]; then set -- wrk nginx h2load valgrind strace oha goose k6 locust; fi
+if [[ $# -eq 0 ]]; then set -- wrk nginx h2load valgrind strace epoll oha goose k6 locust; fi
 for name in "$@"; do install_one "$name"; done

@@ -25,7 +25,8 @@ RAMP_USERS = 15_000
 IDLE_KIB_PER_USER_MAX = 5.0
 STREAMS = 10_000
 STREAM_SCENARIOS = {"server-sent events": "streams.yml", "gRPC": "grpc-streams.yml"}
-KB_PER_STREAM_MAX = 20.0
+# For each connection, h2 allocates 28 KB of buffers whose sizes cannot be set.
+KB_PER_STREAM_MAX = {"server-sent events": 20.0, "gRPC": 50.0}
 RAMP_MIB_MAX = 250.0
 FAILING_USERS = 500
 TLS_USERS = 15_000
@@ -93,8 +94,9 @@ def stream_goal(akrida: Path, directory: Path, kind: str) -> Goal:
     few_bytes, many_bytes = (
         streaming_rss_bytes(akrida, STREAM_SCENARIOS[kind], directory, users) for users in (FEW_USERS, STREAMS))
     per_stream_kb = (many_bytes - few_bytes) / (STREAMS - FEW_USERS) / 1000
+    most_kb = KB_PER_STREAM_MAX[kind]
     return Goal(f"each of {STREAMS} open streams of {kind} with its user ({many_bytes / 1024**2:.1f} MiB with all)",
-                f"{per_stream_kb:.2f} KB", f"≤ {KB_PER_STREAM_MAX:g} KB", per_stream_kb <= KB_PER_STREAM_MAX)
+                f"{per_stream_kb:.2f} KB", f"≤ {most_kb:g} KB", per_stream_kb <= most_kb)
 
 
 def streaming_rss_bytes(akrida: Path, scenario: str, directory: Path, users: int) -> int:

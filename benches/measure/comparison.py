@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from measure.figures import Spread, markdown_table
-from measure.generators import WRK
+from measure.generators import SMALL_PAGE_PEERS, WRK
 from measure.steady import Cost
 from measure.usages import Usage
 
@@ -25,6 +25,12 @@ class Cell:
     def kept_connections(self) -> int:
         """How many nginx has open while a generator runs."""
         return self.connections if self.usage is None or self.usage.keeps_connections else 0
+
+    def suits(self, peer: str) -> bool:
+        """Whether this peer can do what the cell asks for."""
+        if self.usage:
+            return peer in self.usage.peers
+        return self.page == "small" or peer not in SMALL_PAGE_PEERS
 
 
 @dataclass

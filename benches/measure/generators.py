@@ -13,7 +13,12 @@ AKRIDA = "akrida"
 AKRIDA_ALT = "akrida-alt"
 REALISTIC = "akrida-realistic"
 WRK = "wrk"
-PEERS = (WRK, "h2load", "oha", "goose", "k6", "locust")
+GCANNON = "gcannon"
+EPOLL = "epoll"
+PEERS = (WRK, GCANNON, EPOLL, "h2load", "oha", "goose", "k6", "locust")
+# gcannon needs the kernel's TLS, and the bare loop does not know where a longer response ends.
+SMALL_PAGE_PEERS = (GCANNON, EPOLL)
+SAME_KEY_EXCHANGE = {"OPENSSL_CONF": str(BENCHES / "peers/openssl.cnf")}
 
 
 @dataclass(frozen=True)
@@ -53,9 +58,13 @@ def peer(name: str, load: Load) -> Invocation:
     url, count, seconds = f"{load.url}/", str(load.connections), f"{load.seconds}s"
     match name:
         case "wrk":
-            return Invocation(["wrk", "-t1", f"-c{count}", f"-d{seconds}", url])
+            return Invocation(["wrk", "-t1", f"-c{count}", f"-d{seconds}", url], SAME_KEY_EXCHANGE)
+        case "gcannon":
+            return Invocation([GCANNON, url, "-t", "1", "-c", count, "-d", seconds])
+        case "epoll":
+            return Invocation([tool(EPOLL), load.url.rpartition(":")[2], count, str(load.seconds)])
         case "h2load":
-            return Invocation(["h2load", "--h1", "-t1", f"-c{count}", "-D", str(load.seconds), url])
+            return Invocation(["h2load", "--h1", "-t1", f"-c{count}", "-D", str(load.seconds), url], SAME_KEY_EXCHANGE)
         case "oha":
             return Invocation([tool("oha"), "--no-tui", "--insecure", "-z", seconds, "-c", count, url])
         case "goose":

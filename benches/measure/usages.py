@@ -26,10 +26,11 @@ class Usage:
         return generators.akrida(program, Path(scenario), load)
 
     def invoke_peer(self, name: str, load: Load, directory: Path) -> Invocation:
-        program, *options = generators.peer(name, load).command
+        usual = generators.peer(name, load)
+        program, *options = usual.command
         own = [option.format(body=directory / BODY) for option in self.peers[name]]
         options = [option for option in options if option != "--h1"]
-        return Invocation([program, *own, *options], {"BENCH_BODY": str(directory / BODY)})
+        return Invocation([program, *own, *options], {**usual.env, "BENCH_BODY": str(directory / BODY)})
 
 
 HTTP2 = Usage("http2.yml", {"h2load": [], "oha": ["--http2"]})
