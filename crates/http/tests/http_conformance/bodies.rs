@@ -72,3 +72,26 @@ async fn responses_without_a_body_leave_the_connection_usable() {
         assert_eq!(connections, [3], "{transport:?}");
     }
 }
+
+/// A long body in pieces that end at ever other places, the last of them a single byte.
+pub(crate) fn long_response(length: usize) -> Vec<Vec<u8>> {
+    let head = format!("HTTP/1.1 200 OK\r\nContent-Length: {length}\r\n\r\n").into_bytes();
+    let body = vec![b'x'; length - 1];
+    [head].into_iter().chain(body.chunks(7_001).map(<[u8]>::to_vec)).chain([b"x".to_vec()]).collect()
+}
+
+/// From lengths whose middle is read in small pieces to those for which it collects in the socket.
+pub(crate) const LONG_LENGTHS: [usize; 5] = [280_000, 300_000, 330_000, 370_000, 1_000_000];
+
+#[actix_rt::test]
+async fn a_long_body_ends_with_its_last_byte_or_its_connection() {
+    let send = |pieces: &[Vec<u8>]| [vec![Step::Request], pieces.iter().cloned().map(Step::Send).collect()].concat();
+    for length in LONG_LENGTHS {
+        let pieces = long_response(length);
+        let script = [send(&pieces), answer(&[OK]), send(&pieces[..pieces.len() / 2])].concat();
+        let get = |address| Outgoing { body_use: BodyUse::default(), ..request(address, Method::GET) };
+        let (lines, connections) = play(BOTH[0], vec![script], |address| vec![get(address); 3], false).await;
+        assert_eq!(lines, [&format!("200 {length}B x1"), "200 2B x1", "response ended early x1"]);
+        assert_eq!(connections, [3]);
+    }
+}

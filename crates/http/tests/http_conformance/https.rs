@@ -9,7 +9,7 @@ use actix_service::{Service as _, ServiceFactory};
 use actix_tls::accept::rustls_0_23::Acceptor;
 use akrida_http::client::Client;
 use akrida_http::network::Network;
-use akrida_http::request::Outgoing;
+use akrida_http::request::{BodyUse, Outgoing};
 use akrida_http::target::Target;
 use akrida_http::{HttpOptions, Method};
 use akrida_model::ids::UserIndex;
@@ -18,7 +18,8 @@ use bytes::Bytes;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::play::{BOTH, client_with, line_of, request};
+use super::bodies::{LONG_LENGTHS, long_response};
+use super::play::{BOTH, OK, client_with, line_of, request};
 use super::server::{Server, Step};
 use crate::certificates::server_config;
 
@@ -73,28 +74,52 @@ async fn https_is_spoken_on_a_connection_that_is_kept() {
     }
 }
 
-#[actix_rt::test]
-async fn a_body_may_end_with_a_connection_whose_end_was_not_announced() {
+/// Answers the requests of each connection with these pieces, and then closes it unannounced. Returns a client and its request.
+async fn serve_pieces(connections: Vec<Vec<Vec<Vec<u8>>>>) -> (Client, Outgoing) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     actix_rt::spawn(async move {
         let acceptor = ServiceFactory::<TcpStream>::new_service(&Acceptor::new(server_config()), ()).await.unwrap();
-        for response in ["HTTP/1.1 200 OK\r\n\r\nhello", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhello"] {
-            let mut stream = acceptor.call(listener.accept().await.unwrap().0).await.unwrap();
-            let mut request = Vec::new();
-            while !request.ends_with(b"\r\n\r\n") {
-                assert!(stream.read_buf(&mut request).await.unwrap() > 0);
+        for responses in connections {
+            let socket = listener.accept().await.unwrap().0;
+            socket.set_nodelay(true).unwrap();
+            let mut stream = acceptor.call(socket).await.unwrap();
+            for pieces in responses {
+                let mut request = Vec::new();
+                while !request.ends_with(b"\r\n\r\n") {
+                    assert!(stream.read_buf(&mut request).await.unwrap() > 0);
+                }
+                for piece in pieces {
+                    stream.write_all(&piece).await.unwrap();
+                    stream.flush().await.unwrap();
+                    // Lets the client read this piece before the next one follows.
+                    tokio::task::yield_now().await;
+                }
             }
-            stream.write_all(response.as_bytes()).await.unwrap();
-            stream.flush().await.unwrap();
         }
     });
     let tls = client::build(&TlsOptions { insecure: true, ..TlsOptions::default() }).unwrap();
     let network = Network::new(&HttpOptions { tls: Some(tls), ..HttpOptions::default() });
-    let mut client = Client::new(Rc::new(network), UserIndex(0));
     let target = Rc::new(Target::parse(&format!("https://{address}/")).unwrap());
+    (Client::new(Rc::new(network), UserIndex(0)), Outgoing { target, ..request(address, Method::GET) })
+}
+
+#[actix_rt::test]
+async fn a_body_may_end_with_a_connection_whose_end_was_not_announced() {
+    let responses = ["HTTP/1.1 200 OK\r\n\r\nhello", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhello"];
+    let (mut client, request) = serve_pieces(responses.map(|response| vec![vec![response.into()]]).into()).await;
     for expected in ["200 hello 5B x1", "response ended early x1"] {
-        let request = Outgoing { target: Rc::clone(&target), ..request(address, Method::GET) };
         assert_eq!(line_of(&client.send(&request).await), expected);
+    }
+}
+
+#[actix_rt::test]
+async fn a_long_body_ends_with_its_last_record() {
+    let mut responses = Vec::from(LONG_LENGTHS.map(long_response));
+    responses.push(vec![OK.into()]);
+    let (mut client, request) = serve_pieces(vec![responses]).await;
+    let request = Outgoing { body_use: BodyUse::default(), ..request };
+    for length in LONG_LENGTHS.into_iter().chain([2]) {
+        assert_eq!(line_of(&client.send(&request).await), format!("200 {length}B x1"));
     }
 }
