@@ -81,6 +81,8 @@ fn an_earlier_cluster_gets_their_texts_and_refuses_fail_on() {
     }
     assert_eq!(from_worker().into_protocol(7), Some(FromWorker::Warning { run: RUN, text: notice().text }));
     assert_eq!(from_worker().into_protocol(8), Some(from_worker()));
+    let explanation = FromWorker::Notice { run: RUN, notice: Notice::new(Code::PythonTime, "90 % in sign") };
+    assert_eq!(explanation.into_protocol(7), None);
     assert_eq!(ScriptReport { ended_loads: 2, ..ScriptReport::default() }.find_newer(7), Some("ended_loads"));
 
     let [mut plain, mut gated] = [spec(&[]), spec(&["worker_lost"])];

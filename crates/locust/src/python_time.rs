@@ -86,3 +86,57 @@ impl PythonTime {
         functions
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::message::evidence::SampledTime;
+
+    /// Lines are a function, which begins in line 1, a line and its milliseconds.
+    fn report(lines: &[(&str, u32, u64)], locust_ms: u64, akrida_ms: u64) -> Report {
+        let lines = lines.iter().map(|&(name, line, ms)| (name.to_owned(), "shop.py".to_owned(), 1, line, ms * 1_000));
+        let lines = Vec::from_iter(lines);
+        let (file_us, locust_us, akrida_us) =
+            (lines.iter().map(|line| line.4).sum(), locust_ms * 1_000, akrida_ms * 1_000);
+        Report {
+            python_time: Some(SampledTime { file_us, locust_us, akrida_us, threads_us: 0, lines }),
+            ..Report::default()
+        }
+    }
+
+    #[test]
+    fn reports_add_up_and_each_function_has_its_busiest_line() {
+        let mut time = PythonTime::default();
+        time.add(&report(&[("build", 9, 300), ("sign", 3, 250), ("sign", 4, 200), ("rare", 7, 5)], 100, 145));
+        time.add(&report(&[("sign", 4, 750)], 100, 150));
+        assert_eq!(
+            &*time.finish().expect("has enough samples").text,
+            "while saturated, Python used 2.0 s of CPU: 75 % in the locustfile's code, 10 % in Locust and its libraries, \
+             15 % in Akrida; busiest functions: sign (shop.py:4) 60 %, build (shop.py:9) 15 %"
+        );
+        assert_eq!(time.finish(), None);
+    }
+
+    #[test]
+    fn a_short_saturation_says_nothing_and_a_long_one_speaks_once_before_its_end() {
+        let mut time = PythonTime::default();
+        assert_eq!([time.add(&Report::default()), time.add(&report(&[], 0, 900)), time.finish()], [None, None, None]);
+        let early = Vec::from_iter((1..=60).filter(|_| time.add(&report(&[], 0, 1_000)).is_some()));
+        assert_eq!(early, [7]);
+        assert!(time.finish().is_some_and(|notice| notice.text.contains("60.0 s")));
+    }
+
+    #[test]
+    fn many_long_names_stay_bounded_and_fit_into_a_notice() {
+        let mut time = PythonTime::default();
+        for id in 0..3_000_u32 {
+            let name = format!("{id}{}", "x".repeat(500));
+            let mut report = report(&[(&name, u32::MAX, if id < 10 { 1_000 } else { 1 })], 0, 0);
+            report.python_time.iter_mut().for_each(|sampled| sampled.lines[0].1.clone_from(&name));
+            time.add(&report);
+        }
+        assert_eq!(time.lines_us.len(), limits::SAMPLED_LINES_MAX);
+        let text = time.finish().expect("has enough samples").text;
+        assert_eq!(text.matches(") 8 %").count(), limits::BUSIEST_FUNCTIONS_MAX, "{text}");
+    }
+}

@@ -3,7 +3,7 @@
 use akrida_criteria::threshold::quantity::Quantity;
 use akrida_criteria::threshold::script::Aggregate;
 use akrida_criteria::threshold::{Judged, Metric, Operator, Threshold};
-use akrida_model::stats::metrics::builtin::HTTP_EXCHANGES;
+use akrida_model::stats::metrics::builtin::{HTTP_EXCHANGES, SCHEDULE_LAG};
 use akrida_model::stats::metrics::{Fixed, MetricKind, MetricValues};
 use akrida_model::stats::servers::ServerCounts;
 use akrida_notice::limits::NOTICES_PER_CODE_MAX;
@@ -57,6 +57,35 @@ fn no_raised_notice_changes_a_strict_verdict_unless_its_row_says_so() {
     }
     let view = run(strict(&[]), &[("a", Notice::new(Code::PartUnchecked, "unchecked"))], |_| {});
     assert_eq!(view.verdict.reasons, ["strict: unchecked"]);
+}
+
+/// A run whose worker has said twice where its Python time went.
+fn run_sampled(version: u32, change: impl Fn(&mut Interval)) -> RunView {
+    let mut log = launch(version, "0.5.0", strict(&[]));
+    for notice in ["early", "last"].map(|text| Notice::new(Code::PythonTime, text)) {
+        if log.run().accepts_notice(Some(&worker("a")), &notice) {
+            log.apply(Command::RecordNotice { run: RUN, worker: worker("a"), notice }).expect("is active");
+        }
+    }
+    finish(log, |_, interval| change(interval))
+}
+
+#[test]
+fn python_time_is_listed_only_with_the_saturation_that_it_explains_and_changes_no_verdict() {
+    let causes: [(_, fn(&mut Interval)); 2] = [
+        (Code::GeneratorCpu, |interval| interval.cpu_permille = 900),
+        (Code::ScheduleLag, |interval| interval.measurements.record(&SCHEDULE_LAG, Fixed(50_000))),
+    ];
+    for (code, saturate) in causes {
+        let view = run_sampled(RELEASE_0_5, saturate);
+        assert_eq!(list_levels(&view), [(code, Level::Degraded), (Code::PythonTime, Level::Note)]);
+        assert_eq!(view.notices()[1].message, "worker a: last");
+        let plain = finish(launch(RELEASE_0_5, "0.5.0", strict(&[])), |_, interval| saturate(interval));
+        assert_eq!((&view.validity, &view.verdict.checks), (&plain.validity, &plain.verdict.checks));
+        assert_eq!(list_levels(&run_sampled(RELEASE_0_4, saturate)), [(code, Level::Degraded)]);
+    }
+    let healthy = judge(&run_sampled(RELEASE_0_5, |_| {}), &[], &["python_time", "run_warning"]);
+    assert_eq!((healthy.notices(), healthy.verdict.exit_code), (vec![], Some(0)));
 }
 
 #[test]

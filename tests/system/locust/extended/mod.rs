@@ -8,5 +8,6 @@ mod load_shapes;
 mod master_side;
 mod named_projects;
 mod options_of_files;
+mod python_time;
 mod requirements;
 mod untimed;
