@@ -37,11 +37,12 @@ pub fn literal(text: &str) -> String {
     let mut characters = text.chars().peekable();
     while let Some(character) = characters.next() {
         match (character, characters.peek()) {
-            ('{', Some(&mark @ ('{' | '%' | '#'))) => {
+            ('{', Some(&mark @ ('{' | '#'))) => {
                 written.push_str(&format!("{{{{ '{{{mark}' }}}}"));
                 characters.next();
             }
-            ('{', None) => written.push_str("{{ '{' }}"),
+            // A URL encodes what an expression gives, so the `%` of `{%22` must stay outside.
+            ('{', None | Some('%')) => written.push_str("{{ '{' }}"),
             ('$', Some('{')) => written.push_str("{{ '$' }}"),
             _ => written.push(character),
         }
@@ -173,6 +174,11 @@ mod tests {
             assert_eq!(literal_text(&written).as_deref(), Some(text));
             assert!(!written.contains("${"), "a scenario takes that for a variable: {written}");
         }
+    }
+
+    #[test]
+    fn an_escape_of_a_url_is_not_cut_in_two() {
+        assert_eq!(literal("?f={%22a%22:1}"), "?f={{ '{' }}%22a%22:1}");
     }
 
     #[test]
