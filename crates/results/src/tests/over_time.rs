@@ -65,6 +65,17 @@ fn finished_users_and_a_missed_pacing_are_shown_and_fail_nothing() {
 }
 
 #[test]
+fn a_ramp_that_is_cut_off_does_not_read_as_all_users_delivered() {
+    let plan = Plan::new(90, SpawnRate::ONE_PER_SECOND, Some(10 * SECOND_US));
+    let view = finish(launch(RELEASE_0_5, "0.5.0", RunSpec { plan, ..strict(&[]) }), |second, interval| {
+        interval.measurements.user_time.add("A", &users([second + 1, 0, 0]));
+        interval.measurements.user_time.stamp(interval.from_us, interval.to_us);
+    });
+    let summary = &view.verdict.evidence[0].summary;
+    assert_eq!(summary, "10 of 90 users, 100.0 % delivered of the part of the ramp-up that ran");
+}
+
+#[test]
 fn a_user_is_stuck_in_a_silence_far_longer_than_any_that_has_ended() {
     let judge = |longest_s: u64| {
         judge(|second, measured| {

@@ -38,16 +38,6 @@ fn users_that_an_edit_has_withdrawn_are_not_expected() {
 }
 
 #[test]
-fn a_ramp_that_is_cut_off_does_not_read_as_all_users_delivered() {
-    let plan = Plan::new(90, SpawnRate::ONE_PER_SECOND, Some(20 * SECOND));
-    let mut log = with_evidence(RunSpec::of_one_class("test", "A", plan));
-    log.report_both(0..20, &load(10, 0));
-    assert_eq!(log.final_users(), "20 of 90");
-    let text = &log.find_checks(Code::LoadDelivered)[0].1;
-    assert!(text.contains("% delivered of the part of the ramp-up that ran"), "{text}");
-}
-
-#[test]
 fn planned_users_count_as_started_unless_load_is_missing_at_their_peak() {
     let count = |behind: Range<u64>| {
         let mut log = with_evidence(closed(20));
