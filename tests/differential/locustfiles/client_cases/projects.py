@@ -38,6 +38,10 @@ add("project_header_values_signed", lambda t: with_values(t, auth=sign), HTTP)
 add("project_header_values_redirected", lambda t: with_values(t, redirect(t.path), data="a"))
 add("project_header_values_uploaded", lambda t: with_values(t, files={"a": ("a.txt", b"b")}), HTTP)
 add("project_header_values_of_session", with_session_values)
+add(
+    "project_empty_value_after_padded",
+    lambda t: [t.see(attempt(t.post, data="x", headers={"Content-Type": value})) for value in ("a/b ", "a/b ", "")],
+)
 add("project_host_values", lambda t: [t.get(headers={"Host": host, "A": host}) for host in ("a", "b", "a")])
 
 FIELDS = (

@@ -84,8 +84,9 @@ class Form:
         before, *middle, end = text.replace(LENGTH, COOKIE_LINE).split(COOKIE_LINE)
         # The head around the target, the cookies and the length.
         self.parts = (f"{method} ", before, "".join(middle), end)
-        # A library may strip a value.
-        key = (method, site, *shape, *((line.partition(":")[0], line.endswith(" \r\n")) for line in lines))
+        # A library may strip a value, or replace an empty one.
+        headers = (line.partition(": ") for line in lines)
+        key = (method, site, *shape, *((name, end == "\r\n", end.endswith(" \r\n")) for name, _, end in headers))
         self.evidence: Evidence = evidence_by_form.get(key) or remember(evidence_by_form, key, Evidence())
 
     def with_content_type(self, content_type: str) -> Form:
