@@ -132,6 +132,11 @@ for name, (reason, server, create) in {
     "revoked": (REFUSED, secure("revoked"), context(**CRL)),
     "revocations_missing": (REFUSED, VALID, context(verify_flags=ssl.VERIFY_CRL_CHECK_LEAF)),
     "security_level": (REFUSED, secure("rsa"), context(set_ciphers=("DEFAULT:@SECLEVEL=3",))),
+    "late_request": (
+        "a TLS context with a client certificate and post_handshake_auth",
+        VALID,
+        context(load_cert_chain=["client.both"], post_handshake_auth=True),
+    ),
     "at_most_1_2": (None, VALID, context(maximum_version=TLS_1_2)),
     "at_least_1_3": (None, VALID, context(minimum_version=TLS_1_3)),
     "at_least_1_3_wrong_name": (REFUSED, secure("other"), context(minimum_version=TLS_1_3)),
