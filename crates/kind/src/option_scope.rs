@@ -101,8 +101,10 @@ const TABLE: &[Row] = &[
     own(OF_REPORTS, Kind::ALL, "masters with --otlp export the metrics of detached runs", "otlp"),
     shared(OF_USERS, Kind::ALL, ON_EACH_WORKER, "processes"),
     shared(OF_USERS, &[Locustfile], ON_EACH_WORKER, "otel"),
-    own(OF_USERS, Kind::ALL, ON_EACH_WORKER, "insecure cacert allow-host resolve unix-socket"),
-    own(OF_USERS, ALL_BUT_K6, ON_EACH_WORKER, "client-cert client-key request-log request-log-lines"),
+    own(OF_USERS, Kind::ALL, ON_EACH_WORKER, "allow-host resolve unix-socket"),
+    own(OF_USERS, &[Scenario, K6], ON_EACH_WORKER, "insecure cacert"),
+    own(OF_USERS, &[Scenario], ON_EACH_WORKER, "client-cert client-key"),
+    own(OF_USERS, ALL_BUT_K6, ON_EACH_WORKER, "request-log request-log-lines"),
     own(OF_USERS, ALL_BUT_K6, "give it to each worker, or give a scenario `connection: { dns: ... }`", "dns"),
     shared(&[WebUi, Master], Kind::ALL, "", "autostart autoquit web-host web-host-display-name web-port web-base-path \
         class-picker build-path tls-cert tls-key web-login web-auth data-dir"),
@@ -150,7 +152,7 @@ pub fn find_ignored(given: &GivenOptions, mode: Mode, kinds: &[Kind]) -> Notices
             return None;
         }
         Some(match of_mode.next().filter(|_| !find_rows(key).any(has_kind)) {
-            Some(row) => ignore(key, describe_kinds(row)),
+            Some(row) => ignore(key, describe_kinds(row, kinds)),
             None if first.hint.is_empty() => ignore(key, describe_mode(key, mode)),
             None => ignore(key, &format!("{}: {}", describe_mode(key, mode), first.hint)),
         })
@@ -162,7 +164,7 @@ pub fn find_ignored(given: &GivenOptions, mode: Mode, kinds: &[Kind]) -> Notices
 #[must_use]
 pub fn find_unsupported(given: &GivenOptions, kind: Kind) -> Notices {
     let is_unsupported = |row: &&Row| row.kinds.contains(&Scenario) && !row.kinds.contains(&kind);
-    let describe = |(key, _)| find_rows(key).find(is_unsupported).map(|row| ignore(key, describe_kinds(row)));
+    let describe = |(key, _)| find_rows(key).find(is_unsupported).map(|row| ignore(key, describe_kinds(row, &[kind])));
     given.iter().filter_map(describe).collect()
 }
 
@@ -180,10 +182,11 @@ fn describe_mode(key: &str, mode: Mode) -> &'static str {
     }
 }
 
-fn describe_kinds(row: &Row) -> &'static str {
+fn describe_kinds(row: &Row, running: &[Kind]) -> &'static str {
     match row.kinds {
         [Locustfile] => "without a locustfile",
         [K6] => "without a k6 script",
+        _ if running.contains(&Locustfile) => "on the requests of a locustfile",
         _ => "on a k6 script",
     }
 }
@@ -215,6 +218,16 @@ mod tests {
         let text = "--resolve has no effect with 'akrida run': give it to each worker that runs users";
         assert_eq!(find("resolve", false, Client, &[Scenario]), [text]);
         assert!(find("junit", true, Detached, &[Scenario])[0].starts_with("--junit has no effect with --detach: "));
+    }
+
+    #[test]
+    fn a_locustfile_has_its_own_tls_settings() {
+        for key in ["insecure", "cacert", "client-cert", "client-key"] {
+            let text = format!("--{key} has no effect on the requests of a locustfile");
+            assert_eq!(find(key, true, Headless, &[Locustfile]), [text]);
+            assert_eq!(find(key, true, Headless, &[Scenario]), [""; 0]);
+        }
+        assert_eq!(find("client-cert", true, Headless, &[K6]), ["--client-cert has no effect on a k6 script"]);
     }
 
     #[test]
