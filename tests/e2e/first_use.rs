@@ -35,6 +35,18 @@ fn a_quick_test_sends_its_url_as_text() {
 }
 
 #[test]
+fn a_fixed_count_beside_weights_is_named_in_an_open_model() {
+    let (akrida, target) = (Akrida::with_scenario(""), Target::start(&[]));
+    for (visitor, is_named) in [("weight: 3", true), ("fixed_count: 3", false)] {
+        let classes =
+            format!("Visitor: {{ {visitor}, tasks: {{ t: / }} }}, Admin: {{ fixed_count: 1, tasks: {{ t: / }} }}");
+        fs::write(akrida.directory().join("akrida.yml"), format!("users: {{ {classes} }}")).expect("a file");
+        let ended = run(&akrida, &["--headless", "-H", target.url(), "--arrival-rate", "10/s", "-t", "1s"]);
+        assert_eq!(ended.stderr.contains("class Admin: with an arrival rate"), is_named, "{}", ended.stderr);
+    }
+}
+
+#[test]
 fn a_class_that_is_named_like_a_url_or_a_command_still_runs() {
     let target = Target::start(&[]);
     let (akrida, url) = (Akrida::with_scenario(""), target.url());

@@ -28,6 +28,7 @@ pub(crate) fn of_test(scenario: &Scenario, features: &Features, params: &RunPara
         notices.add(Notice::new(Code::PartUnchecked, text));
     }
     notices.extend(compare_fixed_counts(scenario, params).map(|text| Notice::new(Code::FixedCountsDiffer, text)));
+    notices.extend(open_model::find_fixed_arrivals(scenario, params));
     notices.extend(open_model::find_underused_rows(scenario, params));
     notices.extend(
         params.seed.and(features.runtime).map(|runtime| ignore("seed", &format!("on {runtime}'s random numbers"))),
