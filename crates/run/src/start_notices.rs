@@ -93,12 +93,17 @@ pub fn log_of_test(scenario: &Scenario, features: &Features, params: &RunParams)
 }
 
 /// For a process that generates load. It is no notice, since it changes no verdict: validity measures what it warns of.
+#[must_use]
+pub fn describe_unoptimised() -> Option<&'static str> {
+    (env!("AKRIDA_OPT_LEVEL") == "0").then_some(
+        "this build is not optimised: it generates far less load, and adds to response times; for real tests, build \
+         with --release",
+    )
+}
+
 pub fn log_unoptimised() {
-    if env!("AKRIDA_OPT_LEVEL") == "0" {
-        tracing::info!(
-            "this build is not optimised: it generates far less load, and adds to response times; for real tests, build \
-             with --release"
-        );
+    if let Some(text) = describe_unoptimised() {
+        tracing::info!("{text}");
     }
 }
 

@@ -65,9 +65,7 @@ use crate::{hangup, limits, monitoring, node_start, web_parts};
 pub fn run(test: &Arc<dyn Test>, role: &MasterRole) -> anyhow::Result<Exit> {
     let mut part = RunMode::new(test, role)?;
     node_start::begin(&role.config.node.name, &role.config.warnings, part.options(), LogLines)?;
-    if role.runs_users {
-        akrida_run::start_notices::log_unoptimised();
-    } else {
+    if !role.runs_users {
         // The allocator asks for them, and a page of 2 MiB is resident as soon as any of it is used. A master has many
         // threads that each keep a little, so most of its memory would be nearly empty pages. Users lie densely.
         akrida_os::memory::disable_huge_pages();
@@ -126,6 +124,9 @@ async fn work(
         () = signals.next() => return Ok(part.left()),
     };
     print_to_stderr(&welcome::welcome(&role.config.web, master.web.address().port(), role.options.mode));
+    if let Some(text) = akrida_run::start_notices::describe_unoptimised() {
+        print_to_stderr(&format!("Note: {text}\n"));
+    }
     let exit = part.play(&master.control, signals, worker.earlier_run()).await;
     worker.retire(signals).await;
     exit
