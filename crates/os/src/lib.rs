@@ -17,10 +17,7 @@ mod system;
 pub mod transient_error;
 pub mod wall_clock;
 
-pub use system::{
-    LocalAddress, PreciseTimer, create_memory_file, defer_port_choice, enlarge_pipe, is_hangup_ignored,
-    set_low_water_mark,
-};
+pub use system::{LocalAddress, PreciseTimer, create_memory_file, defer_port_choice, enlarge_pipe, is_hangup_ignored};
 
 /// The exit code that shells report for a killed process.
 const KILLED: i32 = 128 + 9;

@@ -17,7 +17,6 @@ pub mod head;
 pub mod header_block;
 pub mod idle;
 pub mod known_heads;
-mod low_water_mark;
 pub mod reader;
 pub mod request_bytes;
 pub mod wire;

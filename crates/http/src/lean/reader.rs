@@ -78,15 +78,6 @@ impl<'k> ResponseReader<'k> {
         }
     }
 
-    /// Of a body with a known length: the bytes that have come, and those that are still to come.
-    #[inline]
-    pub(super) fn body_progress(&self) -> Option<(u64, u64)> {
-        match &self.body {
-            Some(Body { end: End::After(left), bytes, .. }) => Some((*bytes, *left)),
-            _ => None,
-        }
-    }
-
     /// Takes the next bytes. Not to be called after the response is complete.
     ///
     /// # Errors

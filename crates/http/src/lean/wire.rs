@@ -13,7 +13,6 @@ use bytes::{Buf as _, Bytes};
 use tokio::io::{AsyncBufRead as _, AsyncRead as _, AsyncReadExt as _, AsyncWrite as _, ReadBuf};
 
 use super::known_heads::KnownHeads;
-use super::low_water_mark::LowWaterMark;
 use super::reader::{Progress, Received, ResponseReader};
 use super::request_bytes::write_head;
 use crate::Method;
@@ -33,7 +32,7 @@ pub(crate) struct Scratch {
 }
 
 /// More than a segment, so that a read is almost always a short one, after which the event loop is not asked in vain.
-pub(super) const INPUT_BYTES: usize = 64 * 1024;
+const INPUT_BYTES: usize = 64 * 1024;
 
 /// A body up to this size is copied behind its head and goes out with it in one piece.
 const COPIED_BODY_BYTES_MAX: usize = 4 * 1024;
@@ -74,11 +73,11 @@ pub(super) async fn converse(
 ) -> Result<Received, HttpError> {
     let (answers_head, body_use) = (*exchange.method == Method::HEAD, exchange.body_use);
     let mut reader = ResponseReader::new(&scratch.known_heads, answers_head, body_use);
-    let (mut writing, mut mark) = (Writing::Begins, LowWaterMark::default());
+    let mut writing = Writing::Begins;
     // One future for both: most requests are written in one piece, and it is waited only for the response.
     let reusable = poll_fn(|cx| match writing.poll(stream, cx, exchange, scratch, meter) {
         Poll::Ready(Ok(close)) => {
-            poll_response(&mut reader, stream, cx, scratch, meter, Some(&mut mark)).map_ok(|surplus| !surplus && !close)
+            poll_response(&mut reader, stream, cx, scratch, meter).map_ok(|surplus| !surplus && !close)
         }
         unwritten => poll_early(unwritten, &mut reader, stream, cx, scratch, meter),
     })
@@ -122,7 +121,7 @@ fn poll_early(
     if !meter.wrote() || matches!(&unwritten, Poll::Ready(Err(error)) if !error.is_hang_up()) {
         return unwritten;
     }
-    match (ready!(poll_response(reader, stream, cx, scratch, meter, None)), unwritten) {
+    match (ready!(poll_response(reader, stream, cx, scratch, meter)), unwritten) {
         (Ok(_), Poll::Pending) if !reader.refuses() => Poll::Pending,
         (Ok(_), _) => Poll::Ready(Ok(false)),
         (Err(error), Poll::Pending) => Poll::Ready(Err(error)),
@@ -258,15 +257,11 @@ fn poll_response(
     cx: &mut Context<'_>,
     scratch: &Scratch,
     meter: &Meter,
-    mut mark: Option<&mut LowWaterMark>,
 ) -> Poll<Result<bool, HttpError>> {
     if let Some(surplus) = reader.surplus() {
         return Poll::Ready(Ok(surplus));
     }
     loop {
-        if let (Some(mark), Some((read, left))) = (&mut mark, reader.body_progress()) {
-            mark.adjust(stream.tcp(), read, left).map_err(|error| HttpError::from_io(&error))?;
-        }
         if let Some(outcome) = ready!(poll_piece(reader, stream, cx, scratch, meter)) {
             return Poll::Ready(outcome);
         }

@@ -80,8 +80,7 @@ pub(crate) fn long_response(length: usize) -> Vec<Vec<u8>> {
     [head].into_iter().chain(body.chunks(7_001).map(<[u8]>::to_vec)).chain([b"x".to_vec()]).collect()
 }
 
-/// From lengths whose middle is read in small pieces to those for which it collects in the socket.
-pub(crate) const LONG_LENGTHS: [usize; 5] = [280_000, 300_000, 330_000, 370_000, 1_000_000];
+pub(crate) const LONG_LENGTHS: [usize; 2] = [280_000, 1_000_000];
 
 #[actix_rt::test]
 async fn a_long_body_ends_with_its_last_byte_or_its_connection() {

@@ -119,27 +119,6 @@ pub fn defer_port_choice(socket: &impl AsFd) {
     let _ = setsockopt(socket, sockopt::IpBindAddressNoPort, &true);
 }
 
-mod socket_options {
-    use nix::{libc, setsockopt_impl, sockopt_impl};
-
-    sockopt_impl!(
-        /// `SO_RCVLOWAT`, which nix lacks.
-        ReceiveLowWaterMark,
-        SetOnly,
-        libc::SOL_SOCKET,
-        libc::SO_RCVLOWAT,
-        usize
-    );
-}
-
-/// Makes a socket readable only once so many bytes wait in it, or the connection has ended. The default is 1.
-///
-/// # Errors
-/// When the kernel refuses.
-pub fn set_low_water_mark(socket: &impl AsFd, bytes: usize) -> io::Result<()> {
-    Ok(setsockopt(socket, socket_options::ReceiveLowWaterMark, &bytes)?)
-}
-
 /// Asks for a larger buffer. The pipe works without it.
 pub fn enlarge_pipe(pipe: &PipeReader, bytes: usize) {
     let _ = fcntl(pipe, FcntlArg::F_SETPIPE_SZ(i32::try_from(bytes).unwrap_or(i32::MAX)));

@@ -115,14 +115,6 @@ pub fn is_hangup_ignored() -> bool {
 /// A socket gets its port when it is bound.
 pub fn defer_port_choice(_: &impl std::os::fd::AsFd) {}
 
-/// Leaves the socket readable from its first byte on.
-///
-/// # Errors
-/// Never.
-pub fn set_low_water_mark(_: &impl std::os::fd::AsFd, _: usize) -> io::Result<()> {
-    Ok(())
-}
-
 /// The kernel decides the size of a pipe.
 pub fn enlarge_pipe(_: &PipeReader, _: usize) {}
 
