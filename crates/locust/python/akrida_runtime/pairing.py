@@ -48,9 +48,9 @@ class Pairing:
         if name and port and len(self.destinations) < DESTINATIONS_MAX:
             self.destinations.add(f"[{name}]:{port}" if ":" in name else f"{name}:{port}")
 
-    def note_connection(self, create: Callable[..., None], connection: Connection, server: Server) -> None:
+    def note_connection(self, create: Callable[..., None], connection: Connection, server: Server, tls: Any) -> None:
         self.note(server.host, server.port)
-        create(connection, server)
+        create(connection, server, tls)
 
     def note_lookup(
         self, look_up: Callable[..., Any], resolver: Any, host: Any, port: Any, *more: Any, **keys: Any
