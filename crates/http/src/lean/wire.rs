@@ -10,7 +10,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, Waker, ready};
 
 use bytes::{Buf as _, Bytes};
-use tokio::io::{AsyncBufRead as _, AsyncRead as _, AsyncReadExt as _, AsyncWrite as _, ReadBuf};
+use tokio::io::{AsyncRead as _, AsyncReadExt as _, AsyncWrite as _, ReadBuf};
 
 use super::known_heads::KnownHeads;
 use super::reader::{Progress, Received, ResponseReader};
@@ -262,35 +262,11 @@ fn poll_response(
         return Poll::Ready(Ok(surplus));
     }
     loop {
-        if let Some(outcome) = ready!(poll_piece(reader, stream, cx, scratch, meter)) {
+        let mut input = scratch.input.borrow_mut();
+        let mut input = ReadBuf::new(&mut input);
+        let read = ready!(Pin::new(&mut *stream).poll_read(cx, &mut input));
+        if let Some(outcome) = take(reader, read.map(|()| input.filled()), meter) {
             return Poll::Ready(outcome);
-        }
-    }
-}
-
-/// Reads once, and returns what [`take`] makes of it.
-#[inline]
-fn poll_piece(
-    reader: &mut ResponseReader<'_>,
-    stream: &mut Stream,
-    cx: &mut Context<'_>,
-    scratch: &Scratch,
-    meter: &Meter,
-) -> Poll<Option<Result<bool, HttpError>>> {
-    match stream {
-        Stream::Plain(tcp) => {
-            let mut input = scratch.input.borrow_mut();
-            let mut input = ReadBuf::new(&mut input);
-            let read = ready!(Pin::new(tcp).poll_read(cx, &mut input));
-            Poll::Ready(take(reader, read.map(|()| input.filled()), meter))
-        }
-        // The session holds the decrypted record, so it need not be copied.
-        Stream::Tls(session) => {
-            let read = ready!(Pin::new(&mut **session).poll_fill_buf(cx));
-            let length = read.as_ref().map_or(0, |bytes| bytes.len());
-            let outcome = take(reader, read, meter);
-            Pin::new(&mut **session).consume(length);
-            Poll::Ready(outcome)
         }
     }
 }

@@ -10,7 +10,7 @@ use std::time::Instant;
 use bytes::Bytes;
 use tokio::io::{AsyncRead as _, ReadBuf};
 
-use super::{Writing, poll_early, poll_piece};
+use super::{Writing, poll_early, take};
 use crate::Method;
 use crate::connect::UserConnector;
 use crate::error::HttpError;
@@ -60,7 +60,10 @@ impl LeanTransport {
                 if reader.surplus().is_some() || reader.status().is_some_and(is_streamed) {
                     return Poll::Ready(Ok((reader.surplus().is_some(), !close && reader.surplus() != Some(true))));
                 }
-                if let Some(outcome) = ready!(poll_piece(&mut reader, stream, cx, scratch, meter)) {
+                let mut input = scratch.input.borrow_mut();
+                let mut input = ReadBuf::new(&mut input);
+                let read = ready!(Pin::new(&mut *stream).poll_read(cx, &mut input));
+                if let Some(outcome) = take(&mut reader, read.map(|()| input.filled()), meter) {
                     return Poll::Ready(outcome.map(|surplus| (true, !close && !surplus)));
                 }
             },
