@@ -136,7 +136,7 @@ def key_of(arguments: dict[str, Any]) -> tuple[object, ...]:
 
 
 def state_of_context(context: Any, notes: Notes) -> object:
-    """What urllib3 sets anew for each connection."""
+    """What urllib3 sets again for each connection."""
     return context.verify_mode, context.check_hostname, offer_of(context, notes).protocols
 
 
