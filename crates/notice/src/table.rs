@@ -88,7 +88,7 @@ codes! {
     ScriptFailed "script_failed" Load Error 6:
         "A k6 script failed, was aborted or was stopped." "Fix the cause in the message.",
     StoppedEarly "stopped_early" Load Gap 6:
-        "A signal, the web UI or a lack of `per: user` rows stopped the run, or its search had not ended. A stop by another client fails any run."
+        "A signal, the web UI or a lack of rows for its users stopped the run, or its search had not ended. A stop by another client fails any run."
         "Let the run end, or add rows.",
     IterationsIncomplete "iterations_incomplete" Load Gap 6 class:
         "The run time ended with under 90 % of the iterations done, or users with `iterations_per_user` had no worker."

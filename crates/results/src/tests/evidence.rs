@@ -8,11 +8,13 @@ use akrida_model::stats::breakdown::Counts;
 use akrida_model::stats::load_report::{LoadReport, LoadTime};
 use akrida_model::stats::measurements::Arrivals;
 use akrida_model::stats::metrics::Fixed;
-use akrida_model::stats::metrics::builtin::{BUSY_LOOP_PAUSES, ITERATION_STALLS, POOL_WAIT, SCRIPT_PAUSED_S};
+use akrida_model::stats::metrics::builtin::{
+    BUSY_LOOP_PAUSES, INTERVALS_WITHOUT_USER_ROWS, ITERATION_STALLS, POOL_WAIT, SCRIPT_PAUSED_S,
+};
 use akrida_notice::selector::Selector;
 use akrida_notice::{Code, EvidenceKind};
 use akrida_state::baseline_spec::{BaselineMode, BaselineSpec};
-use akrida_state::cluster_version::{RELEASE_0_3, RELEASE_0_4};
+use akrida_state::cluster_version::{RELEASE_0_3, RELEASE_0_4, RELEASE_0_5};
 use akrida_state::gate::Gate;
 
 use super::*;
@@ -362,4 +364,23 @@ fn the_delivered_share_of_an_open_model_is_at_most_that_of_its_arrivals() {
     });
     let line = view.verdict.evidence[0].to_text();
     assert!(line.starts_with("Load: 96 of 100 arrivals, 96.0 % delivered"), "{line}");
+}
+
+#[test]
+fn users_without_rows_fail_a_run_only_when_every_master_has_that_rule() {
+    let find_status = |version| {
+        let per_s = ArrivalRate::per_second(10.0).expect("a rate");
+        let stages = vec![RateStage { from: per_s, to: per_s, length_us: None }];
+        let plan = ArrivalPlan::new(stages, Distribution::Uniform, 10, LatePolicy::Queue).expect("valid");
+        let view = run_in(version, "0.5.0", with_plan(Plan::open(plan, Some(END_US))), |_, interval| {
+            let arrivals = Arrivals { due: 10, started: 2, late: 0, dropped: 8 };
+            interval.measurements = std::mem::take(&mut interval.measurements).with_arrivals(arrivals);
+            interval.measurements.add(&INTERVALS_WITHOUT_USER_ROWS, 1);
+            let load = interval.load.as_mut().expect("a report");
+            load.time.delivered_us = 65_536 * SECOND_US;
+            load.users_out_of_rows.0.insert("accounts".into(), 8);
+        });
+        view.verdict.checks.iter().find(|check| check.code == Code::ArrivalsLost).map(|check| check.status)
+    };
+    assert_eq!([RELEASE_0_4, RELEASE_0_5].map(find_status), [Some(Status::Note), Some(Status::Invalid)]);
 }

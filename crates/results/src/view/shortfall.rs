@@ -4,6 +4,7 @@ use akrida_model::plan::Plan;
 use akrida_model::stats::load_report::{UsersOutOfRows, scale};
 use akrida_model::stats::metrics::builtin::INTERVALS_WITHOUT_USER_ROWS;
 use akrida_notice::Code;
+use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::delivery::{Delivery, Gap};
 use akrida_state::limits;
 use akrida_state::run::Run;
@@ -134,7 +135,7 @@ fn excuses_losses(run: &Run) -> bool {
 
 /// Whether a file with a row for each user had too few. Unlike the end of the rows for tasks, that excuses no missing load.
 pub(crate) fn lacks_user_rows(run: &Run) -> bool {
-    run.stats().total.count(&INTERVALS_WITHOUT_USER_ROWS) > 0
+    run.rules_version() >= RELEASE_0_5 && run.stats().total.count(&INTERVALS_WITHOUT_USER_ROWS) > 0
 }
 
 /// Lost arrivals that are no shortfall: one for each task for which no row existed, and those missed in accepted losses.

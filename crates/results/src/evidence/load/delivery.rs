@@ -80,8 +80,8 @@ fn check_load(run: &Run, view: &RunView, load: &LoadView, scope: Scope) -> Vec<C
             );
         }
         // Any other end is the test's own choice, or has a check of its own.
-        let is_out_of_time =
-            run.stop_reason() == Some(StopReason::RunTime) && view.incidents.users_out_of_rows.is_empty();
+        let is_out_of_work = !view.incidents.users_out_of_rows.is_empty() && !lacks_user_rows(run);
+        let is_out_of_time = run.stop_reason() == Some(StopReason::RunTime) && !is_out_of_work;
         if scope == Scope::Ended && is_out_of_time && !is_reached(completed.saturating_add(unaccounted), planned) {
             let [done, all] = [completed, planned].map(grouped);
             let text = format!("only {done} of {all} iterations were completed in the run time");
@@ -104,7 +104,7 @@ pub(super) fn check_rows(run: &Run, view: &RunView) -> Vec<Check> {
     let stranded = (is_stopped || !out_of_rows.is_empty()).then(|| check_stranded_rows(run)).flatten();
     // A search reports its own end.
     let cut_short = (is_stopped && lacks_user_rows(run) && view.search.is_none()).then(|| {
-        Check::new(Code::StoppedEarly, Status::Gap, "the run ended because a `per: user` file had no row for a user")
+        Check::new(Code::StoppedEarly, Status::Gap, "the run ended because a data file had no row for a user")
     });
     out_of_rows.0.iter().map(note).chain(stranded).chain(cut_short).collect()
 }
