@@ -115,8 +115,7 @@ impl UserPool for RunningUsers {
             // This thread starts users on schedule.
             let added = tokio::task::spawn_blocking(move || add_up(drained)).await;
             let mut sealed = added.unwrap_or_else(|_| Sealed::lost());
-            sealed.users_out_of_rows = feeders.take_users_out_of_rows();
-            feeders.mark_missing_user_rows(&mut sealed.measurements);
+            sealed.users_out_of_rows = feeders.take_users_out_of_rows(&mut sealed.measurements);
             sealed
         })
     }

@@ -74,6 +74,7 @@ impl Drop for RowHolder {
 
 #[cfg(test)]
 mod tests {
+    use akrida_model::stats::measurements::Measurements;
     use akrida_scenario::data::{Feeder, OnExhausted, Per, Pick, csv};
     use futures_util::FutureExt;
 
@@ -97,7 +98,8 @@ mod tests {
         let (feeders, [mut a, mut b, mut c]) = users(OnExhausted::StopUser, Per::User);
         assert_eq!([next(&mut a), next(&mut b), next(&mut a)], ["a", "b", "a"].map(|id| Some(Ok(id.to_owned()))));
         assert_eq!([next(&mut c), next(&mut c)], [const { Some(Err(NoRow::TooManyUsers)) }; 2]);
-        assert_eq!(feeders.take_users_out_of_rows().0.into_values().collect::<Vec<_>>(), [1]);
+        let counted = feeders.take_users_out_of_rows(&mut Measurements::default());
+        assert_eq!(counted.0.into_values().collect::<Vec<_>>(), [1]);
         assert_eq!(a.next("other", false).now_or_never().and_then(Result::err), Some(NoRow::UnknownFeeder));
     }
 

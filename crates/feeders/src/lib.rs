@@ -109,16 +109,13 @@ impl RunFeeders {
         own.filter_map(|feeder| feeder.stock.as_ref()).for_each(SharedStock::close);
     }
 
-    /// Takes the users that ended for lack of rows since the last call.
-    pub fn take_users_out_of_rows(&self) -> UsersOutOfRows {
-        let take = |of: &Arc<RunFeeder>| (Arc::clone(&of.feeder.name), of.users_out_of_rows.swap(0, Ordering::Relaxed));
-        UsersOutOfRows(self.feeders.iter().map(take).filter(|(_, users)| *users > 0).collect())
-    }
-
-    /// Marks an interval if users lack rows of their own. Every later one is marked too, so that a reset does not hide it.
-    pub fn mark_missing_user_rows(&self, interval: &mut Measurements) {
+    /// Takes the users that ended for lack of rows since the last call, and marks the interval if users lack rows of their
+    /// own. Every later one is marked too, so that a reset does not hide it.
+    pub fn take_users_out_of_rows(&self, interval: &mut Measurements) -> UsersOutOfRows {
         let are_missing = self.feeders.iter().any(|feeder| feeder.lacks_user_rows.load(Ordering::Relaxed));
         interval.add(&INTERVALS_WITHOUT_USER_ROWS, u64::from(are_missing));
+        let take = |of: &Arc<RunFeeder>| (Arc::clone(&of.feeder.name), of.users_out_of_rows.swap(0, Ordering::Relaxed));
+        UsersOutOfRows(self.feeders.iter().map(take).filter(|(_, users)| *users > 0).collect())
     }
 
     /// Counts a user that is not started because a feeder has run out.

@@ -88,9 +88,9 @@ class Rows:
         if "row" in answer:
             row: dict[str, Any] = answer["row"]
             return row
-        if answer["is_exhausted"]:
-            self.end_user(owner, answer["is_gone"])
-        raise unavailable(feeder)
+        if answer["reason"] == "unknown_feeder":
+            raise unavailable(feeder)
+        self.end_user(owner, is_gone=answer["reason"] == "too_many_users")
 
     def end_user(self, owner: Any, is_gone: bool) -> NoReturn:
         """Not by StopUser, which `except Exception` catches, and which Locust logs as an error in `on_start`."""
@@ -116,4 +116,4 @@ class Rows:
         if Rows.current is self:
             Rows.current = None
         for pending in self.answers.values():
-            pending.set({"is_exhausted": True, "is_gone": False})
+            pending.set({"reason": "exhausted"})

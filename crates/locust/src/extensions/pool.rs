@@ -114,8 +114,7 @@ impl UserPool for ExtendedPool {
                 sealed.measurements.merge(&arrivals.measurements);
                 sealed.users = arrivals.users;
             }
-            sealed.users_out_of_rows = feeders.take_users_out_of_rows();
-            feeders.mark_missing_user_rows(&mut sealed.measurements);
+            sealed.users_out_of_rows = feeders.take_users_out_of_rows(&mut sealed.measurements);
             sealed
         })
     }

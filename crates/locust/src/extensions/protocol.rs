@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use akrida_feeders::NoRow;
 use akrida_scenario::data::row::Row;
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -32,8 +33,20 @@ pub(super) enum ToProcess {
         #[serde(serialize_with = "as_object")]
         row: Row,
     },
-    /// The other answer: no row is left, or the run has no such feeder. The user ends as gone, or else as finished.
-    NoRow { id: u64, is_exhausted: bool, is_gone: bool },
+    /// The other answer.
+    NoRow {
+        id: u64,
+        #[serde(with = "NoRowName")]
+        reason: NoRow,
+    },
+}
+
+#[derive(Serialize)]
+#[serde(remote = "NoRow", rename_all = "snake_case")]
+enum NoRowName {
+    UnknownFeeder,
+    Exhausted,
+    TooManyUsers,
 }
 
 /// What a process reports, or asks for.

@@ -136,7 +136,7 @@ impl Connection {
                     (draws, tokio::spawn(draw_rows(holder, queued, self.outbox.clone())).abort_handle())
                 });
                 if draws.try_send(Draw { id, feeder, is_starting }).is_err() {
-                    self.outbox.send(ToProcess::NoRow { id, is_exhausted: false, is_gone: false });
+                    self.outbox.send(ToProcess::NoRow { id, reason: NoRow::UnknownFeeder });
                 }
             }
             FromProcess::Release(holder) => self.holders.remove(&holder).iter().for_each(|(_, task)| task.abort()),
@@ -162,11 +162,7 @@ async fn draw_rows(mut holder: RowHolder, mut draws: mpsc::Receiver<Draw>, outbo
     while let Some(Draw { id, feeder, is_starting }) = draws.recv().await {
         let answer = match holder.next(&feeder, is_starting).await {
             Ok(row) => ToProcess::Row { id, row },
-            Err(reason) => ToProcess::NoRow {
-                id,
-                is_exhausted: reason != NoRow::UnknownFeeder,
-                is_gone: reason == NoRow::TooManyUsers,
-            },
+            Err(reason) => ToProcess::NoRow { id, reason },
         };
         outbox.send(answer);
     }
