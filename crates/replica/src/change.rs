@@ -70,7 +70,7 @@ impl Replica {
         if change.remove.contains(&self.config.id) {
             let heir = self.voters().find(|voter| !change.remove.contains(&RaftId(*voter)) && self.is_healthy(*voter));
             let heir = heir.ok_or(ChangeRefused::Senseless("no other healthy voter would be left"))?;
-            self.transfer_because(RaftId(heir), TransferReason::Own);
+            self.transfer_because(RaftId(heir), TransferReason::Removal);
             self.proceed();
             return Err(ChangeRefused::RemovesLeader);
         }
@@ -92,7 +92,7 @@ impl Replica {
             // It was elected while it was being removed.
             let heir = conf.voters.iter().find(|voter| self.is_healthy(**voter) && self.is_caught_up(**voter));
             if let Some(heir) = heir {
-                self.transfer_because(RaftId(*heir), TransferReason::Own);
+                self.transfer_because(RaftId(*heir), TransferReason::Removal);
             }
             return;
         }

@@ -222,7 +222,7 @@ impl Replica {
     /// [`transfer`](Self::transfer), a better master gets it back. Ignored unless this replica leads.
     pub fn hand_over(&mut self) {
         if let Some(heir) = self.best_of(self.voters()) {
-            self.transfer_because(heir, TransferReason::Own);
+            self.transfer_because(heir, TransferReason::Shutdown);
         }
         self.proceed();
     }

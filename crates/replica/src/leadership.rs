@@ -11,7 +11,7 @@ use crate::limits;
 use crate::log_growth::LogGrowth;
 use crate::output::Output;
 
-/// Marks the message that ends a transfer which an operator asked for. raft-rs leaves this field alone.
+/// Marks the message that ends a transfer which no fail-back may undo. raft-rs leaves this field alone.
 const OPERATOR: &[u8] = b"operator";
 
 /// What is known of leadership.
@@ -45,10 +45,33 @@ enum ReportedState {
 
 /// Why leadership is given away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TransferReason {
+pub enum TransferReason {
     Operator,
-    /// A better master is there, or this one is about to end or to be removed, or its disk does not answer.
-    Own,
+    Reach,
+    FailBack,
+    Shutdown,
+    Removal,
+    Disk,
+}
+
+impl TransferReason {
+    /// The reason as a log has it.
+    #[must_use]
+    pub fn describe(self) -> &'static str {
+        match self {
+            Self::Operator => "an operator asked for it",
+            Self::Reach => "more workers reach the other master",
+            Self::FailBack => "the other master has a higher priority",
+            Self::Shutdown => "this master is shutting down",
+            Self::Removal => "this master is being removed",
+            Self::Disk => "this master's disk does not answer",
+        }
+    }
+
+    /// Whether no fail-back may undo the transfer.
+    fn prevents_fail_back(self) -> bool {
+        matches!(self, Self::Operator | Self::Reach)
+    }
 }
 
 /// What another master last reported about itself.
@@ -112,16 +135,23 @@ impl Replica {
     pub(super) fn transfer_because(&mut self, to: RaftId, reason: TransferReason) {
         let is_voter = self.node.raft.prs().conf().voters().contains(to.0);
         if self.leads() && is_voter && to != self.config.id {
-            self.leadership.transfer = Some(reason);
-            self.node.transfer_leader(to.0);
+            self.begin_transfer(to, reason);
         }
+    }
+
+    fn begin_transfer(&mut self, to: RaftId, reason: TransferReason) {
+        if self.node.raft.lead_transferee != Some(to.0) {
+            self.out.push(Output::Transferring { to, reason });
+        }
+        self.leadership.transfer = Some(reason);
+        self.node.transfer_leader(to.0);
     }
 
     /// Adds what raft-rs does not know to a message that leaves.
     pub(super) fn mark(&self, message: &mut Message) {
         self.report_reach(message);
         match message.get_msg_type() {
-            MessageType::MsgTimeoutNow if self.leadership.transfer == Some(TransferReason::Operator) => {
+            MessageType::MsgTimeoutNow if self.leadership.transfer.is_some_and(TransferReason::prevents_fail_back) => {
                 message.context = OPERATOR.into();
             }
             MessageType::MsgAppendResponse | MessageType::MsgHeartbeatResponse => {
@@ -200,7 +230,7 @@ impl Replica {
             false => Activity::Idle,
         };
         if let Some(better) = self.fail_back.decide(rule, self.ticks, self.config.priority, activity, &candidates) {
-            self.transfer_because(better, TransferReason::Own);
+            self.transfer_because(better, TransferReason::FailBack);
         }
     }
 
@@ -224,8 +254,7 @@ impl Replica {
         if let Some(heir) = self.best_of(able.into_iter()) {
             // This includes a leader that could not write the first entry of its term, and so never announced its
             // leadership.
-            self.leadership.transfer = Some(TransferReason::Own);
-            self.node.transfer_leader(heir.0);
+            self.begin_transfer(heir, TransferReason::Disk);
         }
     }
 

@@ -43,4 +43,5 @@ mod window;
 
 pub use config::{ReplicaConfig, ReplicaError};
 pub use inputs::Replica;
+pub use leadership::TransferReason;
 pub use output::Output;

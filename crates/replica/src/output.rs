@@ -4,6 +4,7 @@ use akrida_model::ids::RaftId;
 use bytes::Bytes;
 
 use crate::event::LogEvent;
+use crate::leadership::TransferReason;
 use crate::stored::{Entry, HardState, StoredSnapshot};
 
 /// One thing to execute.
@@ -16,6 +17,8 @@ pub enum Output {
     /// For the code that applies committed entries. It must call `applied` after [`LogEvent::Committed`] and
     /// [`LogEvent::Restored`], and `snapshot` after [`LogEvent::SnapshotWanted`].
     Tell(LogEvent),
+    /// This master has begun to transfer its leadership.
+    Transferring { to: RaftId, reason: TransferReason },
     /// This master was removed from the group. The replica does nothing any more.
     Removed,
 }

@@ -35,8 +35,7 @@ impl Replica {
         let is_better =
             message.get_msg_type() == MessageType::MsgHeartbeatResponse && message.reject_hint > self.reach.workers;
         if is_current && is_better && self.node.raft.lead_transferee.is_none() && self.is_caught_up(message.from) {
-            // As if an operator had asked, so that no fail-back undoes it.
-            self.transfer_because(RaftId(message.from), TransferReason::Operator);
+            self.transfer_because(RaftId(message.from), TransferReason::Reach);
         }
     }
 }

@@ -284,6 +284,11 @@ impl Driver {
                 self.note(&event);
                 self.life.events.do_send(LogMessage(event));
             }
+            Output::Transferring { to, reason } => {
+                let name = self.name_of(to);
+                let to = name.as_deref().unwrap_or("nobody known");
+                tracing::info!(to, reason = reason.describe(), "this master transfers its leadership");
+            }
             Output::Removed => {
                 tracing::warn!("this master was removed from the cluster");
                 self.next_status_at = Instant::now();

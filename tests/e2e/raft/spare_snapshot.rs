@@ -100,7 +100,7 @@ impl Master {
                 self.replica.applied(index);
             }
             Output::Tell(LogEvent::SnapshotWanted) => self.replica.snapshot(self.applied, &self.state),
-            Output::Tell(_) | Output::Send(_) | Output::Removed => {}
+            Output::Tell(_) | Output::Send(_) | Output::Transferring { .. } | Output::Removed => {}
         }
     }
 

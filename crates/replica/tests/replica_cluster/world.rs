@@ -309,6 +309,7 @@ impl World {
                 node.readable.insert(read);
                 assert!(index.0 >= self.asked[&read], "a stale read on master {id}");
             }
+            Output::Transferring { .. } => {}
             Output::Removed => {
                 node.is_removed = true;
                 node.leads = None;

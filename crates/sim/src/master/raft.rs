@@ -95,6 +95,9 @@ impl World {
                 self.probe(at, &event);
                 self.send_to_coordinator(at, event);
             }
+            Output::Transferring { to, reason } => {
+                self.note(format_args!("master {at} transfers its leadership to {}: {}", to.0, reason.describe()));
+            }
             Output::Removed => self.note(format_args!("master {at} was removed")),
         }
     }
