@@ -20,6 +20,15 @@ fn await_figure(cluster: &Cluster, url: &str, name: &str, least: f64) {
     cluster.await_that(name, || (value(&metrics(url), name)? >= least).then_some(()));
 }
 
+/// The same for the sum over all masters. On a busy machine, workers move leadership away from one that is slow to rebalance.
+fn await_total(cluster: &Cluster, name: &str, least: f64) {
+    let read = |master| {
+        let [url, _] = cluster.watched_master(master);
+        value(&metrics(&url), name).unwrap_or_default()
+    };
+    cluster.await_that(name, || ((0..3).map(read).sum::<f64>() >= least).then_some(()));
+}
+
 #[test]
 fn what_happens_moves_its_figures() {
     let target = Target::start(&[]);
@@ -53,16 +62,18 @@ fn what_happens_moves_its_figures() {
     });
     await_figure(&cluster, &of_worker, "locust_worker_request_duration_seconds_count", 1.0);
     cluster.start_worker(1);
-    await_figure(&cluster, &of_leader, "locust_rebalances_total", 1.0);
+    await_total(&cluster, "locust_rebalances_total", 1.0);
 
-    let id = cluster.status().expect("a status")["run"]["id"].as_str().expect("an id").to_owned();
+    let id = cluster.await_that("a run", || Some(cluster.status()?["run"]["id"].as_str()?.to_owned()));
     for _ in 0..2 {
         let headers = [("authorization", BASIC), ("idempotency-key", "once")];
         assert_eq!(post(&cluster, leader, &format!("/api/v1/runs/{id}/reset"), &headers, "null"), 200);
     }
-    await_figure(&cluster, &of_leader, "locust_idempotent_replays_total", 1.0);
+    await_total(&cluster, "locust_idempotent_replays_total", 1.0);
     // Two logins, a start and a reset.
-    await_figure(&cluster, &of_leader, "locust_audit_events_total", 4.0);
+    await_total(&cluster, "locust_audit_events_total", 4.0);
+    let leader = cluster.leader();
+    let [of_leader, _] = cluster.watched_master(leader);
     await_figure(&cluster, &of_leader, "locust_raft_apply_duration_seconds_count", 10.0);
     for name in ["locust_stats_merge_lag_seconds", "locust_raft_proposals_pending"] {
         await_figure(&cluster, &of_leader, name, 0.0);
