@@ -213,6 +213,15 @@ def test_only_the_end_of_the_rows_for_tasks_excuses_missing_load(place, tmp_path
 
 
 @extended
+def test_a_lack_of_rows_for_users_excuses_no_missing_iterations(process, tmp_path):
+    (tmp_path / "ids.csv").write_text("id\n1\n2\n")
+    text = "load: { users: 10, iterations: 40 }\n" + write_test_with_rows("scenario", "user", "stop_user")
+    with serve(lambda _: time.sleep(1) or OK) as target:
+        checks = process.run(tmp_path, target, text, "-t6s")["verdict"]["checks"]
+    assert "iterations_incomplete" in [check["code"] for check in checks if check["status"] == "gap"], checks
+
+
+@extended
 @pytest.mark.parametrize(("load", "code"), [("-r100", "users_gone"), ("--arrival-rate=10/s", "arrivals_lost")])
 def test_a_row_that_is_drawn_in_on_start_is_one_for_the_user(process, tmp_path, load, code):
     (tmp_path / "ids.csv").write_text("id\n1\n2\n")
