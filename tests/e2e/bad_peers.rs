@@ -119,46 +119,6 @@ fn callers_who_do_not_belong_are_refused_with_the_reason_and_disturb_nothing() {
 }
 
 #[test]
-fn a_master_with_the_disk_of_another_cluster_is_refused_and_disturbs_nothing() {
-    let target = Target::start(&[]);
-    let mut cluster = Cluster::with_workers(&["worker-1"]);
-    let run = Run::start(&cluster, &target, &LOAD);
-    await_requests(&target, 100);
-    let leader = cluster.leader();
-    let other = (leader + 1) % 3;
-    let name = cluster.name(other).to_owned();
-    cluster.kill_master(other);
-    cluster.wipe_master(other);
-
-    // Alone, it founds a cluster of its own.
-    let new = cluster.new_master();
-    let alone = format!(
-        "master_cluster: {{ nodes: [{{ name: {name}, host: 127.0.0.1, port: {}, web_port: {} }}] }}\n\
-                         master: {{ bind: {{ host: 127.0.0.1 }}, web: {{ host: 127.0.0.1 }}, data_dir: data }}\n",
-        new.port, new.web_port
-    );
-    fs::write(cluster.directory().join("alone.yml"), alone).expect("a file");
-    let mut founder = cluster.start_stranger("founder", &["--config", "alone.yml", "--node", &name]);
-    founder.await_log(&cluster, "this master is the leader");
-    assert_eq!(founder.end(), Some(0), "{}", founder.log());
-
-    cluster.start_master(other);
-    let reason = "different clusters: the caller belongs to ";
-    cluster.await_log(other, reason);
-    cluster.await_log(leader, reason);
-    cluster.await_warning(&[&format!("master \"{name}\" at 127.0.0.1: "), reason]);
-    cluster.await_warning(&[&format!("{name} belongs to another cluster: ")]);
-    cluster.await_warning(&[&format!("{name} does not answer")]);
-    cluster.await_that("the worker to refuse it", || cluster.worker_log(0).contains(reason).then_some(()));
-
-    await_requests(&target, 100);
-    let ended = run.stop(&cluster);
-    // It leads itself alone, and is no part of the cluster that must agree.
-    cluster.kill_master(other);
-    assert_exact(&ended, &cluster, &target);
-}
-
-#[test]
 fn a_worker_that_cannot_hold_the_scenario_is_left_out_and_the_others_go_on() {
     let target = Target::start(&[]);
     let cluster = Cluster::start(&Options { masters: 1, ..Options::default() }, &["worker-1"]);
@@ -235,4 +195,48 @@ fn an_even_number_of_masters_is_warned_of() {
     let warning = "an even number of masters (2) survives the loss of 0, as 1 would; use an odd number";
     (0..2).for_each(|master| cluster.await_log(master, warning));
     cluster.await_warning(&[warning]);
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_master_with_the_disk_of_another_cluster_is_refused_and_disturbs_nothing() {
+        let target = Target::start(&[]);
+        let mut cluster = Cluster::with_workers(&["worker-1"]);
+        let run = Run::start(&cluster, &target, &LOAD);
+        await_requests(&target, 100);
+        let leader = cluster.leader();
+        let other = (leader + 1) % 3;
+        let name = cluster.name(other).to_owned();
+        cluster.kill_master(other);
+        cluster.wipe_master(other);
+
+        // Alone, it founds a cluster of its own.
+        let new = cluster.new_master();
+        let alone = format!(
+            "master_cluster: {{ nodes: [{{ name: {name}, host: 127.0.0.1, port: {}, web_port: {} }}] }}\n\
+                         master: {{ bind: {{ host: 127.0.0.1 }}, web: {{ host: 127.0.0.1 }}, data_dir: data }}\n",
+            new.port, new.web_port
+        );
+        fs::write(cluster.directory().join("alone.yml"), alone).expect("a file");
+        let mut founder = cluster.start_stranger("founder", &["--config", "alone.yml", "--node", &name]);
+        founder.await_log(&cluster, "this master is the leader");
+        assert_eq!(founder.end(), Some(0), "{}", founder.log());
+
+        cluster.start_master(other);
+        let reason = "different clusters: the caller belongs to ";
+        cluster.await_log(other, reason);
+        cluster.await_log(leader, reason);
+        cluster.await_warning(&[&format!("master \"{name}\" at 127.0.0.1: "), reason]);
+        cluster.await_warning(&[&format!("{name} belongs to another cluster: ")]);
+        cluster.await_warning(&[&format!("{name} does not answer")]);
+        cluster.await_that("the worker to refuse it", || cluster.worker_log(0).contains(reason).then_some(()));
+
+        await_requests(&target, 100);
+        let ended = run.stop(&cluster);
+        // It leads itself alone, and is no part of the cluster that must agree.
+        cluster.kill_master(other);
+        assert_exact(&ended, &cluster, &target);
+    }
 }

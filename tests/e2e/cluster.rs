@@ -32,17 +32,6 @@ fn a_run_on_three_masters_counts_what_the_target_counts() {
 }
 
 #[test]
-fn a_killed_follower_costs_nothing() {
-    let (target, mut cluster, run) = started(&[]);
-    await_requests(&target, 500);
-    let follower = (cluster.leader() + 1) % 3;
-    cluster.kill_master(follower);
-    await_requests(&target, 500);
-    cluster.start_master(follower);
-    has_cost_nothing(run, &cluster, &target);
-}
-
-#[test]
 fn a_frozen_leader_costs_nothing_and_follows_when_it_wakes() {
     let (target, cluster, run) = started(&[]);
     await_requests(&target, 500);
@@ -179,45 +168,6 @@ fn a_master_that_lost_its_disk_waits_until_it_is_replaced() {
 }
 
 #[test]
-fn a_master_with_an_old_copy_of_its_data_takes_no_part_and_says_what_to_do() {
-    let (target, mut cluster, run) = started(&[]);
-    await_requests(&target, 500);
-    let old = (cluster.leader() + 1) % 3;
-    let name = format!("master-{}", old + 1);
-    let copy = |cluster: &Cluster, from: &str, to: &str| {
-        let copied = Command::new("cp").current_dir(cluster.directory()).args(["-r", from, to]).status();
-        assert!(copied.expect("it starts").success(), "{from} to {to}");
-    };
-    // The loss shows only if the leader knows that this master had an entry which the copy lacks.
-    let await_new_entry = |cluster: &Cluster| {
-        let match_index = |master: usize| {
-            let status = cluster.try_get(cluster.leader(), "/api/v1/cluster")?.json();
-            let name = format!("master-{}", master + 1);
-            status["members"].as_array()?.iter().find(|member| member["name"] == name)?["match_index"].as_u64()
-        };
-        let before = cluster.await_that("the leader's log", || match_index(cluster.leader()));
-        cluster.await_that("entries", || match_index(old).filter(|index| *index >= before + 5));
-    };
-    let data = format!("data/{name}");
-
-    cluster.kill_master(old);
-    copy(&cluster, &data, "copy");
-    cluster.start_master(old);
-    await_new_entry(&cluster);
-    cluster.kill_master(old);
-    cluster.wipe_master(old);
-    copy(&cluster, "copy", &data);
-    cluster.start_master(old);
-    let advice = format!("start it with an empty one, and run `akrida cluster replace {name}`");
-    cluster.await_that("the advice", || {
-        let status = cluster.try_get(old, "/api/v1/cluster?local=true")?.json();
-        status["warnings"].to_string().contains(&advice).then_some(())
-    });
-    cluster.kill_master(old);
-    has_cost_nothing(run, &cluster, &target);
-}
-
-#[test]
 fn a_master_that_ends_calls_no_other_one_again() {
     let mut cluster = Cluster::with_workers(&[]);
     let leader = cluster.leader();
@@ -315,5 +265,55 @@ mod extended {
         assert!(first.stop(&cluster).passed());
         let second = second.end(&cluster);
         assert!(second.passed(), "{}", second.text());
+    }
+
+    #[test]
+    fn a_killed_follower_costs_nothing() {
+        let (target, mut cluster, run) = started(&[]);
+        await_requests(&target, 500);
+        let follower = (cluster.leader() + 1) % 3;
+        cluster.kill_master(follower);
+        await_requests(&target, 500);
+        cluster.start_master(follower);
+        has_cost_nothing(run, &cluster, &target);
+    }
+
+    #[test]
+    fn a_master_with_an_old_copy_of_its_data_takes_no_part_and_says_what_to_do() {
+        let (target, mut cluster, run) = started(&[]);
+        await_requests(&target, 500);
+        let old = (cluster.leader() + 1) % 3;
+        let name = format!("master-{}", old + 1);
+        let copy = |cluster: &Cluster, from: &str, to: &str| {
+            let copied = Command::new("cp").current_dir(cluster.directory()).args(["-r", from, to]).status();
+            assert!(copied.expect("it starts").success(), "{from} to {to}");
+        };
+        // The loss shows only if the leader knows that this master had an entry which the copy lacks.
+        let await_new_entry = |cluster: &Cluster| {
+            let match_index = |master: usize| {
+                let status = cluster.try_get(cluster.leader(), "/api/v1/cluster")?.json();
+                let name = format!("master-{}", master + 1);
+                status["members"].as_array()?.iter().find(|member| member["name"] == name)?["match_index"].as_u64()
+            };
+            let before = cluster.await_that("the leader's log", || match_index(cluster.leader()));
+            cluster.await_that("entries", || match_index(old).filter(|index| *index >= before + 5));
+        };
+        let data = format!("data/{name}");
+
+        cluster.kill_master(old);
+        copy(&cluster, &data, "copy");
+        cluster.start_master(old);
+        await_new_entry(&cluster);
+        cluster.kill_master(old);
+        cluster.wipe_master(old);
+        copy(&cluster, "copy", &data);
+        cluster.start_master(old);
+        let advice = format!("start it with an empty one, and run `akrida cluster replace {name}`");
+        cluster.await_that("the advice", || {
+            let status = cluster.try_get(old, "/api/v1/cluster?local=true")?.json();
+            status["warnings"].to_string().contains(&advice).then_some(())
+        });
+        cluster.kill_master(old);
+        has_cost_nothing(run, &cluster, &target);
     }
 }

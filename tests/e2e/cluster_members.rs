@@ -41,22 +41,6 @@ fn a_master_that_is_added_waits_until_then_and_knows_all_afterwards() {
 }
 
 #[test]
-fn masters_whose_file_does_not_list_an_added_one_find_it_again_after_a_restart() {
-    let mut cluster = Cluster::with_workers(&[]);
-    let added = add_a_fourth(&mut cluster);
-    (0..4).for_each(|master| cluster.kill_master(master));
-    // Three of four are needed, so the cluster acts only with the added one.
-    (1..4).for_each(|master| cluster.start_master(master));
-    cluster.leader();
-    cluster.agreed_state();
-    cluster.operated(&["transfer", "master-4"]);
-    assert_eq!(cluster.leader(), added);
-    cluster.start_master(0);
-    cluster.agreed_state();
-    assert_eq!(cluster.member_names(), Some(names(4)));
-}
-
-#[test]
 fn a_removed_follower_says_so_and_ends() {
     let mut cluster = Cluster::with_workers(&[]);
     let follower = (cluster.leader() + 1) % 3;
@@ -81,53 +65,6 @@ fn a_removed_leader_gives_the_lead_away_and_ends() {
     assert_ne!(cluster.leader(), leader);
     assert_eq!(cluster.member_names().map(|names| names.len()), Some(2));
     cluster.agreed_state();
-}
-
-#[test]
-fn a_removed_master_is_let_in_again_with_an_empty_folder() {
-    let mut cluster = Cluster::with_workers(&[]);
-    let new = cluster.new_master();
-    cluster.start_master(new.number);
-    for _ in 0..2 {
-        cluster.add(&new);
-        assert_eq!(cluster.member_names(), Some(names(4)));
-        cluster.operated(&["remove", "master-4"]);
-        assert_eq!(cluster.await_end(new.number), Some(0), "{}", cluster.logs());
-        cluster.wipe_master(new.number);
-        cluster.start_master(new.number);
-        cluster.await_log(new.number, "akrida cluster add master-4");
-    }
-    cluster.end_master(new.number);
-    cluster.agreed_state();
-}
-
-#[test]
-fn a_master_that_was_removed_while_it_was_away_is_told_so() {
-    let mut cluster = Cluster::with_workers(&[]);
-    let away = (cluster.leader() + 1) % 3;
-    let name = cluster.name(away).to_owned();
-    cluster.kill_master(away);
-    cluster.operated(&["remove", &name]);
-    // The leader that applied the removal sends notices for a while, which is another case. A restart ends them, and the
-    // other master sends none, since it has applied the removal as a follower.
-    cluster.agreed_state();
-    let leader = cluster.leader();
-    cluster.end_master(leader);
-    cluster.start_master(leader);
-    cluster.agreed_state();
-    cluster.start_master(away);
-    cluster.await_log(away, "it was removed while it was ");
-    assert_eq!(cluster.try_get(away, "/ready").map(|reply| reply.status), Some(503));
-    cluster.await_that("the status to say so", || {
-        let shown = cluster.operate_by(&cluster.address(away), &["status"]);
-        String::from_utf8_lossy(&shown.stdout).contains("removed while it was ").then_some(())
-    });
-    // Whoever asks all of them sees the cluster, and what is wrong with that one.
-    let shown = cluster.operated(&["status"]);
-    assert!(shown.contains(": ready") && shown.contains(&format!("{name}: ")), "{shown}");
-    // The first master that runs is asked, and this one knows only the former members.
-    cluster.kill_master(away);
-    assert_eq!(cluster.member_names().map(|names| names.len()), Some(2));
 }
 
 #[test]
@@ -173,6 +110,8 @@ fn a_transfer_in_mid_run_costs_nothing() {
         let leads = || (cluster.status()?["leader"]["name"] == cluster.name(to)).then_some(());
         cluster.await_that("everybody to know the new leader", leads);
     }
+    let logs = cluster.logs();
+    assert!(logs.contains(r#"transfers its leadership to="master-2" reason="an operator asked for it""#), "{logs}");
     let ended = run.stop(&cluster);
     assert_exact(&ended, &cluster, &target);
 }
@@ -294,5 +233,68 @@ mod extended {
         cluster.start_master(new.number);
         cluster.add(&new);
         assert_eq!(cluster.member_names(), Some(names(4)), "what was refused is not in the way");
+    }
+
+    #[test]
+    fn masters_whose_file_does_not_list_an_added_one_find_it_again_after_a_restart() {
+        let mut cluster = Cluster::with_workers(&[]);
+        let added = add_a_fourth(&mut cluster);
+        (0..4).for_each(|master| cluster.kill_master(master));
+        // Three of four are needed, so the cluster acts only with the added one.
+        (1..4).for_each(|master| cluster.start_master(master));
+        cluster.leader();
+        cluster.agreed_state();
+        cluster.operated(&["transfer", "master-4"]);
+        assert_eq!(cluster.leader(), added);
+        cluster.start_master(0);
+        cluster.agreed_state();
+        assert_eq!(cluster.member_names(), Some(names(4)));
+    }
+
+    #[test]
+    fn a_removed_master_is_let_in_again_with_an_empty_folder() {
+        let mut cluster = Cluster::with_workers(&[]);
+        let new = cluster.new_master();
+        cluster.start_master(new.number);
+        for _ in 0..2 {
+            cluster.add(&new);
+            assert_eq!(cluster.member_names(), Some(names(4)));
+            cluster.operated(&["remove", "master-4"]);
+            assert_eq!(cluster.await_end(new.number), Some(0), "{}", cluster.logs());
+            cluster.wipe_master(new.number);
+            cluster.start_master(new.number);
+            cluster.await_log(new.number, "akrida cluster add master-4");
+        }
+        cluster.end_master(new.number);
+        cluster.agreed_state();
+    }
+
+    #[test]
+    fn a_master_that_was_removed_while_it_was_away_is_told_so() {
+        let mut cluster = Cluster::with_workers(&[]);
+        let away = (cluster.leader() + 1) % 3;
+        let name = cluster.name(away).to_owned();
+        cluster.kill_master(away);
+        cluster.operated(&["remove", &name]);
+        // The leader that applied the removal sends notices for a while, which is another case. A restart ends them, and the
+        // other master sends none, since it has applied the removal as a follower.
+        cluster.agreed_state();
+        let leader = cluster.leader();
+        cluster.end_master(leader);
+        cluster.start_master(leader);
+        cluster.agreed_state();
+        cluster.start_master(away);
+        cluster.await_log(away, "it was removed while it was ");
+        assert_eq!(cluster.try_get(away, "/ready").map(|reply| reply.status), Some(503));
+        cluster.await_that("the status to say so", || {
+            let shown = cluster.operate_by(&cluster.address(away), &["status"]);
+            String::from_utf8_lossy(&shown.stdout).contains("removed while it was ").then_some(())
+        });
+        // Whoever asks all of them sees the cluster, and what is wrong with that one.
+        let shown = cluster.operated(&["status"]);
+        assert!(shown.contains(": ready") && shown.contains(&format!("{name}: ")), "{shown}");
+        // The first master that runs is asked, and this one knows only the former members.
+        cluster.kill_master(away);
+        assert_eq!(cluster.member_names().map(|names| names.len()), Some(2));
     }
 }

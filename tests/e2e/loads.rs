@@ -104,26 +104,6 @@ const COUNTED: &str = "users:
   Each: { load: { users: 4, iterations_per_user: 250 }, wait_time: 20ms, tasks: { a: [ { get: /, name: 'u{{ user.index }}' } ] } }";
 
 #[test]
-fn iterations_are_exact_through_a_change_of_leader_and_cannot_be_edited() {
-    let target = Target::start(&[]);
-    let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
-    let run = start_on(&cluster, &target);
-    await_requests(&target, 100);
-    let old = cluster.leader();
-    let form = [("Content-Type", "application/x-www-form-urlencoded")];
-    let edited =
-        send(&cluster.url(old), "POST", "/swarm", &form, b"user_count=9&spawn_rate=9").expect("an answer").json();
-    cluster.kill_master(old);
-    cluster.leader_other_than(Some(old));
-    let ended = run.end(&cluster);
-    assert!(edited["message"].as_str().is_some_and(|text| text.contains("cannot be edited")), "{edited}");
-    assert_exact(&ended, &cluster, &target);
-    let summary = ended.summary();
-    assert_eq!(["shared", "u4", "u5", "u6", "u7"].map(|name| requests(summary, name)), [1_000, 250, 250, 250, 250]);
-    assert_eq!([0, 1].map(|load| iterations(summary, load)), [[1_000, 1_000, 0, 0, 0]; 2]);
-}
-
-#[test]
 fn iterations_of_a_killed_worker_are_unaccounted_for_and_never_repeated() {
     let target = Target::start(&[]);
     let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
@@ -143,4 +123,28 @@ fn start_on(cluster: &Cluster, target: &Target) -> Run {
     let newest = json!(akrida_state::cluster_version::NEWEST);
     cluster.await_that("the newest version", || (cluster.status()?["cluster_version"] == newest).then_some(()));
     Run::start_by(&cluster.addresses(), cluster, target, COUNTED, &["--expect-workers", "2"])
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn iterations_are_exact_through_a_change_of_leader_and_cannot_be_edited() {
+        let target = Target::start(&[]);
+        let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
+        let run = start_on(&cluster, &target);
+        await_requests(&target, 100);
+        let old = cluster.leader();
+        let form = [("Content-Type", "application/x-www-form-urlencoded")];
+        let edited =
+            send(&cluster.url(old), "POST", "/swarm", &form, b"user_count=9&spawn_rate=9").expect("an answer").json();
+        cluster.kill_master(old);
+        cluster.leader_other_than(Some(old));
+        let ended = run.end(&cluster);
+        assert!(edited["message"].as_str().is_some_and(|text| text.contains("cannot be edited")), "{edited}");
+        assert_exact(&ended, &cluster, &target);
+        let summary = ended.summary();
+        assert_eq!(["shared", "u4", "u5", "u6", "u7"].map(|name| requests(summary, name)), [1_000, 250, 250, 250, 250]);
+        assert_eq!([0, 1].map(|load| iterations(summary, load)), [[1_000, 1_000, 0, 0, 0]; 2]);
+    }
 }

@@ -265,28 +265,6 @@ fn three_headless_masters_all_end_with_the_verdict() {
     }
 }
 
-#[test]
-fn three_masters_start_once_and_one_that_comes_back_starts_nothing() {
-    let target = Target::start(&[]);
-    let (mut cluster, _scenario) = three_masters(&target, &["--autostart", "-t", "2s", "--expect-workers", "2"]);
-    await_summaries(&cluster);
-    let old = cluster.leader();
-    cluster.kill_master(old);
-    forget_summary(&cluster, old);
-    // Before it is back, since it could win the election itself.
-    cluster.leader_other_than(Some(old));
-    cluster.start_master(old);
-    cluster.await_that("the result on the one that came back", || summary_of(&cluster, old));
-    // It leads again, and still starts nothing.
-    transfer(&cluster, old);
-    assert_eq!(runs(&cluster), 1, "{}", cluster.logs());
-    for master in 0..3 {
-        cluster.end_master(master);
-    }
-    let logs: String = (0..3).map(|master| cluster.master_log(master)).collect();
-    assert_eq!(logs.matches("the run starts").count(), 1, "{logs}");
-}
-
 fn await_summaries(cluster: &Cluster) {
     let all_have_written = || (0..3).all(|master| summary_of(cluster, master).is_some()).then_some(());
     cluster.await_that("a summary of each master", all_have_written);
@@ -314,24 +292,6 @@ fn listed_runs(cluster: &Cluster) -> Vec<Value> {
 
 fn runs(cluster: &Cluster) -> usize {
     listed_runs(cluster).len()
-}
-
-#[test]
-fn whoever_leads_when_the_workers_are_there_starts_the_run() {
-    let target = Target::start(&[]);
-    let (mut cluster, _scenario) = three_masters(&target, &["--headless", "-t", "2s", "--expect-workers", "3"]);
-    let killed = cluster.leader();
-    cluster.await_that("the leader to wait", || cluster.master_log(killed).contains("2 of 3 connected").then_some(()));
-    cluster.kill_master(killed);
-    cluster.leader_other_than(Some(killed));
-    assert_eq!(target.received(), 0);
-    let mut third = cluster.start_stranger("worker-3", &["--config", "worker-1.yml", "--node-id", "worker-3"]);
-    for master in (0..3).filter(|master| *master != killed) {
-        assert_eq!(cluster.await_master(master), Some(0), "{}", cluster.logs());
-        let summary = summary_of(&cluster, master).expect("a summary");
-        assert_eq!(exchanges(&summary), target.received(), "{}", cluster.logs());
-    }
-    assert_eq!(third.ended(), Some(0), "{}", third.log());
 }
 
 #[test]
@@ -457,5 +417,46 @@ mod extended {
         assert_eq!(runs(&cluster), 2, "{}", cluster.logs());
         let both: u64 = listed_runs(&cluster).iter().filter_map(|run| run["requests"].as_u64()).sum();
         assert_eq!(both, target.received(), "{}", cluster.logs());
+    }
+
+    #[test]
+    fn three_masters_start_once_and_one_that_comes_back_starts_nothing() {
+        let target = Target::start(&[]);
+        let (mut cluster, _scenario) = three_masters(&target, &["--autostart", "-t", "2s", "--expect-workers", "2"]);
+        await_summaries(&cluster);
+        let old = cluster.leader();
+        cluster.kill_master(old);
+        forget_summary(&cluster, old);
+        // Before it is back, since it could win the election itself.
+        cluster.leader_other_than(Some(old));
+        cluster.start_master(old);
+        cluster.await_that("the result on the one that came back", || summary_of(&cluster, old));
+        // It leads again, and still starts nothing.
+        transfer(&cluster, old);
+        assert_eq!(runs(&cluster), 1, "{}", cluster.logs());
+        for master in 0..3 {
+            cluster.end_master(master);
+        }
+        let logs: String = (0..3).map(|master| cluster.master_log(master)).collect();
+        assert_eq!(logs.matches("the run starts").count(), 1, "{logs}");
+    }
+
+    #[test]
+    fn whoever_leads_when_the_workers_are_there_starts_the_run() {
+        let target = Target::start(&[]);
+        let (mut cluster, _scenario) = three_masters(&target, &["--headless", "-t", "2s", "--expect-workers", "3"]);
+        let killed = cluster.leader();
+        cluster
+            .await_that("the leader to wait", || cluster.master_log(killed).contains("2 of 3 connected").then_some(()));
+        cluster.kill_master(killed);
+        cluster.leader_other_than(Some(killed));
+        assert_eq!(target.received(), 0);
+        let mut third = cluster.start_stranger("worker-3", &["--config", "worker-1.yml", "--node-id", "worker-3"]);
+        for master in (0..3).filter(|master| *master != killed) {
+            assert_eq!(cluster.await_master(master), Some(0), "{}", cluster.logs());
+            let summary = summary_of(&cluster, master).expect("a summary");
+            assert_eq!(exchanges(&summary), target.received(), "{}", cluster.logs());
+        }
+        assert_eq!(third.ended(), Some(0), "{}", third.log());
     }
 }

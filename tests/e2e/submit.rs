@@ -46,22 +46,6 @@ fn posts(site: &Site) -> Vec<Arrival> {
 }
 
 #[test]
-fn the_form_is_that_of_the_last_page() {
-    let site = Site::start(respond);
-    for (class, steps, action) in [
-        ("", "/form?/a, /form?/b", "/b"),
-        ("", "/moved?/deep/form?next", "/deep/next"),
-        ("", "/form?/a, /json, /json-error, HEAD /plain, { parallel: [/plain, /form?/b] }", "/a"),
-        ("on_start: [/form?/a],", "/json", "/a"),
-        ("", "/form?/form?/second, { submit: form }", "/second"),
-    ] {
-        run(&site.url, class, &format!("{steps}, {{ submit: form, fields: {{ user: ann }} }}"), &[]);
-        let last = posts(&site).pop().map(|post| post.summary());
-        assert_eq!(last, Some(format!("POST {action} token=hush&user=ann&password=")), "{steps}");
-    }
-}
-
-#[test]
 fn a_form_that_cannot_be_sent_is_a_failure_that_ends_the_task() {
     let site = Site::start(respond);
     for (steps, reason) in [
@@ -202,5 +186,25 @@ fn a_long_file_arrives_between_its_fields_with_each_client() {
             [&*part("\"a\"", "0"), &file, &part("\"z\"", "end"), "--akrida-part-5e1b7c0f9d2a4863--\r\n"].concat();
         let sent = posts(&site);
         assert!(sent.len() == 2 && sent.iter().all(|post| post.body == expected.as_bytes()), "{client}");
+    }
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn the_form_is_that_of_the_last_page() {
+        let site = Site::start(respond);
+        for (class, steps, action) in [
+            ("", "/form?/a, /form?/b", "/b"),
+            ("", "/moved?/deep/form?next", "/deep/next"),
+            ("", "/form?/a, /json, /json-error, HEAD /plain, { parallel: [/plain, /form?/b] }", "/a"),
+            ("on_start: [/form?/a],", "/json", "/a"),
+            ("", "/form?/form?/second, { submit: form }", "/second"),
+        ] {
+            run(&site.url, class, &format!("{steps}, {{ submit: form, fields: {{ user: ann }} }}"), &[]);
+            let last = posts(&site).pop().map(|post| post.summary());
+            assert_eq!(last, Some(format!("POST {action} token=hush&user=ann&password=")), "{steps}");
+        }
     }
 }

@@ -322,11 +322,6 @@ fn compare_with_another_run(browser: &Browser) {
     extended::accessibility::assert_usable(browser, "runs side by side");
 }
 
-#[test]
-fn a_page_behind_nginx_outlives_its_master_that_is_killed() {
-    a_page_outlives_its_master(Kind::Nginx, None, Cluster::kill_master);
-}
-
 /// Whether a page shows what it is there for.
 const SHOWN: &str = "document.querySelector('main :is(td, canvas, .ratios, .downloads, .log, .api, .outline, .notice, .details, article)') !== null";
 

@@ -88,11 +88,6 @@ async fn the_best_master_leads_again_after_a_planned_restart() {
     cluster.stop_all();
 }
 
-#[actix::test]
-async fn everything_survives_the_end_of_all_masters_in_files() {
-    everything_survives(Cluster::on_disk(&["a", "b", "c"])).await;
-}
-
 async fn everything_survives(mut cluster: Cluster) {
     cluster.start_all();
     // More than a snapshot is taken after.
@@ -110,11 +105,6 @@ async fn everything_survives(mut cluster: Cluster) {
 #[actix::test]
 async fn a_lost_disk_waits_and_is_replaced() {
     replaced(Cluster::new(&["a", "b", "c"]), 30).await;
-}
-
-#[actix::test]
-async fn a_lost_folder_waits_and_is_replaced_by_a_snapshot() {
-    replaced(Cluster::on_disk(&["a", "b", "c"]), 22_000).await;
 }
 
 async fn replaced(mut cluster: Cluster, count: usize) {
@@ -152,5 +142,15 @@ mod extended {
     #[actix::test]
     async fn everything_survives_the_end_of_all_masters() {
         everything_survives(Cluster::new(&["a", "b", "c"])).await;
+    }
+
+    #[actix::test]
+    async fn a_lost_folder_waits_and_is_replaced_by_a_snapshot() {
+        replaced(Cluster::on_disk(&["a", "b", "c"]), 22_000).await;
+    }
+
+    #[actix::test]
+    async fn everything_survives_the_end_of_all_masters_in_files() {
+        everything_survives(Cluster::on_disk(&["a", "b", "c"])).await;
     }
 }

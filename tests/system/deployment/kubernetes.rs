@@ -259,30 +259,6 @@ fn the_chart_makes_the_same() {
 }
 
 #[test]
-fn pods_of_the_chart_run_where_values_say_and_with_their_variables() {
-    let pods = json!({
-        "env": {"AKRIDA_LOG_FORMAT": "text"}, "nodeSelector": {"pool": "load"},
-        "tolerations": [{"key": "load", "operator": "Exists"}], "tlsSecret": "own",
-    });
-    let values = json!({"image": {"pullSecrets": ["registry"]}, "masters": pods, "workers": pods});
-    let objects = rendered(&["helm", "helm/akrida", &values.to_string()]);
-    objects.check();
-    for workload in objects.workloads() {
-        let pod = &workload["spec"]["template"]["spec"];
-        assert_eq!(pod["imagePullSecrets"], json!([{"name": "registry"}]));
-        assert_eq!((&pod["nodeSelector"], &pod["tolerations"]), (&pods["nodeSelector"], &pods["tolerations"]));
-        let variables = pod["containers"][0]["env"].as_array().unwrap();
-        assert!(variables.contains(&json!({"name": "AKRIDA_LOG_FORMAT", "value": "text"})), "{variables:?}");
-        let certificates = json!({"name": "tls", "secret": {"secretName": "own"}});
-        assert!(pod["volumes"].as_array().unwrap().contains(&certificates), "{}", pod["volumes"]);
-    }
-    for (map, file) in [("master-config", "master.yml"), ("worker-config", "worker.yml")] {
-        let config = objects.named("ConfigMap", &json!(map))["data"][file].as_str().unwrap();
-        assert!(config.contains("\n    tls: { ca: /app/tls/ca.crt, "), "{config}");
-    }
-}
-
-#[test]
 fn values_of_the_chart_replace_its_own_and_keep_their_type() {
     let scenario = "  # indented\nhost: http://shop.example\nusers: { Visitor: { tasks: { home: [ { get: / } ] } } }\n";
     let values = json!({
@@ -379,19 +355,6 @@ fn rules_and_dashboard_become_objects_as_they_are() {
     }
 }
 
-#[test]
-fn the_operator_finds_masters_and_workers_by_the_job_that_rules_know() {
-    let operator = rendered(&["kustomize", "monitoring/operator"]);
-    let monitor = &operator.named("PodMonitor", &json!("locust"))["spec"];
-    let apps = monitor["selector"]["matchExpressions"][0]["values"].as_array().unwrap();
-    let cluster = rendered(&["kustomize", "k8s"]);
-    for workload in cluster.workloads() {
-        let labels = &workload["spec"]["template"]["metadata"]["labels"];
-        assert!(apps.contains(&labels[monitor["jobLabel"].as_str().unwrap()]), "{labels}");
-        assert!(ports_of(workload).contains(&&monitor["podMetricsEndpoints"][0]["port"]));
-    }
-}
-
 mod extended {
     use super::*;
 
@@ -399,6 +362,43 @@ mod extended {
     fn what_kustomize_makes_is_valid_and_fits_together() {
         for directory in ["k8s", "k8s-overlays/production", "k8s-overlays/trial", "k8s-overlays/locustfiles"] {
             rendered(&["kustomize", directory]).check();
+        }
+    }
+
+    #[test]
+    fn pods_of_the_chart_run_where_values_say_and_with_their_variables() {
+        let pods = json!({
+            "env": {"AKRIDA_LOG_FORMAT": "text"}, "nodeSelector": {"pool": "load"},
+            "tolerations": [{"key": "load", "operator": "Exists"}], "tlsSecret": "own",
+        });
+        let values = json!({"image": {"pullSecrets": ["registry"]}, "masters": pods, "workers": pods});
+        let objects = rendered(&["helm", "helm/akrida", &values.to_string()]);
+        objects.check();
+        for workload in objects.workloads() {
+            let pod = &workload["spec"]["template"]["spec"];
+            assert_eq!(pod["imagePullSecrets"], json!([{"name": "registry"}]));
+            assert_eq!((&pod["nodeSelector"], &pod["tolerations"]), (&pods["nodeSelector"], &pods["tolerations"]));
+            let variables = pod["containers"][0]["env"].as_array().unwrap();
+            assert!(variables.contains(&json!({"name": "AKRIDA_LOG_FORMAT", "value": "text"})), "{variables:?}");
+            let certificates = json!({"name": "tls", "secret": {"secretName": "own"}});
+            assert!(pod["volumes"].as_array().unwrap().contains(&certificates), "{}", pod["volumes"]);
+        }
+        for (map, file) in [("master-config", "master.yml"), ("worker-config", "worker.yml")] {
+            let config = objects.named("ConfigMap", &json!(map))["data"][file].as_str().unwrap();
+            assert!(config.contains("\n    tls: { ca: /app/tls/ca.crt, "), "{config}");
+        }
+    }
+
+    #[test]
+    fn the_operator_finds_masters_and_workers_by_the_job_that_rules_know() {
+        let operator = rendered(&["kustomize", "monitoring/operator"]);
+        let monitor = &operator.named("PodMonitor", &json!("locust"))["spec"];
+        let apps = monitor["selector"]["matchExpressions"][0]["values"].as_array().unwrap();
+        let cluster = rendered(&["kustomize", "k8s"]);
+        for workload in cluster.workloads() {
+            let labels = &workload["spec"]["template"]["metadata"]["labels"];
+            assert!(apps.contains(&labels[monitor["jobLabel"].as_str().unwrap()]), "{labels}");
+            assert!(ports_of(workload).contains(&&monitor["podMetricsEndpoints"][0]["port"]));
         }
     }
 }

@@ -26,19 +26,6 @@ fn a_host_that_is_not_allowed_is_refused_before_the_start() {
     assert_eq!((ended.code, target.received()), (Some(2), 0));
 }
 
-#[test]
-fn a_run_with_allowed_hosts_warns_that_other_python_code_is_not_covered() {
-    let target = Target::start(&[]);
-    let options = ["-H", target.url(), "--allow-host", "127.0.0.1", "--locust-client", "stock"];
-    let ended = run(&with_locustfile(LOCUSTFILE), &options);
-    assert_eq!((ended.code, target.received()), (Some(0), 1), "{}", ended.stderr);
-    assert_eq!(ended.stdout, "loaded\n", "the file is loaded once");
-    assert_eq!(ended.summary["totals"]["first_byte_us"]["count"], 0, "only the native client measures phases");
-    let warning = "--allow-host covers only self.client";
-    assert!(ended.stderr.contains("[hosts_partly_restricted]"), "{}", ended.stderr);
-    assert!(ended.summary["validity"]["reasons"].to_string().contains(warning), "{}", ended.summary["validity"]);
-}
-
 mod extended {
     use super::*;
 
@@ -55,5 +42,18 @@ mod extended {
             assert!(requests > 0, "{totals}");
             assert_eq!(totals["first_byte_us"]["count"], if is_native { requests } else { 0 }, "{client}");
         }
+    }
+
+    #[test]
+    fn a_run_with_allowed_hosts_warns_that_other_python_code_is_not_covered() {
+        let target = Target::start(&[]);
+        let options = ["-H", target.url(), "--allow-host", "127.0.0.1", "--locust-client", "stock"];
+        let ended = run(&with_locustfile(LOCUSTFILE), &options);
+        assert_eq!((ended.code, target.received()), (Some(0), 1), "{}", ended.stderr);
+        assert_eq!(ended.stdout, "loaded\n", "the file is loaded once");
+        assert_eq!(ended.summary["totals"]["first_byte_us"]["count"], 0, "only the native client measures phases");
+        let warning = "--allow-host covers only self.client";
+        assert!(ended.stderr.contains("[hosts_partly_restricted]"), "{}", ended.stderr);
+        assert!(ended.summary["validity"]["reasons"].to_string().contains(warning), "{}", ended.summary["validity"]);
     }
 }

@@ -161,13 +161,17 @@ class Reader(User):
     assert_shows(&run(&akrida, &["--debug-user"]), &["== read", "rows a b a", "nothing failed"]);
 }
 
-#[test]
-fn a_user_of_each_named_class_runs_and_the_others_are_named() {
-    let class =
-        |name: &str| format!("class {name}(User):\n    @task\n    def work(self):\n        print('as {name}')\n");
-    let akrida = with_locustfile(&format!("from locust import User, task\n{}{}", class("Reader"), class("Editor")));
-    let hint = "not tried: Editor; to try all classes: --debug-user Reader Editor";
-    assert_shows(&run(&akrida, &["--debug-user"]), &["as Reader", hint, "nothing failed"]);
-    let all = run(&akrida, &["--debug-user", "Reader", "Editor"]);
-    assert_shows(&all, &["user class Reader", "as Reader", "user class Editor", "as Editor", "nothing failed"]);
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_user_of_each_named_class_runs_and_the_others_are_named() {
+        let class =
+            |name: &str| format!("class {name}(User):\n    @task\n    def work(self):\n        print('as {name}')\n");
+        let akrida = with_locustfile(&format!("from locust import User, task\n{}{}", class("Reader"), class("Editor")));
+        let hint = "not tried: Editor; to try all classes: --debug-user Reader Editor";
+        assert_shows(&run(&akrida, &["--debug-user"]), &["as Reader", hint, "nothing failed"]);
+        let all = run(&akrida, &["--debug-user", "Reader", "Editor"]);
+        assert_shows(&all, &["user class Reader", "as Reader", "user class Editor", "as Editor", "nothing failed"]);
+    }
 }

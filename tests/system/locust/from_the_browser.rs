@@ -77,26 +77,6 @@ fn stopped(cluster: &Cluster) -> Vec<Value> {
 }
 
 #[test]
-fn a_class_with_a_host_of_its_own_leaves_that_of_the_others() {
-    let (target, other) = (Target::start(&[]), Target::start(&[]));
-    let directory = tempfile::tempdir().unwrap();
-    let cluster = offered(directory.path(), &target, &[]);
-    scenario_of(&cluster);
-    let classes = json!([{"name": "Visitor"}, {"name": "Buyer", "host": other.url()}]);
-    let body = json!({"classes": classes, "users": 4, "spawn_rate_per_s": 20.0}).to_string();
-    let headers = [("content-type", "application/json")];
-    let reply = raw_http::send(&cluster.url(0), "POST", "/api/v1/runs", &headers, body.as_bytes()).unwrap();
-    assert_eq!(reply.status, 201, "{}", reply.text());
-    await_requests(&target, 20);
-    await_requests(&other, 20);
-    let rows = stopped(&cluster);
-    for (class, target) in [("Visitor", target), ("Buyer", other)] {
-        let row = rows.iter().find(|row| row["name"].as_str().unwrap().starts_with(class)).unwrap();
-        assert_eq!(row["num_requests"], target.received(), "{class}\n{}", cluster.logs());
-    }
-}
-
-#[test]
 fn runs_of_a_locustfile_take_its_options_and_classes_from_a_form() {
     let (target, directory) = (Target::start(&[]), tempfile::tempdir().unwrap());
     let cluster = offered(directory.path(), &target, &["--title", "given"]);
@@ -123,4 +103,28 @@ fn runs_of_a_locustfile_take_its_options_and_classes_from_a_form() {
     let names: Vec<_> = rows.iter().map(|row| row["name"].as_str().unwrap()).collect();
     assert_eq!(names, ["Visitor given south 7 s3cret", "Aggregated"], "{}", cluster.logs());
     assert_eq!(rows[1]["num_requests"], target.received(), "{}", cluster.logs());
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_class_with_a_host_of_its_own_leaves_that_of_the_others() {
+        let (target, other) = (Target::start(&[]), Target::start(&[]));
+        let directory = tempfile::tempdir().unwrap();
+        let cluster = offered(directory.path(), &target, &[]);
+        scenario_of(&cluster);
+        let classes = json!([{"name": "Visitor"}, {"name": "Buyer", "host": other.url()}]);
+        let body = json!({"classes": classes, "users": 4, "spawn_rate_per_s": 20.0}).to_string();
+        let headers = [("content-type", "application/json")];
+        let reply = raw_http::send(&cluster.url(0), "POST", "/api/v1/runs", &headers, body.as_bytes()).unwrap();
+        assert_eq!(reply.status, 201, "{}", reply.text());
+        await_requests(&target, 20);
+        await_requests(&other, 20);
+        let rows = stopped(&cluster);
+        for (class, target) in [("Visitor", target), ("Buyer", other)] {
+            let row = rows.iter().find(|row| row["name"].as_str().unwrap().starts_with(class)).unwrap();
+            assert_eq!(row["num_requests"], target.received(), "{class}\n{}", cluster.logs());
+        }
+    }
 }

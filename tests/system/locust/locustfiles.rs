@@ -152,48 +152,6 @@ fn an_unmodified_locustfile_runs_by_one_command_and_counts_what_the_target_got()
 }
 
 #[test]
-fn classes_and_tags_are_those_that_were_asked_for() {
-    let mut nginx = Nginx::start();
-    let akrida = with_locustfile(LOCUSTFILE);
-    let arguments = ["-H", &nginx.url(), "-u", "3", "-r", "3", "-t", "2s", "--processes", "1"];
-    let ended = run(&akrida, &[&arguments[..], &["--exclude-tags", "broken", "--", "Visitor"]].concat());
-    let log = nginx.log_lines();
-    assert_eq!(ended.total("requests"), log.len() as u64, "{}", ended.stderr);
-    assert!(!log.is_empty() && !log.iter().any(|line| line.ends_with("/big")), "only visitors run");
-    assert_eq!(ended.summary["exceptions"].as_array().map(Vec::len), Some(0), "{}", ended.summary);
-}
-
-#[test]
-fn a_repeated_body_above_the_file_size_limit_arrives_whole() {
-    let akrida = with_locustfile(
-        "
-from gevent.pywsgi import WSGIServer
-from locust import HttpUser, task
-
-BODY = bytes(range(251)) * 16_000
-
-def compare(request, start_response):
-    start_response('200 OK' if request['wsgi.input'].read() == BODY else '400 Bad Request', [])
-    return []
-
-class Uploader(HttpUser):
-    @task
-    def upload(self):
-        server = WSGIServer(('127.0.0.1', 0), compare, log=None)
-        server.start()
-        for _ in range(8):
-            self.client.post(f'http://127.0.0.1:{server.server_port}/', data=BODY)
-        self.environment.runner.quit()
-",
-    );
-    let python = environment();
-    let file = ["-f", "locustfile.py", "--python", python.to_str().unwrap()];
-    let load = ["-H", "http://127.0.0.1", "-u", "1", "-t", "60s", "--processes", "1"];
-    let ended = akrida.run_with_limit("--fsize=2000000", &[&file[..], &load].concat());
-    assert_eq!((ended.code, ended.total("requests"), ended.total("failures")), (Some(0), 8, 0), "{}", ended.stderr);
-}
-
-#[test]
 fn users_of_a_killed_locust_process_run_on_and_what_it_took_along_is_said() {
     let mut nginx = Nginx::start();
     let akrida = with_locustfile(
@@ -256,59 +214,6 @@ class Steps(LoadTestShape):
     let mut names: Vec<_> = endpoints.map(|endpoint| endpoint["name"].as_str().unwrap()).collect();
     names.sort_unstable();
     assert_eq!(names, ["called", "here", "there"], "the shape chooses the classes");
-}
-
-#[test]
-fn a_file_in_a_package_called_locust_sees_the_variables_of_its_load() {
-    let akrida = Akrida::with_scenario("");
-    fs::create_dir(akrida.directory().join("locust")).unwrap();
-    fs::write(akrida.directory().join("locust/__init__.py"), "").unwrap();
-    let text = "
-import os
-from locust import User, constant, task
-
-class Visitor(User):
-    host = os.environ['LOCUST_HOST']
-    wait_time = constant(0.2)
-
-    @task
-    def say(self):
-        print('at', self.host, 'with', os.environ['LOCUST_USERS'])
-";
-    fs::write(akrida.directory().join("locust/shop.py"), text).unwrap();
-    let mut command = program();
-    command.current_dir(akrida.directory()).env("LOCUST_HOST", "http://shop.test").env("LOCUST_USERS", "2");
-    command.args(["-f", "locust/shop.py", "--headless", "--only-summary", "-t", "2s", "--python"]).arg(environment());
-    let output = command.output().unwrap();
-    let said = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success() && said.contains("at http://shop.test with 2"), "{output:?}");
-}
-
-#[test]
-fn names_and_figures_of_any_type_count() {
-    let akrida = with_locustfile(
-        "
-from decimal import Decimal
-from pathlib import PurePath
-from locust import User, constant, task
-
-class Caller(User):
-    wait_time = constant(0.1)
-
-    @task
-    def call(self):
-        for name in (PurePath('/orders'), 404):
-            told = {'response_length': Decimal(3), 'exception': ValueError('no luck'), 'context': {}}
-            self.environment.events.request.fire(request_type='CALL', name=name, response_time=Decimal(5), **told)
-        self.environment.runner.quit()
-",
-    );
-    let ended = run(&akrida, &["-t", "60s"]);
-    for name in ["/orders", "404"] {
-        let requests = endpoint(&ended, name)["requests"].as_u64();
-        assert!(requests > Some(0), "{name}: {}", ended.stderr);
-    }
-    assert_eq!(ended.total("failures"), ended.total("requests"), "{}", ended.stderr);
 }
 
 #[test]
@@ -463,5 +368,102 @@ class Visitor(FastHttpUser):
             nothing.status.code() == Some(2) && reason.contains("any locustfiles in directory 'empty'"),
             "{reason}"
         );
+    }
+
+    #[test]
+    fn a_file_in_a_package_called_locust_sees_the_variables_of_its_load() {
+        let akrida = Akrida::with_scenario("");
+        fs::create_dir(akrida.directory().join("locust")).unwrap();
+        fs::write(akrida.directory().join("locust/__init__.py"), "").unwrap();
+        let text = "
+import os
+from locust import User, constant, task
+
+class Visitor(User):
+    host = os.environ['LOCUST_HOST']
+    wait_time = constant(0.2)
+
+    @task
+    def say(self):
+        print('at', self.host, 'with', os.environ['LOCUST_USERS'])
+";
+        fs::write(akrida.directory().join("locust/shop.py"), text).unwrap();
+        let mut command = program();
+        command.current_dir(akrida.directory()).env("LOCUST_HOST", "http://shop.test").env("LOCUST_USERS", "2");
+        command
+            .args(["-f", "locust/shop.py", "--headless", "--only-summary", "-t", "2s", "--python"])
+            .arg(environment());
+        let output = command.output().unwrap();
+        let said = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success() && said.contains("at http://shop.test with 2"), "{output:?}");
+    }
+
+    #[test]
+    fn a_repeated_body_above_the_file_size_limit_arrives_whole() {
+        let akrida = with_locustfile(
+            "
+from gevent.pywsgi import WSGIServer
+from locust import HttpUser, task
+
+BODY = bytes(range(251)) * 16_000
+
+def compare(request, start_response):
+    start_response('200 OK' if request['wsgi.input'].read() == BODY else '400 Bad Request', [])
+    return []
+
+class Uploader(HttpUser):
+    @task
+    def upload(self):
+        server = WSGIServer(('127.0.0.1', 0), compare, log=None)
+        server.start()
+        for _ in range(8):
+            self.client.post(f'http://127.0.0.1:{server.server_port}/', data=BODY)
+        self.environment.runner.quit()
+",
+        );
+        let python = environment();
+        let file = ["-f", "locustfile.py", "--python", python.to_str().unwrap()];
+        let load = ["-H", "http://127.0.0.1", "-u", "1", "-t", "60s", "--processes", "1"];
+        let ended = akrida.run_with_limit("--fsize=2000000", &[&file[..], &load].concat());
+        assert_eq!((ended.code, ended.total("requests"), ended.total("failures")), (Some(0), 8, 0), "{}", ended.stderr);
+    }
+
+    #[test]
+    fn names_and_figures_of_any_type_count() {
+        let akrida = with_locustfile(
+            "
+from decimal import Decimal
+from pathlib import PurePath
+from locust import User, constant, task
+
+class Caller(User):
+    wait_time = constant(0.1)
+
+    @task
+    def call(self):
+        for name in (PurePath('/orders'), 404):
+            told = {'response_length': Decimal(3), 'exception': ValueError('no luck'), 'context': {}}
+            self.environment.events.request.fire(request_type='CALL', name=name, response_time=Decimal(5), **told)
+        self.environment.runner.quit()
+",
+        );
+        let ended = run(&akrida, &["-t", "60s"]);
+        for name in ["/orders", "404"] {
+            let requests = endpoint(&ended, name)["requests"].as_u64();
+            assert!(requests > Some(0), "{name}: {}", ended.stderr);
+        }
+        assert_eq!(ended.total("failures"), ended.total("requests"), "{}", ended.stderr);
+    }
+
+    #[test]
+    fn classes_and_tags_are_those_that_were_asked_for() {
+        let mut nginx = Nginx::start();
+        let akrida = with_locustfile(LOCUSTFILE);
+        let arguments = ["-H", &nginx.url(), "-u", "3", "-r", "3", "-t", "2s", "--processes", "1"];
+        let ended = run(&akrida, &[&arguments[..], &["--exclude-tags", "broken", "--", "Visitor"]].concat());
+        let log = nginx.log_lines();
+        assert_eq!(ended.total("requests"), log.len() as u64, "{}", ended.stderr);
+        assert!(!log.is_empty() && !log.iter().any(|line| line.ends_with("/big")), "only visitors run");
+        assert_eq!(ended.summary["exceptions"].as_array().map(Vec::len), Some(0), "{}", ended.summary);
     }
 }

@@ -74,35 +74,6 @@ impl Drop for Script {
 }
 
 #[test]
-fn a_master_and_a_worker_that_are_told_to_end_in_mid_run_lose_nothing() {
-    let target = Target::start(&[]);
-    let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
-    let directory = cluster.directory().to_owned();
-    let first = cluster.leader();
-    let name = format!("master-{}", first + 1);
-    assert_eq!((cluster.end_worker(0), cluster.end_master(first)), (Some(0), Some(0)));
-    let mut master = Script::start("start-master.sh", &directory, &[("CONFIG", "masters.yml"), ("NODE", &name)]);
-    let health_port = free_ports(1)[0].to_string();
-    let mut worker =
-        Script::start("start-worker.sh", &directory, &[("CONFIG", "worker-1.yml"), ("HEALTH_PORT", &health_port)]);
-    master.process();
-    worker.process();
-    let masters = cluster.addresses();
-    let transfer = || cluster.command(&["cluster", "transfer", &name, "--masters", &masters]).output();
-    assert!(eventually(|| transfer().is_ok_and(|output| output.status.success())), "{}", master.said());
-    cluster.await_workers(2);
-
-    let run = Run::start(&cluster, &target, &["-u", "20", "-r", "50"]);
-    await_requests(&target, 300);
-    assert_eq!(master.end(), Some(0), "{}", master.said());
-    cluster.leader_other_than(Some(first));
-    await_requests(&target, 300);
-    assert_eq!(worker.end(), Some(0), "{}", worker.said());
-    let ended = run.stop(&cluster);
-    assert_exact(&ended, &cluster, &target);
-}
-
-#[test]
 fn the_variables_of_the_reference_start_a_master_and_a_worker() {
     let directory = tempfile::tempdir().expect("a folder");
     let ports: Vec<String> = free_ports(3).iter().map(ToString::to_string).collect();
@@ -193,5 +164,38 @@ impl Drop for Ended {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
+    }
+}
+
+mod extended {
+    use super::*;
+
+    #[test]
+    fn a_master_and_a_worker_that_are_told_to_end_in_mid_run_lose_nothing() {
+        let target = Target::start(&[]);
+        let mut cluster = Cluster::with_workers(&["worker-1", "worker-2"]);
+        let directory = cluster.directory().to_owned();
+        let first = cluster.leader();
+        let name = format!("master-{}", first + 1);
+        assert_eq!((cluster.end_worker(0), cluster.end_master(first)), (Some(0), Some(0)));
+        let mut master = Script::start("start-master.sh", &directory, &[("CONFIG", "masters.yml"), ("NODE", &name)]);
+        let health_port = free_ports(1)[0].to_string();
+        let mut worker =
+            Script::start("start-worker.sh", &directory, &[("CONFIG", "worker-1.yml"), ("HEALTH_PORT", &health_port)]);
+        master.process();
+        worker.process();
+        let masters = cluster.addresses();
+        let transfer = || cluster.command(&["cluster", "transfer", &name, "--masters", &masters]).output();
+        assert!(eventually(|| transfer().is_ok_and(|output| output.status.success())), "{}", master.said());
+        cluster.await_workers(2);
+
+        let run = Run::start(&cluster, &target, &["-u", "20", "-r", "50"]);
+        await_requests(&target, 300);
+        assert_eq!(master.end(), Some(0), "{}", master.said());
+        cluster.leader_other_than(Some(first));
+        await_requests(&target, 300);
+        assert_eq!(worker.end(), Some(0), "{}", worker.said());
+        let ended = run.stop(&cluster);
+        assert_exact(&ended, &cluster, &target);
     }
 }

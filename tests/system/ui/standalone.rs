@@ -39,19 +39,6 @@ const INTERLEAVED: &str = r#"
     window.fetch = (url, options) => String(url).includes('/logs') ? Promise.resolve(new Response(logs)) : ask(url, options);
 "#;
 
-#[test]
-fn the_overview_says_why_an_active_run_is_not_valid() {
-    let target = Target::start(&[]);
-    let overloaded = "load: { arrival_rate: 50/s, max_users: 1, late_arrivals: drop }
-users: { U: { tasks: { t: [ { get: / }, { wait: 1s } ] } } }";
-    let akrida =
-        WithPages::start(program(), ("a.yml", overloaded), &["-f", "a.yml", "-H", target.url(), "--autostart"]);
-    let browser = Browser::open(&format!("{}/#overview", akrida.url()));
-    browser.await_that("document.querySelector('.headline')?.innerText.includes('were dropped') === true");
-    browser.await_that("document.querySelector('.headline')?.innerText.includes('missed; raise max_users') === true");
-    browser.await_that(&shows_status("RUNNING"));
-}
-
 mod extended {
     use super::*;
 
@@ -154,5 +141,19 @@ mod extended {
         browser.await_that("document.querySelector('[aria-label=Requests]') !== null");
         assert!(browser.text("[aria-label=Requests] thead").contains("Service"), "it had arrivals");
         assert!(browser.text("[aria-label=Requests] tbody tr").contains("/missing"));
+    }
+
+    #[test]
+    fn the_overview_says_why_an_active_run_is_not_valid() {
+        let target = Target::start(&[]);
+        let overloaded = "load: { arrival_rate: 50/s, max_users: 1, late_arrivals: drop }
+users: { U: { tasks: { t: [ { get: / }, { wait: 1s } ] } } }";
+        let akrida =
+            WithPages::start(program(), ("a.yml", overloaded), &["-f", "a.yml", "-H", target.url(), "--autostart"]);
+        let browser = Browser::open(&format!("{}/#overview", akrida.url()));
+        browser.await_that("document.querySelector('.headline')?.innerText.includes('were dropped') === true");
+        browser
+            .await_that("document.querySelector('.headline')?.innerText.includes('missed; raise max_users') === true");
+        browser.await_that(&shows_status("RUNNING"));
     }
 }

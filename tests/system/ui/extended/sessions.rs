@@ -3,6 +3,11 @@
 use crate::system::ui::*;
 
 #[test]
+fn a_page_behind_nginx_outlives_its_master_that_is_killed() {
+    a_page_outlives_its_master(Kind::Nginx, None, Cluster::kill_master);
+}
+
+#[test]
 fn a_page_behind_haproxy_outlives_its_master_that_is_frozen() {
     a_page_outlives_its_master(Kind::Haproxy, None, |cluster, master| cluster.pause_master(master));
 }
