@@ -110,8 +110,6 @@ fn a_transfer_in_mid_run_costs_nothing() {
         let leads = || (cluster.status()?["leader"]["name"] == cluster.name(to)).then_some(());
         cluster.await_that("everybody to know the new leader", leads);
     }
-    let logs = cluster.logs();
-    assert!(logs.contains(r#"transfers its leadership to="master-2" reason="an operator asked for it""#), "{logs}");
     let ended = run.stop(&cluster);
     assert_exact(&ended, &cluster, &target);
 }

@@ -52,6 +52,15 @@ fn a_hangup_does_not_end_a_service() {
 }
 
 #[test]
+fn a_leader_logs_why_it_transfers_its_leadership() {
+    let cluster = Cluster::with_workers(&[]);
+    let to = cluster.name((cluster.leader() + 1) % 3);
+    cluster.operated(&["transfer", to]);
+    let line = format!(r#"transfers its leadership to="{to}" reason="an operator asked for it""#);
+    cluster.await_that("the reason", || cluster.logs().contains(&line).then_some(()));
+}
+
+#[test]
 fn each_master_logs_what_came_of_every_run_and_who_asked_for_it() {
     let target = Target::start(&[]);
     let options = Options { login: Some("ann:a secret of ann".to_owned()), ..Options::default() };
