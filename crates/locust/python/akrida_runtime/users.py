@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import inspect
 import logging
+import sys
 from collections import Counter
-from types import SimpleNamespace
+from types import FrameType, SimpleNamespace
 from typing import Any, Callable
 
 import gevent
 from gevent.event import AsyncResult
-from locust import User
+from locust import User, runners
 from locust.exception import StopUser
 from locust.runners import Runner
 from locust.user import users
@@ -61,6 +62,20 @@ def let_requests_finish() -> None:
 
     wrap(Runner, "stop", log_further_requests)
     wrap(User, "stop", stop)
+    vars(runners)["inspect"] = SourcelessInspect()
+
+
+class SourcelessInspect:
+    """`Runner.stop` logs its caller. For that, `inspect` looks at every module, and holds up all users for 0.2 s."""
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(inspect, name)
+
+    def stack(self, *_: Any, **__: Any) -> list[Any]:
+        return [inspect.FrameInfo(frame, *self.getframeinfo(frame)) for frame in frames(sys._getframe(1))]
+
+    def getframeinfo(self, frame: FrameType, *_: Any, **__: Any) -> inspect.Traceback:
+        return inspect.Traceback(frame.f_code.co_filename, frame.f_lineno, frame.f_code.co_name, None, None)
 
 
 def log_further_requests(stop: Callable[..., None], runner: Any, *arguments: Any, **keywords: Any) -> None:
