@@ -231,6 +231,84 @@ def test_a_row_that_is_drawn_in_on_start_is_one_for_the_user(process, tmp_path, 
     assert code in [check["code"] for check in checks if check["status"] in ("gap", "invalid")], checks
 
 
+LOGIN = "on_start: ['GET /login?id={{ ids.id }}']"
+TASK = "tasks: { t: 'GET /?word={{ any.id }}' }"
+DRAWING_TASK = "tasks: { t: 'GET /?id={{ ids.id }}' }"
+
+
+@pytest.mark.parametrize(
+    ("body", "rows", "load", "code"),
+    [
+        (f"{LOGIN}, {TASK}", 2, "-r100", "users_gone"),
+        pytest.param(f"{LOGIN}, {TASK}", 4, "-r100", "users_gone", marks=extended),
+        pytest.param(f"{LOGIN}, {TASK}", 2, "--arrival-rate=10/s", "arrivals_lost", marks=extended),
+        pytest.param("variables: { name: '{{ ids.id }}' }, " + TASK, 4, "-r100", "users_gone", marks=extended),
+        pytest.param(f"{LOGIN}, {DRAWING_TASK}", 2, "-r100", "users_gone", marks=extended),
+        pytest.param(f"{LOGIN}, {DRAWING_TASK}", 20, "-r100", None, marks=extended),
+    ],
+)
+def test_rows_for_a_login_are_for_users_without_per_user(process, tmp_path, body, rows, load, code):
+    (tmp_path / "ids.csv").write_text("id\n" + "".join(f"{number}\n" for number in range(rows)))
+    data = "data: { any: { file: ids.csv, pick: random }, ids: { file: ids.csv, pick: unique } }\n"
+    text = LENIENT + data + f"users: {{ U: {{ wait_time: 0.5, {body} }} }}"
+    with serve(lambda _: OK) as target:
+        checks = process.run(tmp_path, target, text, "-u4", "-t6s", load)["verdict"]["checks"]
+    grave = [check["code"] for check in checks if check["status"] in ("gap", "invalid")]
+    assert code in grave if code else not grave, checks
+
+
+TASK_SET = """
+import akrida
+from locust import HttpUser, TaskSet, constant, task
+
+ids = akrida.data("ids.csv", pick="unique")
+
+class Visit(TaskSet):
+    def on_start(self):
+        self.client.get("/login", params=ids.next())
+
+    @task
+    def look(self):
+        self.client.get("/")
+
+class U(HttpUser):
+    wait_time = constant(0.1)
+    tasks = [Visit]
+"""
+
+
+@extended
+def test_a_row_for_the_first_task_set_is_one_for_the_user(process, tmp_path):
+    (tmp_path / "ids.csv").write_text("id\n1\n2\n")
+    gaps, _ = run(process, tmp_path, lambda _: OK, TASK_SET, "-u4", "-r100", "-t6s")
+    assert "users_gone" in gaps
+
+
+READS_AT_THE_STOP = """
+import sys
+from locust import HttpUser, constant, events, task
+
+@events.test_start.add_listener
+def watch(**_):
+    def audit(event, arguments):
+        if event == "open" and str(arguments[0]).endswith("runners.py"):
+            open("read", "w").close()
+    sys.addaudithook(audit)
+
+class U(HttpUser):
+    wait_time = constant(0.1)
+
+    @task
+    def look(self):
+        self.client.get("/")
+"""
+
+
+def test_the_stop_looks_for_no_source_while_requests_are_in_flight(process, tmp_path):
+    run(process, tmp_path, lambda _: OK, READS_AT_THE_STOP, "-u1", "-t2s", "--processes=1")
+    assert not (tmp_path / "read").exists()
+
+
 @extended
 def test_a_long_poll_within_its_limit_passes_and_a_misspelt_one_fails(process, tmp_path):
     is_over = threading.Event()

@@ -91,10 +91,10 @@ impl RunFeeder {
         }
     }
 
-    /// Records that a user got no row, and returns whether it needed one of its own: by `per: user`, or since its code asked
-    /// before the first task. Rows for each task are the test's work, which may run out.
-    pub fn refuse(&self, is_starting: bool) -> bool {
-        let is_for_user = is_starting || self.feeder.per == Per::User;
+    /// Records that a user got no row, and returns whether it needed one of its own: by `per: user`, or since the caller
+    /// says so. Rows for each task are the test's work, which may run out.
+    pub fn refuse(&self, is_for_user: bool) -> bool {
+        let is_for_user = is_for_user || self.feeder.per == Per::User;
         self.lacks_user_rows.fetch_or(is_for_user, Ordering::Relaxed);
         is_for_user
     }

@@ -195,7 +195,7 @@ codes! {
         "If that is not intended, look for what stops them.",
     UsersGone "users_gone" Load Gap 8 class:
         "Users ended after a failure, or before any work. Up to 10 % of the planned user time, a note."
-        "Look at the failures from the time in the message on, such as those of a login. If users got no row, add rows.",
+        "Look at the failures from the time in the message on, such as those of a login. If users got no row, add rows, and `per: user` for accounts.",
     UsersStuck "users_stuck" Load Gap 8 class:
         "Users waited for a row, or in their own code until they were stopped. Up to 10 % of the planned user time, a note."
         "Add rows, or give a timeout to what they wait for at the place in the message.",

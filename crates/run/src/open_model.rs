@@ -9,7 +9,7 @@ use akrida_model::plan::arrivals::{ArrivalPlan, ArrivalRate, Distribution, LateP
 use akrida_notice::{Code, Notice, Notices};
 use akrida_scenario::data::{Feeder, Per};
 use akrida_scenario::limits::ARRIVAL_USERS_MAX_DEFAULT;
-use akrida_scenario::model::{Load, LoadModel, Scenario, UserClass};
+use akrida_scenario::model::{Load, LoadModel, RowUse, Scenario, UserClass};
 use anyhow::{Context, bail, ensure};
 
 /// A rate that a run can have; `None` for any other.
@@ -54,7 +54,9 @@ pub(crate) fn find_underused_rows(scenario: &Scenario, params: &RunParams) -> No
         Some(own) => matches!(own.model, LoadModel::Arrivals(_)),
         None => shares_arrivals(scenario, params),
     };
-    let used = BTreeSet::from_iter(scenario.classes.iter().filter(is_open).flat_map(|class| &class.feeders));
+    let uses = scenario.classes.iter().filter(is_open).flat_map(|class| class.feeders.iter().zip(&class.row_uses));
+    // An account that only a login uses is rightly one for each user.
+    let used = BTreeSet::from_iter(uses.filter(|(_, row_use)| **row_use != RowUse::User).map(|(at, _)| at));
     let per_user =
         used.into_iter().map(|at| &scenario.feeders[*at]).filter(|one| one.per == Per::User && one.table.rows() > 1);
     let describe = |feeder: &Feeder| {

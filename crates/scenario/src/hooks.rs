@@ -79,6 +79,7 @@ impl Scenario {
             host: hooks.host.as_ref().or(self.host.as_ref()).or(of_all_classes).cloned(),
             variables: hooks.variables.clone(),
             feeders: Vec::new(),
+            row_uses: Vec::new(),
             defaults: hooks.defaults.clone(),
             connection: hooks.connection.clone(),
             on_start: hooks.steps[hook as usize].clone(),

@@ -164,6 +164,8 @@ pub struct UserClass {
     /// The feeders that templates of this class draw from, by their places in [`Scenario::feeders`]. The variable with a
     /// feeder's name holds the current row.
     pub feeders: Vec<usize>,
+    /// What it uses each of those for.
+    pub row_uses: Vec<RowUse>,
     /// Defaults for the requests of this class.
     pub defaults: RequestDefaults,
     /// How users of this class connect.
@@ -175,6 +177,15 @@ pub struct UserClass {
     /// Steps run when a request gets status 401, before it is sent once more.
     pub on_unauthorized: Vec<Step>,
     pub tasks: TaskSet,
+}
+
+/// What a class needs the rows of a feeder for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RowUse {
+    /// Only its first variables, or steps such as `on_start`.
+    User,
+    Tasks,
+    UserAndTasks,
 }
 
 impl UserClass {

@@ -212,6 +212,7 @@ fn user_class(class: &NativeClass, connection: &ConnectionRules, problems: &mut 
         variables: Vec::new(),
         // Its code takes rows when it wants them; these are for templates.
         feeders: Vec::new(),
+        row_uses: Vec::new(),
         defaults: RequestDefaults::default(),
         connection: connection.clone(),
         on_start: Vec::new(),

@@ -208,6 +208,15 @@ def adopt(greenlet: Any) -> Progress:
     return progress
 
 
+def is_starting(owner: Any) -> bool:
+    """Whether a user is in its own `on_start`, or in that of a task set before its first task has ended."""
+    progress = adopt(owner)
+    stack = frames(sys._getframe() if owner is getcurrent() else owner.gr_frame)
+    return not progress.is_working or (
+        not progress.has_ended_task and any(frame.f_code.co_name == "on_start" for frame in stack)
+    )
+
+
 def is_ending() -> bool:
     """Whether the current greenlet is in `on_stop`, or otherwise cleans up after its user's end."""
     return isinstance(sys.exc_info()[1], (GreenletExit, StopUser))

@@ -14,7 +14,7 @@ import gevent
 from gevent.event import AsyncResult
 
 from .channel import Channel
-from .ledger import adopt, note_out_of_rows, note_row_wait
+from .ledger import is_starting, note_out_of_rows, note_row_wait
 from .user_state import Phase, find_state
 
 # For the outline. `DataFile` in Rust describes the keys.
@@ -79,7 +79,7 @@ class Rows:
         number, began = next(self.ids), monotonic()
         self.answers[number] = pending = AsyncResult()
         try:
-            user = {"holder": self.holders[owner], "is_starting": not adopt(owner).is_working}
+            user = {"holder": self.holders[owner], "is_starting": is_starting(owner)}
             self.link.emit("draw", {"id": number, "feeder": feeder, **user})
             answer = pending.get()
         finally:

@@ -175,22 +175,22 @@ impl<'n> Decoder<'n> {
         self.copied(&cursor, defaults.bytes)?;
         let data = self.data(&object, data);
         // What the defaults of the document draw from is drawn by every class.
-        let drawn_by_all = self.names.drawn.clone();
+        let drawn_by_all = (self.names.drawn.clone(), self.names.drawn_for_user.clone());
         let weight_milli = self.optional(&object, "weight", Self::class_weight);
         let fixed_count = self.optional(&object, "fixed_count", |decoder, at| decoder.whole(at, 0, USERS_MAX));
         let host = self.optional(&object, "host", Self::host);
         let load = self.class_load(&object);
         let wait_time = self.optional(&object, "wait_time", Self::wait_time);
         let defaults = self.defaults(&object, defaults);
-        let on_start = self.class_steps(&object, "on_start");
-        let on_stop = self.class_steps(&object, "on_stop");
-        let on_unauthorized = self.class_steps(&object, "on_unauthorized");
+        let [on_start, on_stop, on_unauthorized] = ["on_start", "on_stop", "on_unauthorized"]
+            .map(|key| self.decode_for_user(|decoder| decoder.class_steps(&object, key)));
         let order = self.order(&object);
         let tags = self.optional(&object, "tags", Self::tags);
         let replays = has_replay(&object) || std::ptr::eq(entry, &*IMPLIED_CLASS);
         let tasks = if replays { self.replay_tasks(&object) } else { self.required_tasks(&object) };
         let feeders = data.map(|data| self.drawn(&cursor, &data));
-        self.names.drawn = drawn_by_all;
+        (self.names.drawn, self.names.drawn_for_user) = drawn_by_all;
+        let (feeders, row_uses) = feeders?.into_iter().unzip();
         let defaults = defaults?;
         let tasks = tagged(tasks?, &tags?.unwrap_or_default());
         Some(UserClass {
@@ -201,7 +201,8 @@ impl<'n> Decoder<'n> {
             host: host?,
             wait_time: wait_time?.unwrap_or(WaitTime::Constant(Duration::ZERO)),
             variables: defaults.variables,
-            feeders: feeders?,
+            feeders,
+            row_uses,
             defaults: defaults.requests,
             connection: defaults.connection,
             on_start: on_start?,
@@ -239,7 +240,7 @@ impl<'n> Decoder<'n> {
     /// Variables and request defaults of an object, on top of those around it.
     fn defaults(&mut self, object: &Object<'n>, around: &Defaults) -> Option<Defaults> {
         let copied_before = self.copied_bytes;
-        let variables = self.optional(object, "variables", Self::first_variables);
+        let variables = self.decode_for_user(|decoder| decoder.optional(object, "variables", Self::first_variables));
         let headers = self.optional(object, "headers", Self::headers);
         let auth = self.optional(object, "auth", Self::auth);
         let timeout = self.optional(object, "timeout", Self::timeout);

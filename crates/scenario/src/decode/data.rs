@@ -15,6 +15,7 @@ use crate::data::csv::CsvOptions;
 use crate::data::table::Table;
 use crate::data::{Feeder, OnExhausted, Per, Pick, csv, encoding, json};
 use crate::limits::{FEEDERS_MAX, HEADER_LINE_MAX};
+use crate::model::RowUse;
 
 /// The feeders that a part of the document can draw from: their places in `Scenario::feeders`, `None` for one with a
 /// problem.
@@ -72,12 +73,26 @@ impl<'n> Decoder<'n> {
         Some(in_reach)
     }
 
-    /// Those of the feeders in reach that the templates decoded since `names.drawn` was emptied draw from.
-    pub(super) fn drawn(&mut self, cursor: &Cursor<'n>, in_reach: &InReach<'n>) -> Vec<usize> {
+    /// Decodes something that belongs to a user and not to a task.
+    pub(super) fn decode_for_user<T>(&mut self, decode: impl FnOnce(&mut Self) -> T) -> T {
+        let for_tasks = std::mem::take(&mut self.names.drawn);
+        let decoded = decode(self);
+        let for_user = std::mem::replace(&mut self.names.drawn, for_tasks);
+        self.names.drawn_for_user.extend(for_user);
+        decoded
+    }
+
+    /// Those of the feeders in reach that the templates of a class draw from, and what for.
+    pub(super) fn drawn(&mut self, cursor: &Cursor<'n>, in_reach: &InReach<'n>) -> Vec<(usize, RowUse)> {
         let mut drawn = Vec::new();
-        for name in self.names.drawn.clone() {
+        for name in &self.names.drawn | &self.names.drawn_for_user {
+            let row_use = match (self.names.drawn_for_user.contains(name), self.names.drawn.contains(name)) {
+                (true, true) => RowUse::UserAndTasks,
+                (true, false) => RowUse::User,
+                (false, _) => RowUse::Tasks,
+            };
             match in_reach.get(name) {
-                Some(feeder) => drawn.extend(feeder),
+                Some(feeder) => drawn.extend(feeder.map(|feeder| (feeder, row_use))),
                 None => self.problem(cursor, format!("the data feeder `{name}` that it uses is that of another class")),
             }
         }

@@ -35,6 +35,8 @@ pub(super) struct Names<'n> {
     feeders: BTreeSet<&'n str>,
     /// The feeders that were used since this was emptied.
     pub(super) drawn: BTreeSet<&'n str>,
+    /// The same for what belongs to a user and not to a task: its first variables, and steps such as `on_start`.
+    pub(super) drawn_for_user: BTreeSet<&'n str>,
     /// Those that steps set under keys of their own, in the order of decoding.
     pub(super) noted: Vec<&'n str>,
     used: Vec<Used>,
@@ -57,7 +59,14 @@ impl<'n> Names<'n> {
         collect(document, &mut set);
         let feeders = feeders(document);
         set.extend(&feeders);
-        Self { set, feeders, drawn: BTreeSet::new(), noted: Vec::new(), used: Vec::new() }
+        Self {
+            set,
+            feeders,
+            drawn: BTreeSet::new(),
+            drawn_for_user: BTreeSet::new(),
+            noted: Vec::new(),
+            used: Vec::new(),
+        }
     }
 
     /// Notes a name that a step sets under a key of its own.

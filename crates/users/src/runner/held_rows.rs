@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use akrida_feeders::stock::Draw;
 use akrida_scenario::data::Pick;
 use akrida_scenario::data::row::Row;
+use akrida_scenario::model::RowUse;
 
 use super::Runner;
 use crate::flow::Flow;
@@ -179,9 +180,15 @@ impl Runner {
             Draw::Exhausted => {
                 let source = self.context.feeders.get(self.rows.rows[at].feeder);
                 source.count_user_out_of_rows();
-                // A class that names its feeders draws at its start for the first task.
-                let is_starting = !self.is_working && self.context.scenario.classes[self.spec.class].feeders.is_empty();
-                if !self.ending && source.refuse(is_starting) {
+                let class = &self.context.scenario.classes[self.spec.class];
+                let place = class.feeders.iter().position(|feeder| *feeder == self.rows.rows[at].feeder);
+                let is_for_user = match place.map(|place| class.row_uses[place]) {
+                    Some(RowUse::User) => true,
+                    Some(RowUse::Tasks) => false,
+                    // Code of the program names no feeders.
+                    Some(RowUse::UserAndTasks) | None => !self.is_working,
+                };
+                if !self.ending && source.refuse(is_for_user) {
                     self.end = End::Gone;
                 } else {
                     (self.is_working, self.has_succeeded) = (true, true);
