@@ -3,6 +3,7 @@
 
 mod fake_master;
 mod fake_scenario;
+mod served_master;
 
 mod client;
 mod cluster_run;

@@ -13,7 +13,6 @@ use crate::relayed::Relayed;
 pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Result<HttpResponse, Failure> {
     let relayed = Relayed::reading(&request);
     let local = async || {
-        app.cluster().read_barrier().await?;
         let audit: Vec<_> = app.cluster().audit().await?.iter().map(AuditListed::from_audited).collect();
         Ok(HttpResponse::Ok().json(audit))
     };

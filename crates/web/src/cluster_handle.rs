@@ -92,6 +92,9 @@ pub trait MasterControl: Send + Sync + 'static {
     /// it: the next read is not stale.
     fn read_barrier(&self) -> Answering<'_, ()>;
 
+    /// Waits until the views show every start, end and order that this master has applied. It needs no leader.
+    fn catch_up(&self) -> Answering<'_, ()>;
+
     /// The runs that are remembered, the newest first, as this master has applied them.
     fn runs(&self) -> Answering<'_, Vec<TrendRun>>;
 

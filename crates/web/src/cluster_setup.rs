@@ -117,10 +117,7 @@ async fn read<T: Serialize>(
     app: &AppState,
     read: impl AsyncFn(&dyn SetupControl) -> Result<T, ControlError>,
 ) -> Answer {
-    let local = async || {
-        app.cluster().read_barrier().await?;
-        Ok(HttpResponse::Ok().json(read(app.cluster().setup()?).await?))
-    };
+    let local = async || Ok(HttpResponse::Ok().json(read(app.cluster().setup()?).await?));
     app.at_leader(&Relayed::reading(request), WEB_HOLD, local).await
 }
 

@@ -74,7 +74,6 @@ pub(super) async fn of_run(request: HttpRequest, path: Path<(String, String)>, a
     })?;
     let relayed = Relayed::reading(&request);
     let local = async || {
-        app.cluster().read_barrier().await?;
         let view = app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
         let made = app.made(document, Some(view)).await?;
         Ok(served(document, made.text, Some(&format!("{run}_{name}"))))
@@ -115,7 +114,6 @@ async fn report(request: HttpRequest, wanted: Query<ReportQuery>, app: Data<AppS
 async fn worker_count(request: HttpRequest, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {
-        app.cluster().read_barrier().await?;
         let status = app.cluster().status().await?;
         let present = status.workers.iter().filter(|worker| worker.is_present()).count();
         let count =
@@ -153,7 +151,6 @@ impl AppState {
     async fn document(&self, request: &HttpRequest, document: Document, is_download: bool) -> Answer {
         let relayed = Relayed::reading(request);
         let local = async || {
-            self.cluster().read_barrier().await?;
             let view = self.view_of(relayed.named_run()?).await?;
             if view.is_none() && matches!(document, Document::Report(_)) {
                 return Err(Failure::no_such_run().into());

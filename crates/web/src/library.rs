@@ -35,10 +35,7 @@ type Answer = Result<HttpResponse, Failure>;
 /// Lists the named scenarios.
 pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
     let (relayed, library) = (Relayed::reading(&request), app.library().await?);
-    let local = async || {
-        app.cluster().read_barrier().await?;
-        Ok(HttpResponse::Ok().json(library.named_scenarios().await?))
-    };
+    let local = async || Ok(HttpResponse::Ok().json(library.named_scenarios().await?));
     app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
@@ -46,7 +43,6 @@ pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
 pub(super) async fn show(request: HttpRequest, query: Query<ScenarioName>, app: Data<AppState>) -> Answer {
     let (relayed, name, library) = (Relayed::reading(&request), parse_name(&query.name)?, app.library().await?);
     let local = async || {
-        app.cluster().read_barrier().await?;
         let (named, baseline) = library.named_scenario(Arc::clone(&name)).await?;
         let mut outline = app.outline(Arc::clone(&named.saved.bundle)).await?;
         outline["load"] = saved_load(&named.saved).into();

@@ -46,7 +46,6 @@ const KEPT: &str = "the run is over, and its statistics are kept; the next run s
 pub(super) async fn stats_requests(request: HttpRequest, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
     let local = async || {
-        app.cluster().read_barrier().await?;
         let view = app.view_of(relayed.named_run()?).await?;
         let body = statistics::render_view(view, &app).await?;
         let processes = app.cluster().count_worker_processes().await?;

@@ -40,8 +40,10 @@ pub(super) fn address(order: OperatorCommand, run: Option<RunId>) -> OperatorCom
 }
 
 impl ClusterHandle {
-    /// The view of a run; `None` if there is no such run. That of the default run exists already.
+    /// The view of a run, which is final if this master knows that the run has ended; `None` if there is no such run.
     pub async fn latest_view(&self, run: RunId) -> Result<Option<Arc<RunView>>, ControlError> {
+        self.catch_up().await?;
+        // That of the default run exists already.
         let default = self.views().borrow().clone().filter(|view| view.run.id == run);
         if default.is_some() { Ok(default) } else { self.run_view(run).await }
     }

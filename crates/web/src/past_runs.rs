@@ -100,7 +100,6 @@ pub(super) async fn trend(request: HttpRequest, query: Query<TrendQuery>, app: D
     let invalid = || Failure::bad_request("invalid run: expected an id");
     let run = query.run.as_deref().map(|id| run_id(id).ok_or_else(invalid)).transpose()?;
     let local = async || {
-        app.cluster().read_barrier().await?;
         Ok(HttpResponse::Ok().json(library.trend(query.scenario.clone(), run, relayed.caller.author("")).await?))
     };
     app.at_leader(&relayed, WEB_HOLD, local).await

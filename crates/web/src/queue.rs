@@ -19,10 +19,7 @@ type Answer = Result<HttpResponse, Failure>;
 
 /// Lists the queued runs.
 pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
-    let local = async || {
-        app.cluster().read_barrier().await?;
-        Ok(HttpResponse::Ok().json(app.cluster().status().await?.queue))
-    };
+    let local = async || Ok(HttpResponse::Ok().json(app.cluster().status().await?.queue));
     app.at_leader(&Relayed::reading(&request), WEB_HOLD, local).await
 }
 
@@ -43,6 +40,7 @@ pub(super) async fn renew(request: HttpRequest, payload: Payload, id: Path<Strin
             Err(ControlError::Refused(Refusal::NoSuchRun)) => {}
             Err(error) => return Err(error.into()),
         }
+        app.cluster().read_barrier().await?;
         app.queue_status(run).await
     };
     app.at_leader(&relayed, WEB_HOLD, local).await
@@ -61,7 +59,6 @@ pub(super) async fn cancel(request: HttpRequest, payload: Payload, id: Path<Stri
 
 impl AppState {
     async fn queue_status(&self, run: RunId) -> Local {
-        self.cluster().read_barrier().await?;
         Ok(HttpResponse::Ok().json(self.cluster().queue_status(run).await?.ok_or_else(Failure::no_such_run)?))
     }
 }

@@ -26,6 +26,8 @@ pub(super) struct Relayed {
     pub(super) body: Bytes,
     /// Of a request that changes something: its key, given by the client or drawn here.
     pub(super) key: Option<Arc<str>>,
+    /// Whether it only reads. The method does not tell: some of Locust's routes change something with `GET`.
+    pub(super) is_read_only: bool,
     /// Whether another master passed it on.
     pub(super) was_forwarded: bool,
     /// Who makes it.
@@ -54,6 +56,7 @@ impl Relayed {
             content_type: None,
             body: Bytes::new(),
             key: None,
+            is_read_only: true,
             was_forwarded: false,
             caller,
             subject: String::new(),
@@ -83,7 +86,7 @@ impl Relayed {
             return Err(too_large(bytes_max));
         }
         let body = body(payload, bytes_max).await?;
-        Ok(Self { content_type, body, key: Some(key), ..Self::reading(request) })
+        Ok(Self { content_type, body, key: Some(key), is_read_only: false, ..Self::reading(request) })
     }
 
     /// Its key as the state knows it.

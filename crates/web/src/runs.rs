@@ -115,10 +115,7 @@ impl AppState {
 /// Lists the runs that are remembered.
 pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
     let relayed = Relayed::reading(&request);
-    let local = async || {
-        app.cluster().read_barrier().await?;
-        Ok(HttpResponse::Ok().json(app.cluster().runs().await?))
-    };
+    let local = async || Ok(HttpResponse::Ok().json(app.cluster().runs().await?));
     app.at_leader(&relayed, WEB_HOLD, local).await
 }
 
@@ -163,7 +160,6 @@ pub(super) async fn show(
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
     let relayed = Relayed::reading(&request);
     let local = async || {
-        app.cluster().read_barrier().await?;
         let view = app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
         Ok(render(&view)?)
     };
@@ -193,7 +189,6 @@ pub(super) async fn compare(
         (against.base != BASELINE).then(|| run_id(&against.base).ok_or_else(Failure::no_such_run)).transpose()?;
     let relayed = Relayed::reading(&request);
     let local = async || {
-        app.cluster().read_barrier().await?;
         let base = match base {
             Some(base) => base,
             None => app.baseline_for(new).await?,

@@ -27,7 +27,6 @@ pub(super) async fn of_run(
     let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
     let filter = [&filter.method, &filter.name, &filter.error].map(Option::as_deref);
     let local = async || {
-        app.cluster().read_barrier().await?;
         let view = app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run)?;
         Ok(HttpResponse::Ok().json((app.setup.renderers.samples)(&view, filter)))
     };

@@ -23,10 +23,7 @@ type Answer = Result<HttpResponse, Failure>;
 
 pub(super) async fn list(request: HttpRequest, app: Data<AppState>) -> Answer {
     let (relayed, library) = (Relayed::reading(&request), app.library().await?);
-    let local = async || {
-        app.cluster().read_barrier().await?;
-        Ok(HttpResponse::Ok().json(library.schedules().await?))
-    };
+    let local = async || Ok(HttpResponse::Ok().json(library.schedules().await?));
     app.at_leader(&relayed, WEB_HOLD, local).await
 }
 

@@ -94,11 +94,7 @@ async fn ranking(id: Path<String>, query: Query<RankingQuery>, app: Data<AppStat
 
 async fn view_of(id: &str, app: &AppState) -> Result<Arc<RunView>, Failure> {
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
-    let latest = app.cluster().views().borrow().clone().filter(|view| view.run.id == run);
-    match latest {
-        Some(view) => Ok(view),
-        None => app.cluster().run_view(run).await?.ok_or_else(Failure::no_such_run),
-    }
+    app.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)
 }
 
 /// Reading a series scans megabytes, which must not hold up the other requests of this thread.
@@ -113,7 +109,6 @@ fn respond(series: Option<TimeSeries>, missing: String) -> Answer {
 
 /// The series of the observed queries, as this master has them.
 pub(super) async fn observed(id: Path<String>, app: Data<AppState>) -> Result<HttpResponse, Failure> {
-    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
-    let view = app.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)?;
+    let view = view_of(&id, &app).await?;
     Ok(HttpResponse::Ok().json((app.setup.renderers.observed)(&view)))
 }

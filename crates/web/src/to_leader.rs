@@ -41,13 +41,19 @@ impl From<Failure> for LeaderFailure {
 impl AppState {
     /// Carries a request out where the leader is; `answer_wait` is how long a leader may take for it. `local` is what to
     /// do when this master leads. A request is tried again while there is time, as its key allows, until a leader has
-    /// answered it.
+    /// answered it. One that only reads finds all that was committed before it.
     pub(super) async fn at_leader(
         &self,
         relayed: &Relayed,
         answer_wait: Duration,
         local: impl AsyncFn() -> Local,
     ) -> Result<HttpResponse, Failure> {
+        let local = async || {
+            if relayed.is_read_only {
+                self.cluster().read_barrier().await?;
+            }
+            local().await
+        };
         let started = Instant::now();
         let held_until = started + self.setup.hold;
         let answered_until = started + self.setup.hold.max(answer_wait);

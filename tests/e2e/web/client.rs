@@ -15,8 +15,8 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_results::view::{RunView, Status};
 use futures_util::future::join;
 
-use super::fake_master::Master;
 use super::fake_scenario::bundle;
+use super::served_master::Master;
 use crate::support::cluster::free_ports;
 
 fn patient(seconds: u64) -> RetryPolicy {

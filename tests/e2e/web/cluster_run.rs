@@ -9,8 +9,8 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
 
-use super::fake_master::Master;
 use super::fake_scenario::SCENARIO;
+use super::served_master::Master;
 use crate::support::akrida::program;
 use crate::support::raw_http::get;
 

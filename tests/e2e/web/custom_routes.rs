@@ -7,8 +7,8 @@ use akrida::config::credentials::WebUser;
 use akrida_model::http::route::{RouteRequest, RouteResponse};
 use akrida_web::limits;
 
-use super::fake_master::Master;
 use super::login::{basic, cookie, users};
+use super::served_master::Master;
 use crate::support::cluster::free_ports;
 use crate::support::raw_http::{get, send};
 

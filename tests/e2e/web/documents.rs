@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-use super::fake_master::Master;
+use super::served_master::Master;
 use crate::support::raw_http::{get, send};
 
 /// Column titles as in the files of a run of Locust 2.47.0.
@@ -163,4 +163,18 @@ fn everything_is_also_below_the_base_path() {
     let elsewhere = [("sec-fetch-site", "cross-site")];
     assert_eq!(send(&leader.url, "GET", "/load/locust/stop", &elsewhere, b"").unwrap().status, 403);
     assert_eq!(get(&leader.url, "/load/locusts/stats/requests").status, 404);
+}
+
+#[test]
+fn no_route_of_a_run_answers_from_a_view_that_lags_behind_the_state() {
+    let routes =
+        ["", "/view", "/ratios", "/files/stats.csv", "/samples", "/latencies", "/observed", "/workers", "/period"];
+    for route in routes.into_iter().chain(["/series/endpoint", "/series/worker"]) {
+        let leader = Master::leader();
+        leader.fake.behind().has_late_views = true;
+        let reply = get(&leader.url, &format!("/api/v1/runs/{}{route}", leader.start_run()));
+        // A run without statistics has no series and no period.
+        let is_found = reply.status == 200 || (reply.status == 404 && !reply.text().contains("no_such_run"));
+        assert!(is_found, "{route}: {}", reply.text());
+    }
 }

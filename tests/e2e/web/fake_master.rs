@@ -1,17 +1,12 @@
 //! A master whose leadership, answers and failures a test decides.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::net::TcpListener;
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use akrida::api::trend::TrendRun;
-use akrida::api::{ClusterStatus, QueueStatus, RunParams, StateDigest};
-use akrida::config::credentials::WebUser;
-use akrida::web::{
-    Answering, ClusterHandle, ControlError, Health, Leadership, MasterControl, MemberChange, Renderers, Role,
-    WebAddress, WebServer, WebSetup, start,
-};
+use akrida::api::{ClusterStatus, QueueStatus, StateDigest};
+use akrida::web::{Answering, ControlError, Health, Leadership, MasterControl, MemberChange, Role, WebAddress};
 use akrida_cluster::coordinator::OperatorCommand;
 use akrida_coordinator::{CurrentRuns, PlacedView, PlacedViewReceiver, ViewReceiver};
 use akrida_model::bundle::Bundle;
@@ -23,18 +18,15 @@ use akrida_results::view::line::RunLine;
 use akrida_results::view::trend::TrendPoint;
 use akrida_state::access::{Access, AccessChange, RelayKey};
 use akrida_state::audit::{Audited, Author};
-use akrida_state::command::{Command, Refusal, RunSpec, WorkerPolicy};
+use akrida_state::command::{Command, Refusal, RunSpec};
 use akrida_state::master_side::{HostId, HostKind};
 use akrida_state::request::{Reply, RequestKey};
 use akrida_state::worker::WorkerProfile;
 use akrida_state::{ClusterState, Entry};
-use akrida_web::{AccessControl, AccessPolicy, AccessSettings, CustomRoutes};
 use bytes::Bytes;
-use serde_json::json;
 use tokio::sync::watch;
 
 use super::fake_scenario::bundle;
-use crate::support::raw_http::{self, Reply as HttpReply};
 
 /// What a test decides, and what it wants to know.
 pub(crate) struct Behind {
@@ -49,6 +41,8 @@ pub(crate) struct Behind {
     pub(crate) changes: Vec<MemberChange>,
     /// How long it takes to look at a scenario.
     pub(crate) outline_takes: Duration,
+    /// Whether views lag behind the state until somebody waits for them, as on a busy master.
+    pub(crate) has_late_views: bool,
     remembered: HashMap<String, (u64, Reply)>,
     state: ClusterState,
     host: Option<WebAddress>,
@@ -63,15 +57,35 @@ pub(crate) struct FakeMaster {
     placed_views: Arc<watch::Sender<PlacedView>>,
 }
 
-/// A stand-in with an open web port.
-pub(crate) struct Master {
-    pub(crate) fake: FakeMaster,
-    pub(crate) url: String,
-    pub(crate) port: u16,
-    _server: WebServer,
-}
-
 impl FakeMaster {
+    /// One with a worker and without a leader.
+    pub(crate) fn new(name: &'static str) -> Self {
+        let role = Role::Following { leader: None };
+        let behind = Behind {
+            leadership: Leadership { term: 1, role, without_leader_ms: 0 },
+            health: Health { is_alive: true, is_draining: false },
+            has_clock_jumped: true,
+            failures: VecDeque::new(),
+            orders: Vec::new(),
+            changes: Vec::new(),
+            outline_takes: Duration::ZERO,
+            has_late_views: false,
+            remembered: HashMap::new(),
+            state: ClusterState::default(),
+            host: None,
+        };
+        let fake = Self {
+            name,
+            behind: Arc::new(Mutex::new(behind)),
+            views: Arc::new(watch::channel(None).0),
+            placed_views: Arc::new(watch::channel(PlacedView::default()).0),
+        };
+        let (worker, incarnation) = (WorkerId("w".into()), akrida_model::ids::Incarnation(1));
+        fake.apply(Command::RegisterWorker { worker, incarnation, profile: WorkerProfile::default() }).unwrap();
+        fake.change_access_now(AccessChange::SetRelayKey(RelayKey([7; 32])), Author::default());
+        fake
+    }
+
     pub(crate) fn behind(&self) -> MutexGuard<'_, Behind> {
         self.behind.lock().unwrap()
     }
@@ -104,10 +118,16 @@ impl FakeMaster {
         let index = akrida_model::ids::LogIndex(behind.state.applied().0 + 1);
         let entry = Entry { index, time_ms: 1_000 * index.0, request, command };
         behind.state.apply(&entry).reply?;
-        let view = behind.state.run().map(|run| Arc::new(RunView::from_run(run)));
-        self.placed_views.send_replace(PlacedView { index, view: view.clone() });
-        self.views.send_replace(view);
+        if !behind.has_late_views {
+            self.publish(&behind.state);
+        }
         Ok(Reply::Done)
+    }
+
+    fn publish(&self, state: &ClusterState) {
+        let view = state.run().map(|run| Arc::new(RunView::from_run(run)));
+        self.placed_views.send_replace(PlacedView { index: state.applied(), view: view.clone() });
+        self.views.send_replace(view);
     }
 
     fn ordered(&self, order: OperatorCommand, key: Option<RequestKey>) -> Result<Reply, ControlError> {
@@ -252,8 +272,16 @@ impl MasterControl for FakeMaster {
     fn read_barrier(&self) -> Answering<'_, ()> {
         Box::pin(async move {
             let leads = matches!(self.leadership().role, Role::Leading { is_ready: true });
-            if leads { Ok(()) } else { Err(ControlError::NotLeader) }
+            if leads { self.catch_up().await } else { Err(ControlError::NotLeader) }
         })
+    }
+
+    fn catch_up(&self) -> Answering<'_, ()> {
+        let behind = self.behind();
+        if behind.has_late_views {
+            self.publish(&behind.state);
+        }
+        Box::pin(async { Ok(()) })
     }
 
     fn runs(&self) -> Answering<'_, Vec<TrendRun>> {
@@ -330,159 +358,5 @@ impl MasterControl for FakeMaster {
 
     fn digest(&self) -> Answering<'_, StateDigest> {
         Box::pin(async move { Ok(StateDigest { applied: 7, digest: "d1".to_owned() }) })
-    }
-}
-
-impl Master {
-    /// A master with a worker, without a leader, that holds requests for this long.
-    pub(crate) fn start(name: &'static str, hold: Duration) -> Self {
-        Self::start_with("", name, hold, &[])
-    }
-
-    /// The same, which lets only these in.
-    pub(crate) fn asking(name: &'static str, users: &[WebUser]) -> Self {
-        Self::start_with("", name, Duration::from_secs(5), users)
-    }
-
-    /// A leader that lets only these in, and serves everything also below this path.
-    pub(crate) fn leading_below_asking(base_path: &str, users: &[WebUser]) -> Self {
-        let master = Self::start_with(base_path, "leader", Duration::from_secs(5), users);
-        master.fake.leads();
-        master
-    }
-
-    /// A leader that serves everything also below this path.
-    pub(crate) fn leading_below(base_path: &str) -> Self {
-        let master = Self::start_with(base_path, "leader", Duration::from_secs(5), &[]);
-        master.fake.leads();
-        master
-    }
-
-    fn start_with(base_path: &str, name: &'static str, hold: Duration, users: &[WebUser]) -> Self {
-        Self::start_waiting(base_path, name, hold, Duration::ZERO, users, None)
-    }
-
-    /// A master without a leader that lets only these in, and has custom routes.
-    pub(crate) fn with_routes(name: &'static str, users: &[WebUser], routes: CustomRoutes) -> Self {
-        Self::start_waiting("", name, Duration::from_secs(5), Duration::ZERO, users, Some(routes))
-    }
-
-    /// A leader whose `/stop` waits for this long until somebody ends the run.
-    pub(crate) fn awaiting_ends(end_wait: Duration) -> Self {
-        let master = Self::start_waiting("", "leader", Duration::from_secs(5), end_wait, &[], None);
-        master.fake.leads();
-        master
-    }
-
-    fn start_waiting(
-        base_path: &str,
-        name: &'static str,
-        hold: Duration,
-        end_wait: Duration,
-        users: &[WebUser],
-        custom_routes: Option<CustomRoutes>,
-    ) -> Self {
-        let role = Role::Following { leader: None };
-        let behind = Behind {
-            leadership: Leadership { term: 1, role, without_leader_ms: 0 },
-            health: Health { is_alive: true, is_draining: false },
-            has_clock_jumped: true,
-            failures: VecDeque::new(),
-            orders: Vec::new(),
-            changes: Vec::new(),
-            outline_takes: Duration::ZERO,
-            remembered: HashMap::new(),
-            state: ClusterState::default(),
-            host: None,
-        };
-        let fake = FakeMaster {
-            name,
-            behind: Arc::new(Mutex::new(behind)),
-            views: Arc::new(watch::channel(None).0),
-            placed_views: Arc::new(watch::channel(PlacedView::default()).0),
-        };
-        let (worker, incarnation) = (WorkerId("w".into()), akrida_model::ids::Incarnation(1));
-        fake.apply(Command::RegisterWorker { worker, incarnation, profile: WorkerProfile::default() }).unwrap();
-        fake.change_access_now(AccessChange::SetRelayKey(RelayKey([7; 32])), Author::default());
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let (slow, outline) = (fake.clone(), akrida::compose::web_parts::outline_scenario());
-        let setup = WebSetup {
-            name: name.into(),
-            cluster: ClusterHandle::new(fake.clone()),
-            custom_routes,
-            build_spec: akrida::compose::web_parts::build_spec(WorkerPolicy::default()),
-            renderers: Renderers {
-                observed: |_| json!([]),
-                summary: |view| json!({"id": view.run.id.to_string()}),
-                stats_requests: |view, _| json!({"state": view.map_or("ready", |view| view.status.as_str())}),
-                live_run: |view| json!({"run": {"id": view.run.id.to_string()}}),
-                series: |points| points.iter().map(|point| point.second).collect(),
-                latencies: |_, endpoint| json!({"endpoint": endpoint.map(|(method, name)| [method, name])}),
-                samples: |_, filter| json!(filter),
-                comparison: |base, new, tolerance| json!([base.run.id.to_string(), new.run.id.to_string(), tolerance]),
-                locust_page: |page| json!({"show_userclass_picker": page.has_class_picker}),
-            },
-            outline_scenario: Arc::new(move |bundle| {
-                let takes = slow.behind().outline_takes;
-                std::thread::sleep(takes);
-                outline(bundle)
-            }),
-            load: RunParams {
-                users: 5,
-                stop_timeout: Duration::from_millis(250),
-                thresholds: vec!["p95 < 300ms".to_owned()],
-                ..RunParams::default()
-            },
-            has_class_picker: true,
-            front_end: None,
-            make_document: akrida::compose::web_parts::make_document(),
-            recent_log: || vec!["ERROR it burns".to_owned(), "a line".to_owned()],
-            metrics: Arc::new(|| Box::pin(async { b"a_metric 1\n".to_vec() })),
-            access: AccessControl::new(
-                AccessPolicy::new(AccessSettings { users: users.to_vec(), ..AccessSettings::default() }).unwrap(),
-            ),
-            https: None,
-            base_path: base_path.into(),
-            hold,
-            end_wait,
-            ready_grace: Duration::from_millis(1_000),
-        };
-        let server = start(listener, setup).unwrap();
-        let port = server.address().port();
-        Self { fake, url: format!("http://127.0.0.1:{port}"), port, _server: server }
-    }
-
-    /// A leader.
-    pub(crate) fn leader() -> Self {
-        let master = Self::start("leader", Duration::from_secs(5));
-        master.fake.leads();
-        master
-    }
-
-    pub(crate) fn post(&self, path: &str, headers: &[(&str, &str)], body: &[u8]) -> HttpReply {
-        let mut all = vec![("content-type", "application/json")];
-        all.extend_from_slice(headers);
-        raw_http::send(&self.url, "POST", path, &all, body).unwrap()
-    }
-
-    /// Starts a run and returns its id.
-    pub(crate) fn start_run(&self) -> String {
-        let started = self.post("/api/v1/runs", &[], b"{}");
-        assert_eq!(started.status, 201, "{}", started.text());
-        started.json()["run"].as_str().unwrap().to_owned()
-    }
-
-    /// Waits until this master was given this order.
-    pub(crate) fn wait_for(&self, order: &str) {
-        let started = Instant::now();
-        while !self.orders().iter().any(|given| given == order) {
-            assert!(started.elapsed() < Duration::from_secs(60), "{order} was never given");
-            std::thread::sleep(Duration::from_millis(20));
-        }
-    }
-
-    /// The names of the orders that this master was given.
-    pub(crate) fn orders(&self) -> Vec<String> {
-        self.fake.behind().orders.iter().map(|(order, _)| order.clone()).collect()
     }
 }

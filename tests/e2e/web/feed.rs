@@ -5,7 +5,7 @@ use std::time::Duration;
 use akrida_web::limits;
 use serde_json::Value;
 
-use super::fake_master::Master;
+use super::served_master::Master;
 use crate::support::feed::Feed;
 use crate::support::raw_http::get;
 

@@ -9,7 +9,7 @@ use akrida::web::ControlError;
 use akrida_config::limits;
 use socket2::{Domain, Socket, Type};
 
-use super::fake_master::Master;
+use super::served_master::Master;
 use crate::support::raw_http::{get, send};
 
 const LONG: Duration = Duration::from_secs(20);

@@ -2,8 +2,8 @@
 
 use akrida::web::{Health, Leadership, Role};
 
-use super::fake_master::Master;
 use super::methods::head;
+use super::served_master::Master;
 use crate::support::raw_http::{get, send};
 
 fn statuses(master: &Master) -> [u16; 3] {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::fake_master::Master;
+use super::served_master::Master;
 
 #[test]
 fn the_same_key_gives_the_same_run() {

@@ -7,8 +7,8 @@ use std::time::Duration;
 use akrida::web::ControlError;
 use akrida_state::command::Refusal;
 
-use super::fake_master::Master;
 use super::fake_scenario::SCENARIO;
+use super::served_master::Master;
 use crate::support::raw_http::{get, send};
 
 fn swarm(master: &Master, form: &str) -> serde_json::Value {

@@ -12,8 +12,8 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use sha2::{Digest, Sha256};
 
-use super::fake_master::Master;
 use super::fake_scenario::SCENARIO;
+use super::served_master::Master;
 use crate::support::feed::Feed;
 use crate::support::raw_http::{Reply, send};
 

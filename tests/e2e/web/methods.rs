@@ -3,7 +3,7 @@
 use std::io::{Read, Write};
 use std::time::Duration;
 
-use super::fake_master::Master;
+use super::served_master::Master;
 use crate::support::raw_http::{connect, get, request, send};
 
 /// All that comes in answer to HEAD.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::fake_master::Master;
+use super::served_master::Master;
 use crate::support::raw_http::{get, send};
 
 const METHODS: [&str; 4] = ["get", "post", "put", "delete"];

@@ -11,8 +11,8 @@ use akrida_model::bundle::Bundle;
 use akrida_state::command::Refusal;
 use akrida_web::limits;
 
-use super::fake_master::Master;
 use super::fake_scenario::bundle;
+use super::served_master::Master;
 use crate::support::raw_http::{connect, get, send};
 
 #[test]

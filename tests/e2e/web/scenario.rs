@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::fake_master::Master;
 use super::fake_scenario::SCENARIO;
+use super::served_master::Master;
 use crate::support::raw_http::get;
 
 fn post(master: &Master, path: &str, body: &Value) -> (u16, Value) {

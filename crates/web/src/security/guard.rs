@@ -204,7 +204,6 @@ impl AppState {
     ) -> Result<Option<Identity>, Failure> {
         let relayed = ask_who(credential, client, was_forwarded);
         let local = async || {
-            self.cluster().read_barrier().await?;
             let known = self.known(credential, hash);
             known.map(|known| HttpResponse::Ok().json(known)).ok_or_else(|| Failure::not_let_in("").into())
         };

@@ -132,10 +132,7 @@ fn require_own_credential(caller: &Caller) -> Result<(), Failure> {
 impl AppState {
     pub(super) async fn listed<T: Serialize>(&self, request: &HttpRequest, list: impl Fn(&Self) -> T) -> Answer {
         let relayed = Relayed::reading(request);
-        let local = async || {
-            self.cluster().read_barrier().await?;
-            Ok(HttpResponse::Ok().json(list(self)))
-        };
+        let local = async || Ok(HttpResponse::Ok().json(list(self)));
         self.at_leader(&relayed, limits::WEB_HOLD, local).await
     }
 

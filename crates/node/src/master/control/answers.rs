@@ -201,8 +201,12 @@ impl MasterControl for Control {
     fn read_barrier(&self) -> Answering<'_, ()> {
         Box::pin(async {
             answered(self.coordinator.send(ProveLeadership)).await?.map_err(control_error)?;
-            answered(self.published.catch_up()).await
+            self.catch_up().await
         })
+    }
+
+    fn catch_up(&self) -> Answering<'_, ()> {
+        Box::pin(answered(self.published.catch_up()))
     }
 
     fn runs(&self) -> Answering<'_, Vec<TrendRun>> {
