@@ -1,6 +1,6 @@
 //! `data`: feeders, of the document or of one class.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use akrida_document::node::{Entry, NodeValue};
@@ -73,12 +73,17 @@ impl<'n> Decoder<'n> {
         Some(in_reach)
     }
 
+    /// Decodes something, and returns the feeders that it draws from instead of noting them.
+    pub(super) fn collect_draws<T>(&mut self, decode: impl FnOnce(&mut Self) -> T) -> (T, BTreeSet<&'n str>) {
+        let outer = std::mem::take(&mut self.names.drawn);
+        let decoded = decode(self);
+        (decoded, std::mem::replace(&mut self.names.drawn, outer))
+    }
+
     /// Decodes something that belongs to a user and not to a task.
     pub(super) fn decode_for_user<T>(&mut self, decode: impl FnOnce(&mut Self) -> T) -> T {
-        let for_tasks = std::mem::take(&mut self.names.drawn);
-        let decoded = decode(self);
-        let for_user = std::mem::replace(&mut self.names.drawn, for_tasks);
-        self.names.drawn_for_user.extend(for_user);
+        let (decoded, drawn) = self.collect_draws(decode);
+        self.names.drawn_for_user.extend(drawn);
         decoded
     }
 

@@ -24,13 +24,10 @@ pub(super) struct Shared<'n> {
 impl<'n> Decoder<'n> {
     /// Decodes and stores the document's default steps.
     pub(super) fn note_default_steps(&mut self, document: &Object<'n>) {
-        let drawn_before = std::mem::take(&mut self.names.drawn);
         let shared = self.all(document.given(KEYS), |decoder, (key, at)| {
-            let steps = decoder.steps(&at);
-            let drawn = std::mem::take(&mut decoder.names.drawn);
+            let (steps, drawn) = decoder.collect_draws(|decoder| decoder.steps(&at));
             Some((key, Shared { steps: steps?, bytes: at.node.bytes(), drawn }))
         });
-        self.names.drawn = drawn_before;
         self.default_steps = shared.unwrap_or_default().into_iter().collect();
     }
 

@@ -74,12 +74,10 @@ impl<'n> Decoder<'n> {
         // A named set is always used inside another set.
         let depth = std::mem::replace(&mut self.set_depth, 1);
         let outer_bytes = std::mem::replace(&mut self.sets.current_bytes, cursor.node.bytes());
-        let outer_drawn = std::mem::take(&mut self.names.drawn);
         self.sets.stack.push(name);
-        let set = self.named_set(&cursor);
+        let (set, drawn) = self.collect_draws(|decoder| decoder.named_set(&cursor));
         self.sets.stack.pop();
         let bytes = std::mem::replace(&mut self.sets.current_bytes, outer_bytes);
-        let drawn = std::mem::replace(&mut self.names.drawn, outer_drawn);
         self.set_depth = depth;
         let state = set.map_or(SetState::Refused, |set| SetState::Done { set, bytes, drawn });
         self.sets.by_name.insert(name, NamedSet { cursor, state });
