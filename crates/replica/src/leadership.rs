@@ -11,8 +11,9 @@ use crate::limits;
 use crate::log_growth::LogGrowth;
 use crate::output::Output;
 
-/// Marks the message that ends a transfer which no fail-back may undo. raft-rs leaves this field alone.
-const OPERATOR: &[u8] = b"operator";
+/// Marks the message that ends a transfer which no fail-back may undo. raft-rs leaves this field alone, and
+/// older masters expect these bytes.
+const NO_FAIL_BACK: &[u8] = b"operator";
 
 /// What is known of leadership.
 #[derive(Debug, Default)]
@@ -152,7 +153,7 @@ impl Replica {
         self.report_reach(message);
         match message.get_msg_type() {
             MessageType::MsgTimeoutNow if self.leadership.transfer.is_some_and(TransferReason::prevents_fail_back) => {
-                message.context = OPERATOR.into();
+                message.context = NO_FAIL_BACK.into();
             }
             MessageType::MsgAppendResponse | MessageType::MsgHeartbeatResponse => {
                 message.priority = self.config.priority;
@@ -164,7 +165,7 @@ impl Replica {
     /// Records what a message reveals about its sender.
     pub(super) fn record_contact(&mut self, message: &Message) {
         let kind = message.get_msg_type();
-        if kind == MessageType::MsgTimeoutNow && message.context == OPERATOR {
+        if kind == MessageType::MsgTimeoutNow && message.context == NO_FAIL_BACK {
             self.leadership.held = Some(message.term + 1);
         }
         if self.node.raft.prs().get(message.from).is_none() {
