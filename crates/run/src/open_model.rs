@@ -87,9 +87,11 @@ mod tests {
     use std::time::Duration;
 
     use akrida_model::plan::rate::SpawnRate;
+    use akrida_scenario::Format;
     use akrida_scenario::model::UserStage;
 
     use super::*;
+    use crate::kinds::scenario_file::ScenarioText;
 
     fn params(users: u64, max_users: Option<u64>) -> RunParams {
         RunParams { arrival_rate_per_s: Some(200.0), users, max_users, ..RunParams::default() }
@@ -111,6 +113,21 @@ mod tests {
         assert_eq!((open.distribution, open.late, open.users_max), (Distribution::Poisson, LatePolicy::Drop, 30));
         let bounds = [params(1, None), params(7, None), params(1, Some(1))];
         assert_eq!(bounds.map(|params| plan(&Load::default(), &params).users_max), [1_000, 7, 1]);
+    }
+
+    #[test]
+    fn rows_for_each_user_are_underused_only_if_tasks_use_them() {
+        let is_underused = |login: &str, task: &str| {
+            let text = format!(
+                "host: http://a\ndata: {{ ids: {{ file: ids.csv, per: user }} }}\n\
+                 users: {{ A: {{ on_start: [ '{login}' ], tasks: {{ t: '{task}' }} }} }}\n"
+            );
+            let text = ScenarioText { name: "ids.yml".to_owned(), format: Format::Yaml, text };
+            let scenario = text.compile(&|_| Ok(b"id\n1\n2\n".to_vec())).unwrap();
+            !find_underused_rows(&scenario, &params(1, None)).is_empty()
+        };
+        let id = "/{{ ids.id }}";
+        assert_eq!([is_underused(id, "/"), is_underused("/", id), is_underused(id, id)], [false, true, true]);
     }
 
     #[test]
