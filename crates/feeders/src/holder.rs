@@ -37,7 +37,7 @@ impl RowHolder {
     }
 
     /// The next row of a feeder; with `per: user` always the same. While others have all rows of one that recycles, a user
-    /// keeps its row, or waits if it has none. `is_starting` holds until its first task.
+    /// keeps its row, or waits if it has none. `is_starting` marks a row for a login.
     ///
     /// # Errors
     /// If there is no such feeder, or no row is left.

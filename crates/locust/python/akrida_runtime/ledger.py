@@ -208,13 +208,10 @@ def adopt(greenlet: Any) -> Progress:
     return progress
 
 
-def is_starting(owner: Any) -> bool:
-    """Whether a user is in its own `on_start`, or in that of a task set before its first task has ended."""
-    progress = adopt(owner)
+def is_starting(owner: Any, has_row: bool) -> bool:
+    """Whether a user is in its own `on_start`, or draws its first row of a file in that of a task set."""
     stack = frames(sys._getframe() if owner is getcurrent() else owner.gr_frame)
-    return not progress.is_working or (
-        not progress.has_ended_task and any(frame.f_code.co_name == "on_start" for frame in stack)
-    )
+    return not adopt(owner).is_working or (not has_row and any(frame.f_code.co_name == "on_start" for frame in stack))
 
 
 def is_ending() -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 import os
 import weakref
-from collections import Counter
+from collections import Counter, defaultdict
 from time import monotonic
 from types import FrameType
 from typing import Any, NoReturn
@@ -60,6 +60,7 @@ class Rows:
         self.answers: dict[int, Any] = {}
         # By the greenlet of their user.
         self.holders: dict[Any, int] = {}
+        self.feeders_drawn: defaultdict[Any, set[str]] = defaultdict(set)
         self.out_of_rows: weakref.WeakSet[Any] = weakref.WeakSet()
         # Users that have ended for lack of a row, by class.
         self.ended: Counter[str] = Counter()
@@ -76,16 +77,17 @@ class Rows:
             self.holders[owner] = next(self.ids)
             user_class = type(owner.args[0]).__name__
             owner.rawlink(lambda ended: self.release(ended, user_class))
-        number, began = next(self.ids), monotonic()
+        number, began, drawn = next(self.ids), monotonic(), self.feeders_drawn[owner]
         self.answers[number] = pending = AsyncResult()
         try:
-            user = {"holder": self.holders[owner], "is_starting": is_starting(owner)}
+            user = {"holder": self.holders[owner], "is_starting": is_starting(owner, feeder in drawn)}
             self.link.emit("draw", {"id": number, "feeder": feeder, **user})
             answer = pending.get()
         finally:
             del self.answers[number]
             note_row_wait(owner, feeder, monotonic() - began)
         if "row" in answer:
+            drawn.add(feeder)
             row: dict[str, Any] = answer["row"]
             return row
         if answer["reason"] == "unknown_feeder":
@@ -105,6 +107,7 @@ class Rows:
 
     def release(self, owner: Any, user_class: str) -> None:
         self.ended[user_class] += owner in self.out_of_rows
+        del self.feeders_drawn[owner]
         self.link.emit("release", self.holders.pop(owner))
 
     def take_answer(self, answer: dict[str, Any]) -> None:
