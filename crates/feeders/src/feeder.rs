@@ -107,7 +107,8 @@ impl RunFeeder {
     }
 
     /// Whether a user has found that no row is left for good.
-    pub(crate) fn has_run_out(&self) -> bool {
+    #[must_use]
+    pub fn has_run_out(&self) -> bool {
         self.feeder.pick != Pick::Unique(OnExhausted::Recycle) && self.has_logged.load(Ordering::Relaxed)
     }
 

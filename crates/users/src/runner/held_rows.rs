@@ -35,8 +35,11 @@ impl HeldRows {
     pub(crate) fn none(context: &SharedContext, class: usize) -> Self {
         let feeders = &context.scenario.classes[class].feeders;
         let mut rows: Vec<Held> = feeders.iter().map(|feeder| Held { feeder: *feeder, row: None }).collect();
-        // First those that may have no row left, so that a user that ends for want of one has drawn no others in vain.
-        rows.sort_by_key(|held| !matches!(context.feeders.get(held.feeder).feeder.pick, Pick::Unique(_)));
+        // First those that have no row left, then those that may have none: a user that ends draws no others in vain.
+        rows.sort_by_key(|held| {
+            let source = context.feeders.get(held.feeder);
+            (!source.has_run_out(), !matches!(source.feeder.pick, Pick::Unique(_)))
+        });
         Self { rows, context: Rc::clone(context) }
     }
 
