@@ -213,6 +213,26 @@ def test_only_the_end_of_the_rows_for_tasks_excuses_missing_load(place, tmp_path
 
 
 @extended
+def test_users_that_leave_for_lack_of_rows_do_not_end_the_iterations_in_silence(process, tmp_path):
+    (tmp_path / "ids.csv").write_text("id\n" + "".join(f"{number}\n" for number in range(40)))
+    data = "load: { users: 2, iterations: 1000 }\ndata: { ids: { file: ids.csv, pick: unique } }\n"
+    text = LENIENT + data + f"users: {{ U: {{ wait_time: 0.1, {LOGIN}, tasks: {{ t: / }} }} }}"
+    gaps, _ = run(process, tmp_path, lambda _: OK, text)
+    assert "40 of 1,000 iterations were completed: a data file" in gaps["iterations_incomplete"]
+
+
+@extended
+def test_the_end_of_the_rows_for_tasks_uses_up_no_accounts(process, tmp_path):
+    (tmp_path / "ids.csv").write_text("id\n1\n2\n3\n4\n5\n")
+    data = "data: { ids: { file: ids.csv, pick: unique, per: user }, words: { file: ids.csv, pick: unique } }\n"
+    text = LENIENT + data + f"users: {{ U: {{ {LOGIN}, {TASK.replace('any', 'words')} }} }}"
+    with serve(lambda _: OK) as target:
+        checks = process.run(tmp_path, target, text, "-u4", "-t6s", "--arrival-rate=4/s")["verdict"]["checks"]
+    assert not [check for check in checks if check["status"] in ("gap", "invalid")], checks
+    assert [check["subject"] for check in checks if check["code"] == "users_out_of_rows"] == ["words"]
+
+
+@extended
 def test_a_lack_of_rows_for_users_excuses_no_missing_iterations(process, tmp_path):
     (tmp_path / "ids.csv").write_text("id\n1\n2\n")
     text = "load: { users: 10, iterations: 40 }\n" + write_test_with_rows("scenario", "user", "stop_user")
@@ -258,8 +278,8 @@ def test_rows_for_a_login_are_for_users_without_per_user(process, tmp_path, body
 
 
 TASK_SET = """
-import akrida
-from locust import HttpUser, TaskSet, constant, task
+import akrida, time
+from locust import HttpUser, SequentialTaskSet, TaskSet, constant, task
 
 ids = akrida.data("ids.csv", pick="unique")
 
@@ -277,11 +297,30 @@ class U(HttpUser):
 """
 
 
+BROWSES_FIRST = TASK_SET.replace("tasks = [Visit]", "tasks = [Browse]").replace(
+    "class U(", 'class Browse(SequentialTaskSet):\n    tasks = [lambda own: own.client.get("/"), Visit]\n\nclass U('
+)
+ENTERS_AGAIN = TASK_SET.replace('self.client.get("/")', 'self.client.get("/")\n        self.interrupt(False)')
+
+
 @extended
-def test_a_row_for_the_first_task_set_is_one_for_the_user(process, tmp_path):
-    (tmp_path / "ids.csv").write_text("id\n1\n2\n")
-    gaps, _ = run(process, tmp_path, lambda _: OK, TASK_SET, "-u4", "-r100", "-t6s")
-    assert "users_gone" in gaps
+@pytest.mark.parametrize(
+    ("text", "rows", "load", "code"),
+    [
+        (TASK_SET, 2, "-r100", "users_gone"),
+        (BROWSES_FIRST, 2, "-r100", "users_gone"),
+        (TASK_SET.replace('get("/")', 'get("/"); time.sleep(1)'), 2, "--arrival-rate=10/s", "arrivals_lost"),
+        (ENTERS_AGAIN, 40, "-r100", None),
+    ],
+    ids=["at_once", "after_a_task", "with_arrivals", "for_each_entry"],
+)
+def test_a_users_first_row_for_a_task_set_is_its_own(process, tmp_path, text, rows, load, code):
+    (tmp_path / "ids.csv").write_text("id\n" + "".join(f"{number}\n" for number in range(rows)))
+    with serve(lambda _: OK) as target:
+        checks = process.run(tmp_path, target, text, "-u4", "-t6s", load)["verdict"]["checks"]
+    grave = [check["code"] for check in checks if check["status"] in ("gap", "invalid")]
+    assert any(check["code"] == "users_out_of_rows" for check in checks), checks
+    assert code in grave if code else not grave, checks
 
 
 READS_AT_THE_STOP = """

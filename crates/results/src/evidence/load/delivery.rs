@@ -18,7 +18,7 @@ use crate::view::{ArrivalsView, RunView};
 pub(super) fn check(run: &Run, view: &RunView, scope: Scope) -> Vec<Check> {
     let excused = excused_arrivals(run, &view.incidents.users_out_of_rows);
     let invalid_ppm = run.spec().validity.invalid_lost_ppm;
-    let had_rows = view.incidents.users_out_of_rows.is_empty();
+    let had_rows = view.incidents.users_out_of_rows.is_empty() && !lacks_user_rows(run);
     let arrivals = view.arrivals.and_then(|arrivals| check_arrivals(arrivals, invalid_ppm, excused, had_rows));
     let held_back = run.stats().total.generator_errors.contains_key(NO_MEMORY_FOR_USERS).then(|| {
         let text = "some users did not start: a worker had no memory left for them";
@@ -79,12 +79,12 @@ fn check_load(run: &Run, view: &RunView, load: &LoadView, scope: Scope) -> Vec<C
                 format!("{} of {} iterations were not started", grouped(iterations.remaining()), grouped(planned)),
             );
         }
-        // Any other end is the test's own choice, or has a check of its own.
-        let is_out_of_work = !view.incidents.users_out_of_rows.is_empty() && !lacks_user_rows(run);
-        let is_out_of_time = run.stop_reason() == Some(StopReason::RunTime) && !is_out_of_work;
-        if scope == Scope::Ended && is_out_of_time && !is_reached(completed.saturating_add(unaccounted), planned) {
+        if scope == Scope::Ended
+            && !is_reached(completed.saturating_add(unaccounted), planned)
+            && let Some(cause) = describe_unplanned_end(run, view)
+        {
             let [done, all] = [completed, planned].map(grouped);
-            let text = format!("only {done} of {all} iterations were completed in the run time");
+            let text = format!("only {done} of {all} iterations were completed{cause}");
             let gap = Check::new(Code::IterationsIncomplete, Status::Gap, text);
             checks.push(gap.with_counts(planned, completed).since(RELEASE_0_4));
         }
@@ -93,11 +93,23 @@ fn check_load(run: &Run, view: &RunView, load: &LoadView, scope: Scope) -> Vec<C
     checks.into_iter().map(|check| check.of_load(&classes)).collect()
 }
 
+/// What has kept iterations from running. Any other end is the test's own choice, or has a check of its own.
+fn describe_unplanned_end(run: &Run, view: &RunView) -> Option<&'static str> {
+    match run.stop_reason() {
+        Some(StopReason::DataExhausted) => None,
+        _ if lacks_user_rows(run) => Some(": a data file had no row for a user"),
+        Some(StopReason::RunTime) if view.incidents.users_out_of_rows.is_empty() => Some(" in the run time"),
+        _ => None,
+    }
+}
+
 /// Users that went without a row, and rows that stayed unused meanwhile.
 pub(super) fn check_rows(run: &Run, view: &RunView) -> Vec<Check> {
     let out_of_rows = &view.incidents.users_out_of_rows;
+    // Each arrival that is dropped for lack of a row counts as a user.
+    let ended = if view.arrivals.is_some() { "ended or did not start" } else { "ended" };
     let note = |(feeder, users): (_, &u64)| {
-        let text = format!("{} ended because data feeder `{feeder}` had no rows left", count_of(*users, "user"));
+        let text = format!("{} {ended} because data feeder `{feeder}` had no rows left", count_of(*users, "user"));
         Check::new(Code::UsersOutOfRows, Status::Note, text).about(feeder).with_counts(0, *users)
     };
     let is_stopped = run.stop_reason() == Some(StopReason::DataExhausted);
