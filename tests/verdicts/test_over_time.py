@@ -222,6 +222,17 @@ def test_users_that_leave_for_lack_of_rows_do_not_end_the_iterations_in_silence(
 
 
 @extended
+@pytest.mark.parametrize("place", ["process", "cluster"], indirect=True)
+@pytest.mark.parametrize("kind", ["scenario", "locustfile"])
+def test_the_rows_for_tasks_may_run_out_during_a_ramp(place, tmp_path, kind):
+    (tmp_path / "ids.csv").write_text("id\n1\n2\n")
+    text = write_test_with_rows(kind, "iteration", "stop_user")
+    with serve(lambda _: OK) as target:
+        checks = place.run(tmp_path, target, text, "-u8", "-r1", "-t10s")["verdict"]["checks"]
+    assert not {"load_shortfall", "users_not_reached", "users_gone"} & {check["code"] for check in checks}, checks
+
+
+@extended
 def test_the_end_of_the_rows_for_tasks_uses_up_no_accounts(process, tmp_path):
     (tmp_path / "ids.csv").write_text("id\n1\n2\n3\n4\n5\n")
     data = "data: { ids: { file: ids.csv, pick: unique, per: user }, words: { file: ids.csv, pick: unique } }\n"

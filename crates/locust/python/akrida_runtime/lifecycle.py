@@ -23,7 +23,7 @@ from .local_modules import is_of_project
 from .notices import notices
 from .patching import frames, wrap
 from .ramp_steps import STEP_S, Steps
-from .rows import Rows
+from .rows import count_out_of_rows
 from .user_state import Phase, find_state, is_in_on_stop, is_killed, is_stopping, told_to_stop, watch_on_stop
 from .users import STOP_GRACE_S
 
@@ -65,8 +65,7 @@ class UserLifecycle(Group):  # type: ignore[misc]
         self, spawn: Callable[..., Any], user_classes_spawn_count: dict[str, int], wait: bool = False
     ) -> Any:
         is_step = gevent.getcurrent() is self.runner.spawning_greenlet
-        # Users that have ended for lack of a row keep their places.
-        out_of_rows = Rows.current.ended if isinstance(Rows.current, Rows) else Counter()
+        out_of_rows = count_out_of_rows()
         counts = missing = {name: max(count - out_of_rows[name], 0) for name, count in user_classes_spawn_count.items()}
         if is_step:
             counts = self.steps.begin_step(missing)

@@ -6,6 +6,8 @@ import math
 import time
 from typing import Any
 
+from .rows import count_out_of_rows
+
 # The time that Locust gives each step of a ramp.
 STEP_S = 1.0
 # Orders that are meant to be a second apart may arrive a little closer.
@@ -44,7 +46,7 @@ class LocalSteps(Steps):
         self.began_at, self.rate_per_s = time.monotonic(), rate_per_s
 
     def begin_step(self, missing: dict[str, int]) -> dict[str, int]:
-        self.before = sum(self.runner.user_classes_count.values())
+        self.before = sum(self.runner.user_classes_count.values()) + sum(count_out_of_rows().values())
         self.after, self.starts_before = self.before + sum(missing.values()), self.runner.user_greenlets.starts
         return missing
 

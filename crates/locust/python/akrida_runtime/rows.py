@@ -120,3 +120,8 @@ class Rows:
             Rows.current = None
         for pending in self.answers.values():
             pending.set({"reason": "exhausted"})
+
+
+def count_out_of_rows() -> Counter[str]:
+    """The users of each class that have ended for lack of a row. They keep their places in a ramp."""
+    return Rows.current.ended if isinstance(Rows.current, Rows) else Counter()
