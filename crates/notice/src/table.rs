@@ -91,7 +91,7 @@ codes! {
         "A signal, the web UI or a lack of rows for its users stopped the run, or its search had not ended. A stop by another client fails any run."
         "Let the run end, or add rows.",
     IterationsIncomplete "iterations_incomplete" Load Gap 6 class:
-        "Under 90 % of the iterations ran, for lack of time or of rows, or users with `iterations_per_user` had no worker."
+        "Under 90 % of the iterations ran, for lack of time or of rows for users, or users with `iterations_per_user` had no worker."
         "Run longer, or add users or rows.",
     StatisticsMissing "statistics_missing" Requests Invalid 6 worker:
         "A worker's last statistics never came." "Read that worker's log, and repeat the run.",
