@@ -2,11 +2,11 @@
 
 use actix_web::HttpResponse;
 use actix_web::web::{Data, Path, Query};
-use akrida_api::run_id;
 use serde::Deserialize;
 
 use crate::app_state::AppState;
 use crate::failure::Failure;
+use crate::series::view_of;
 
 /// An endpoint whose latencies are wanted beside those of the whole run.
 #[derive(Debug, Deserialize)]
@@ -23,8 +23,7 @@ pub(super) async fn of_run(
     of: Query<Endpoint>,
     app: Data<AppState>,
 ) -> Result<HttpResponse, Failure> {
-    let run = run_id(&id).ok_or_else(Failure::no_such_run)?;
-    let view = app.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)?;
+    let view = view_of(&id, &app).await?;
     let endpoint = of.name.as_deref().map(|name| (&*of.method, name));
     Ok(HttpResponse::Ok().json((app.setup.renderers.latencies)(&view, endpoint)))
 }

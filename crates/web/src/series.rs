@@ -92,7 +92,7 @@ async fn ranking(id: Path<String>, query: Query<RankingQuery>, app: Data<AppStat
     Ok(HttpResponse::Ok().json(off_thread(move || WorkerRanking::rank(&view, sort, tag.as_deref(), limit)).await?))
 }
 
-async fn view_of(id: &str, app: &AppState) -> Result<Arc<RunView>, Failure> {
+pub(super) async fn view_of(id: &str, app: &AppState) -> Result<Arc<RunView>, Failure> {
     let run = run_id(id).ok_or_else(Failure::no_such_run)?;
     app.cluster().latest_view(run).await?.ok_or_else(Failure::no_such_run)
 }

@@ -181,7 +181,7 @@ impl MasterControl for Control {
                 self.keep_start(started);
             }
             // The client reads the views right after the response, so they must include the change.
-            answered(self.published.catch_up()).await?;
+            self.catch_up().await?;
             given.map_err(control_error)
         })
     }
