@@ -18,6 +18,17 @@ pub struct RowHolder {
     has_run_out: bool,
 }
 
+/// Where in its code a user draws a row.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CallSite {
+    /// Before its first task, as for a login.
+    UserStart,
+    /// On entering a task set. Only the first such row is its own, because it may enter again.
+    TaskSetStart,
+    /// Anywhere else.
+    Task,
+}
+
 /// Why a user gets no row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoRow {
@@ -37,11 +48,11 @@ impl RowHolder {
     }
 
     /// The next row of a feeder; with `per: user` always the same. While others have all rows of one that recycles, a user
-    /// keeps its row, or waits if it has none. `is_starting` marks a row for a login.
+    /// keeps its row, or waits if it has none.
     ///
     /// # Errors
     /// If there is no such feeder, or no row is left.
-    pub async fn next(&mut self, name: &str, is_starting: bool) -> Result<Row, NoRow> {
+    pub async fn next(&mut self, name: &str, site: CallSite) -> Result<Row, NoRow> {
         let feeders = Arc::clone(&self.feeders);
         let at = feeders.feeders.iter().position(|one| *one.feeder.name == *name).ok_or(NoRow::UnknownFeeder)?;
         let (source, held) = (feeders.get(at), self.rows.get(&at).copied());
@@ -57,7 +68,8 @@ impl RowHolder {
                 if !std::mem::replace(&mut self.has_run_out, true) {
                     source.count_user_out_of_rows();
                 }
-                return Err(if source.refuse(is_starting) { NoRow::TooManyUsers } else { NoRow::Exhausted });
+                let is_for_user = site == CallSite::UserStart || (site == CallSite::TaskSetStart && held.is_none());
+                return Err(if source.refuse(is_for_user) { NoRow::TooManyUsers } else { NoRow::Exhausted });
             }
         }
         self.rows.get(&at).and_then(|number| Row::find(&source.feeder.table, *number)).ok_or(NoRow::Exhausted)
@@ -90,7 +102,7 @@ mod tests {
 
     /// `None` if it has to wait.
     fn next(user: &mut RowHolder) -> Option<Result<String, NoRow>> {
-        Some(user.next("ids", false).now_or_never()?.map(|row| row.value("id").expect("a column").to_string()))
+        Some(user.next("ids", CallSite::Task).now_or_never()?.map(|row| row.value("id").expect("a column").to_string()))
     }
 
     #[test]
@@ -100,7 +112,18 @@ mod tests {
         assert_eq!([next(&mut c), next(&mut c)], [const { Some(Err(NoRow::TooManyUsers)) }; 2]);
         let counted = feeders.take_users_out_of_rows(&mut Measurements::default());
         assert_eq!(counted.0.into_values().collect::<Vec<_>>(), [1]);
-        assert_eq!(a.next("other", false).now_or_never().and_then(Result::err), Some(NoRow::UnknownFeeder));
+        assert_eq!(a.next("other", CallSite::Task).now_or_never().and_then(Result::err), Some(NoRow::UnknownFeeder));
+    }
+
+    #[test]
+    fn only_the_first_row_for_a_task_set_is_the_users_own() {
+        let (_, [mut a, mut b, mut c]) = users(OnExhausted::StopUser, Per::Iteration);
+        assert_eq!([next(&mut a), next(&mut b)], ["a", "b"].map(|id| Some(Ok(id.to_owned()))));
+        let refuse = |user: &mut RowHolder, site| user.next("ids", site).now_or_never().and_then(Result::err);
+        assert_eq!(refuse(&mut a, CallSite::TaskSetStart), Some(NoRow::Exhausted));
+        assert_eq!(refuse(&mut b, CallSite::UserStart), Some(NoRow::TooManyUsers));
+        assert_eq!(refuse(&mut c, CallSite::Task), Some(NoRow::Exhausted));
+        assert_eq!(refuse(&mut c, CallSite::TaskSetStart), Some(NoRow::TooManyUsers));
     }
 
     #[test]

@@ -27,7 +27,7 @@ use akrida_model::stats::metrics::builtin::INTERVALS_WITHOUT_USER_ROWS;
 use akrida_scenario::data::{Feeder, Pick};
 use akrida_scenario::model::Scenario;
 pub use feeder::RunFeeder;
-pub use holder::{NoRow, RowHolder};
+pub use holder::{CallSite, NoRow, RowHolder};
 use round_robin::DrawPlan;
 use shared_stock::SharedStock;
 use stock::Source;

@@ -208,10 +208,12 @@ def adopt(greenlet: Any) -> Progress:
     return progress
 
 
-def is_starting(owner: Any, has_row: bool) -> bool:
-    """Whether a user is in its own `on_start`, or draws its first row of a file in that of a task set."""
+def find_call_site(owner: Any) -> str:
+    """Where a user is in its code, as a `CallSite` of the feeders."""
+    if not adopt(owner).is_working:
+        return "user_start"
     stack = frames(sys._getframe() if owner is getcurrent() else owner.gr_frame)
-    return not adopt(owner).is_working or (not has_row and any(frame.f_code.co_name == "on_start" for frame in stack))
+    return "task_set_start" if any(frame.f_code.co_name == "on_start" for frame in stack) else "task"
 
 
 def is_ending() -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 import os
 import weakref
-from collections import Counter, defaultdict
+from collections import Counter
 from time import monotonic
 from types import FrameType
 from typing import Any, NoReturn
@@ -14,7 +14,7 @@ import gevent
 from gevent.event import AsyncResult
 
 from .channel import Channel
-from .ledger import is_starting, note_out_of_rows, note_row_wait
+from .ledger import find_call_site, note_out_of_rows, note_row_wait
 from .user_state import Phase, find_state
 
 # For the outline. `DataFile` in Rust describes the keys.
@@ -60,7 +60,6 @@ class Rows:
         self.answers: dict[int, Any] = {}
         # By the greenlet of their user.
         self.holders: dict[Any, int] = {}
-        self.feeders_drawn: defaultdict[Any, set[str]] = defaultdict(set)
         self.out_of_rows: weakref.WeakSet[Any] = weakref.WeakSet()
         # Users that have ended for lack of a row, by class.
         self.ended: Counter[str] = Counter()
@@ -77,17 +76,16 @@ class Rows:
             self.holders[owner] = next(self.ids)
             user_class = type(owner.args[0]).__name__
             owner.rawlink(lambda ended: self.release(ended, user_class))
-        number, began, drawn = next(self.ids), monotonic(), self.feeders_drawn[owner]
+        number, began = next(self.ids), monotonic()
         self.answers[number] = pending = AsyncResult()
         try:
-            user = {"holder": self.holders[owner], "is_starting": is_starting(owner, feeder in drawn)}
+            user = {"holder": self.holders[owner], "site": find_call_site(owner)}
             self.link.emit("draw", {"id": number, "feeder": feeder, **user})
             answer = pending.get()
         finally:
             del self.answers[number]
             note_row_wait(owner, feeder, monotonic() - began)
         if "row" in answer:
-            drawn.add(feeder)
             row: dict[str, Any] = answer["row"]
             return row
         if answer["reason"] == "unknown_feeder":
@@ -107,7 +105,6 @@ class Rows:
 
     def release(self, owner: Any, user_class: str) -> None:
         self.ended[user_class] += owner in self.out_of_rows
-        del self.feeders_drawn[owner]
         self.link.emit("release", self.holders.pop(owner))
 
     def take_answer(self, answer: dict[str, Any]) -> None:

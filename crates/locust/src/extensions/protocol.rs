@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use akrida_feeders::NoRow;
+use akrida_feeders::{CallSite, NoRow};
 use akrida_scenario::data::row::Row;
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -64,9 +64,23 @@ pub(super) enum FromProcess {
     /// This user was not started, because the process takes none any more.
     Refused(u64),
     /// A user wants its next row. The process chooses the numbers.
-    Draw { id: u64, holder: u64, feeder: String, is_starting: bool },
+    Draw {
+        id: u64,
+        holder: u64,
+        feeder: String,
+        #[serde(with = "CallSiteName")]
+        site: CallSite,
+    },
     /// This holder has ended, and its rows are free.
     Release(u64),
+}
+
+#[derive(Deserialize)]
+#[serde(remote = "CallSite", rename_all = "snake_case")]
+enum CallSiteName {
+    UserStart,
+    TaskSetStart,
+    Task,
 }
 
 fn as_object<S: Serializer>(row: &Row, serializer: S) -> Result<S::Ok, S::Error> {

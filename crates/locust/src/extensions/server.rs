@@ -6,7 +6,7 @@ use std::os::unix::net as blocking;
 use std::sync::Arc;
 
 use actix::ArbiterHandle;
-use akrida_feeders::{NoRow, RowHolder, RunFeeders};
+use akrida_feeders::{CallSite, NoRow, RowHolder, RunFeeders};
 use akrida_os::LocalAddress;
 use akrida_users::shared::remote::RemoteStatus;
 use bytes::BytesMut;
@@ -129,13 +129,13 @@ impl Connection {
             FromProcess::Ended(user) => report(user, RemoteStatus::Ended),
             FromProcess::OutOfRows(user) => report(user, RemoteStatus::OutOfRows),
             FromProcess::Refused(user) => report(user, RemoteStatus::Lost),
-            FromProcess::Draw { id, holder, feeder, is_starting } => {
+            FromProcess::Draw { id, holder, feeder, site } => {
                 let (draws, _) = self.holders.entry(holder).or_insert_with(|| {
                     let (draws, queued) = mpsc::channel(limits::EXTENSION_QUEUE_MAX);
                     let holder = RowHolder::new(Arc::clone(&self.feeders));
                     (draws, tokio::spawn(draw_rows(holder, queued, self.outbox.clone())).abort_handle())
                 });
-                if draws.try_send(Draw { id, feeder, is_starting }).is_err() {
+                if draws.try_send(Draw { id, feeder, site }).is_err() {
                     self.outbox.send(ToProcess::NoRow { id, reason: NoRow::UnknownFeeder });
                 }
             }
@@ -155,12 +155,12 @@ impl Drop for Connection {
 struct Draw {
     id: u64,
     feeder: String,
-    is_starting: bool,
+    site: CallSite,
 }
 
 async fn draw_rows(mut holder: RowHolder, mut draws: mpsc::Receiver<Draw>, outbox: Outbox) {
-    while let Some(Draw { id, feeder, is_starting }) = draws.recv().await {
-        let answer = match holder.next(&feeder, is_starting).await {
+    while let Some(Draw { id, feeder, site }) = draws.recv().await {
+        let answer = match holder.next(&feeder, site).await {
             Ok(row) => ToProcess::Row { id, row },
             Err(reason) => ToProcess::NoRow { id, reason },
         };
