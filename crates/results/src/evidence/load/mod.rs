@@ -78,8 +78,11 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let shares = LoadTotals::find_least_share(&view.load_totals, &[]).into_iter().chain(of_arrivals);
     // An arrival is delivered once it has started.
     let of_users = ledger.as_ref().filter(|_| of_arrivals.is_none()).map_or(1.0, Ledger::find_delivered_share);
-    let percent = shares.reduce(f64::min).map(|share| 100.0 * share * of_users);
     let iterations = || view.loads.iter().filter_map(|load| load.iterations);
+    // So is an iteration. Users that have none left are finished, so their time does not show what is missing.
+    let of_iterations = iterations().filter(|one| ledger.is_some() && one.planned > 0);
+    let of_iterations = of_iterations.map(|one| 1.0 - one.remaining() as f64 / one.planned as f64).fold(1.0, f64::min);
+    let percent = shares.reduce(f64::min).map(|share| 100.0 * (share * of_users).min(of_iterations));
     let users = Users::from_run(run).count();
     let amounts = [
         (users, "users"),
