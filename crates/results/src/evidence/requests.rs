@@ -7,11 +7,12 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements, NO_MEMORY_FOR_USERS, STATISTICS_LOST};
 use akrida_model::stats::metrics::builtin::{
     AUTH_RETRIES, BUSY_LOOP_PAUSES, CREDENTIALS_WITHHELD, INTERRUPTED, INTERRUPTED_ITERATIONS, ITERATION_STALLS,
-    REJECTED_REFRESHES,
+    REJECTED_REFRESHES, STOP_TIMEOUTS,
 };
 use akrida_model::stats::unanswered::RequestState;
 use akrida_model::stop_reason::StopReason;
 use akrida_notice::Code;
+use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::limits::GENERATOR_ERRORS_INVALID_PERMILLE;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
@@ -35,9 +36,15 @@ pub(super) fn check(run: &Run, scope: Scope) -> Vec<Check> {
         checks.extend([check_idle(run), check_unmeasured(total), check_unnamed(total)].into_iter().flatten());
         checks.extend(check_cancelled(run));
         checks.extend(
-            [check_refreshes(total), check_withheld(total), check_iterations(total), check_versions(run)]
-                .into_iter()
-                .flatten(),
+            [
+                check_refreshes(total),
+                check_withheld(total),
+                check_iterations(total),
+                check_stops(run),
+                check_versions(run),
+            ]
+            .into_iter()
+            .flatten(),
         );
         checks.extend(check_uncounted(total));
     }
@@ -54,11 +61,12 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let unreported = count_unreported(total);
     let uncounted = total.omissions.uncounted().map(|(_, count)| count).fold(0, u64::saturating_add);
     let sent = ended.saturating_add(unanswered);
-    // A script reports only whole iterations as interrupted, and not the requests that they had in flight.
-    let verb = if run.spec().is_segmented() { "ended" } else { "sent" };
+    // Neither a script nor Locust's own worker reports the requests that it had in flight.
+    let knows_unanswered = !run.spec().is_segmented() && !has_stop_timeouts(run);
+    let verb = if knows_unanswered { "sent" } else { "ended" };
     let mut text = format!("{} {verb}, {} failed", grouped(sent), grouped(view.total.failures));
     let rest = [
-        (unanswered, "unanswered", !run.spec().is_segmented()),
+        (unanswered, "unanswered", knows_unanswered || (has_stop_timeouts(run) && unanswered > 0)),
         (
             total.count(&INTERRUPTED_ITERATIONS),
             "iterations interrupted",
@@ -71,7 +79,7 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     text.extend(
         rest.iter().filter(|(.., is_shown)| *is_shown).map(|(count, what, _)| format!(", {} {what}", grouped(count))),
     );
-    if unreported > 0 {
+    if unreported > 0 || has_stop_timeouts(run) {
         text += "; more may be unreported";
     }
     if run.stats().segment > 0 {
@@ -229,6 +237,23 @@ fn check_iterations(total: &Measurements) -> Option<Check> {
         "{count} had been without progress for up to {longest_s:.1} s when interrupted: requests hung, or an unusually long sleep outlasts the run"
     );
     Some(Check::new(Code::IterationsInterrupted, Status::Gap, text).with_counts(0, stalls.count()))
+}
+
+/// Whether one of Locust's own workers may have killed users in the middle of a task.
+pub(super) fn has_stop_timeouts(run: &Run) -> bool {
+    run.rules_version() >= RELEASE_0_5 && run.stats().total.count(&STOP_TIMEOUTS) > 0
+}
+
+/// Long tasks have the same effect as requests that hang, so it is a gap only if the responses have ceased too.
+fn check_stops(run: &Run) -> Option<Check> {
+    let silence_s = has_stop_timeouts(run).then(|| Silence::find_possible_length_s(run))?;
+    let cause =
+        "users of a Locust worker outlasted the stop timeout, and Locust does not report the requests that it cuts off";
+    let (status, text) = match silence_s {
+        Some(silence_s) => (Status::Gap, format!("no request ended in the last {silence_s:.0} s: {cause}")),
+        None => (Status::Note, cause.to_owned()),
+    };
+    Some(Check::new(Code::IterationsInterrupted, status, text))
 }
 
 fn check_versions(run: &Run) -> Option<Check> {

@@ -9,7 +9,7 @@ use akrida_model::stats::load_report::{LoadReport, LoadTime};
 use akrida_model::stats::measurements::Arrivals;
 use akrida_model::stats::metrics::Fixed;
 use akrida_model::stats::metrics::builtin::{
-    BUSY_LOOP_PAUSES, INTERVALS_WITHOUT_USER_ROWS, ITERATION_STALLS, POOL_WAIT, SCRIPT_PAUSED_S,
+    BUSY_LOOP_PAUSES, INTERVALS_WITHOUT_USER_ROWS, ITERATION_STALLS, POOL_WAIT, SCRIPT_PAUSED_S, STOP_TIMEOUTS,
 };
 use akrida_notice::selector::Selector;
 use akrida_notice::{Code, EvidenceKind};
@@ -383,4 +383,24 @@ fn users_without_rows_fail_a_run_only_when_every_master_has_that_rule() {
         view.verdict.checks.iter().find(|check| check.code == Code::ArrivalsLost).map(|check| check.status)
     };
     assert_eq!([RELEASE_0_4, RELEASE_0_5].map(find_status), [Some(Status::Note), Some(Status::Invalid)]);
+}
+
+#[test]
+fn users_that_a_locust_worker_has_killed_are_a_gap_once_the_responses_have_ceased() {
+    let judge = |version, answered_s, stop_timeouts| {
+        let view = run_in(version, "0.5.0", strict(&[]), |second, interval| {
+            if second >= answered_s {
+                interval.measurements = Measurements::default();
+            }
+            interval.measurements.add(&STOP_TIMEOUTS, if second == 9 { stop_timeouts } else { 0 });
+        });
+        let find = |code| view.verdict.checks.iter().find(|check| check.code == code);
+        let counted = find(Code::RequestsCounted).expect("has evidence").message.to_string();
+        (find(Code::IterationsInterrupted).map(|check| check.status), counted)
+    };
+    let (known, unknown) = ("40 sent, 0 failed, 0 unanswered", "ended, 0 failed; more may be unreported");
+    assert_eq!(judge(RELEASE_0_5, 2, 1), (Some(Status::Gap), format!("40 {unknown}")));
+    assert_eq!(judge(RELEASE_0_5, 10, 1), (Some(Status::Note), format!("200 {unknown}")));
+    assert_eq!(judge(RELEASE_0_5, 2, 0), (None, known.to_owned()), "its users were between two tasks");
+    assert_eq!(judge(RELEASE_0_4, 2, 1), (None, known.to_owned()));
 }

@@ -45,7 +45,12 @@ impl Silence {
         is_over.then(|| Self::at_the_end(&history::points(run), owed, progress::target_users(run))).flatten()
     }
 
-    /// The same from the view of a master before 0.3.0.
+    /// How long one would have lasted, had a request been under way: for workers that do not tell.
+    pub(crate) fn find_possible_length_s(run: &Run) -> Option<f64> {
+        Self::at_the_end(&history::points(run), 1, progress::target_users(run)).map(|silence| silence.length_s)
+    }
+
+    /// The one at the end of a run, from the view of a master before 0.3.0.
     #[must_use]
     pub fn from_view(view: &RunView) -> Option<Self> {
         let since_ms = view.run.statistics_since_unix_ms.saturating_sub(view.run.started_unix_ms);

@@ -62,6 +62,9 @@ pub const ITERATION_STALLS: Builtin = Builtin::time("akrida.iteration_stalls");
 pub const SCRIPT_PAUSED_S: Builtin = Builtin::counter("akrida.script_paused_s");
 /// Intervals by whose end a user had got no row of a file that has one for each user.
 pub const INTERVALS_WITHOUT_USER_ROWS: Builtin = Builtin::counter("akrida.intervals_without_user_rows");
+/// Stops of users that took one of Locust's own workers longer than the stop timeout. It then kills them, and reports
+/// neither their open requests nor how long they had waited.
+pub const STOP_TIMEOUTS: Builtin = Builtin::counter("akrida.stop_timeouts");
 
 const ALL: &[Builtin] = &[
     SENT_BEFORE_RESET,
@@ -98,6 +101,7 @@ const INTERNAL: &[Builtin] = &[
     ITERATION_STALLS,
     SCRIPT_PAUSED_S,
     INTERVALS_WITHOUT_USER_ROWS,
+    STOP_TIMEOUTS,
 ];
 
 fn has_arrivals(all: &Measurements) -> bool {

@@ -18,6 +18,7 @@ use akrida_text::numbers::grouped;
 
 use self::ledger::Ledger;
 use self::users::Users;
+use super::requests::has_stop_timeouts;
 use super::{Scope, count_of, has_reports};
 use crate::check::{Check, Status, to_s};
 use crate::view::RunView;
@@ -98,7 +99,8 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let until = if ends_early { " of the part of the ramp-up that ran" } else { "" };
     parts.extend(percent.map(|percent| format!("{percent:.1} % delivered{until}")));
     parts.extend(undelivered);
-    parts.extend(run.has_unknown_user_time().then(|| "the time of some users is unknown".to_owned()));
+    let has_unknown_time = run.has_unknown_user_time() || has_stop_timeouts(run);
+    parts.extend(has_unknown_time.then(|| "the time of some users is unknown".to_owned()));
     let out_of_rows = view.incidents.users_out_of_rows.0.values().copied().fold(0, u64::saturating_add);
     parts.extend((out_of_rows > 0).then(|| format!("{} ran out of rows", count_of(out_of_rows, "user"))));
     let end_us = run.plan().ends_at_us().filter(|_| run.stop_reason() == Some(StopReason::DataExhausted));
