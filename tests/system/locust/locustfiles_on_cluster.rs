@@ -1,6 +1,7 @@
 //! Locustfiles on a cluster: to the masters, a bridge with its Locust processes is a worker.
 
 use std::fs;
+use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Stdio};
 
@@ -181,15 +182,39 @@ mod extended {
 
         let mut all = 0;
         for users in ["4", "7"] {
-            let run = start_run(&cluster, &target, &file, &["-u", users, "-r", "10", "-t", "4s"]);
-            all += reported(run, &cluster);
+            let run =
+                start_run(&cluster, &target, &file, &["-u", users, "-r", "10", "-t", "4s", "--stop-timeout", "15"]);
+            let of_run = reported(run, &cluster);
+            assert!(of_run > 0, "a run waits while Locust sleeps for the last stop timeout\n{}", cluster.logs());
+            all += of_run;
             assert_eq!(all, target.received(), "{}", cluster.logs());
         }
-        assert!(all > 0);
-        let run = start_run_of(&cluster, &file, &["-u", "4", "-r", "10", "-t", "2s"]);
+        let run = start_run_of(&cluster, &file, &["-u", "4", "-r", "10", "-t", "2s", "--stop-timeout", "15"]);
         let of_own_host = reported(run, &cluster);
         assert_eq!((of_own_host, all), (own.received(), target.received()), "{}", cluster.logs());
         assert!(of_own_host > 0);
+    }
+
+    #[test]
+    fn a_strict_run_fails_when_the_requests_of_locust_workers_hang() {
+        let (target, mute) = (Target::start(&[]), TcpListener::bind("127.0.0.1:0").unwrap());
+        let directory = tempfile::tempdir().unwrap();
+        let file = locustfile_in(directory.path());
+        let hanging =
+            format!("[self.client.get(url) for url in ['/'] * 20 + ['http://{}/']]", mute.local_addr().unwrap());
+        fs::write(&file, LOCUSTFILE.replace("self.client.get('/')", &hanging).replace("FastHttpUser", "HttpUser"))
+            .unwrap();
+        let port = free_ports(1)[0].to_string();
+        let address = format!("127.0.0.1:{port}");
+        let variables = vec![told("bridge", "AKRIDA_LISTEN", &address), told("bridge", "LOCUST_LOCUSTFILE", &file)];
+        let cluster = Cluster::start(&Options { masters: 1, variables, ..Options::default() }, &["bridge"]);
+        let _worker = PythonLocust::worker(directory.path(), "a", "-", &port);
+
+        let run = start_run(&cluster, &target, &file, &["-u", "2", "-r", "2", "-t", "20s", "--strict"]);
+        let ended = run.wait_with_output().unwrap();
+        let said = format!("{}{}", String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
+        assert!(!ended.status.success() && said.contains("no request ended in the last"), "{said}\n{}", cluster.logs());
+        assert!(said.contains("Requests: 40 ended, 0 failed; more may be unreported"), "{said}");
     }
 
     #[test]

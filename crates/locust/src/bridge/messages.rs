@@ -168,7 +168,7 @@ impl Handler<Begin> for Bridge {
         self.session.begin(run);
         let within = match self.processes.count() {
             0 if self.session.is_deserted() => limits::FIRST_WAIT,
-            0 => limits::READY_WAIT,
+            0 => limits::READY_WAIT + self.session.remaining_pause(self.now()),
             _ => limits::START_WAIT,
         };
         let ready = self.wait_for(Awaited::Ready(processes), within);

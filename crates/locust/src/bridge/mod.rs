@@ -298,7 +298,9 @@ impl Bridge {
                     false => Err(format!("{ready} of {count} Locust processes were ready in time").into()),
                 };
                 let is_synced = self.master_side.as_ref().is_none_or(|master_side| master_side.relay.is_synced(now));
-                if ready >= count { is_synced.then_some(Ok(())) } else { is_late.then(late) }
+                // A worker that is still paused would join late, and take users from the others.
+                let are_all_back = is_late || self.session.remaining_pause(now).is_zero();
+                if ready >= count { (is_synced && are_all_back).then_some(Ok(())) } else { is_late.then(late) }
             }
             Awaited::Stopped => (is_late || self.session.has_stopped_enough()).then_some(Ok(())),
             Awaited::Reported => (is_late || self.unreported.is_empty()).then_some(Ok(())),

@@ -210,6 +210,7 @@ impl Session {
                 emptied.push(Arc::clone(node));
                 continue;
             }
+            peer.record_stop_sent(now);
             sends.extend(send(node, peer, message.clone()));
         }
         sends.extend(emptied.iter().flat_map(|node| self.spawn(node, now)));
@@ -299,6 +300,12 @@ impl Session {
     pub fn ready(&self, now: Duration) -> usize {
         let is_stranger = !self.manners.end_with_run;
         self.peers.values().filter(|peer| peer.fits(&self.run.classes, is_stranger, now)).count()
+    }
+
+    /// How long a run may have to wait for processes that pause after the run before.
+    #[must_use]
+    pub fn remaining_pause(&self, now: Duration) -> Duration {
+        self.peers.values().map(|peer| peer.remaining_pause(now)).max().unwrap_or_default()
     }
 
     /// The user classes of the run that a process does not have.

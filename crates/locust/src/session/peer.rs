@@ -23,6 +23,8 @@ pub(super) struct Peer {
     pub(super) heard_at: Duration,
     /// Since when it takes users; `None` if it has not asked for any.
     pub(super) ready_since: Option<Duration>,
+    /// After a stop, Locust reads no command until it says that it is ready again, which is expected by then.
+    pub(super) paused_until: Option<Duration>,
     pub(super) program: Program,
     /// Its user classes, once it has reported them.
     pub(super) known: Option<BTreeSet<String>>,
@@ -62,6 +64,10 @@ pub(super) struct SpawnCommand {
     pub(super) knows_all: bool,
     /// Until when stopping users may still exit. The process counts them, so it may have too few users afterwards.
     pub(super) leaving_until: Duration,
+    /// The stop timeout in the last one, which also applies to a command to stop.
+    stop_timeout: Duration,
+    /// When it kills the users that it has been told to stop; `None` if there are none.
+    kills_at: Option<Duration>,
 }
 
 /// How far it is with the end of a run.
@@ -90,6 +96,7 @@ impl Peer {
             connection: Some(connection),
             heard_at: now,
             ready_since: None,
+            paused_until: None,
             program: Program::default(),
             known: None,
             last_line: None,
@@ -118,9 +125,23 @@ impl Peer {
         if self.program == Program::Other {
             return self.ready_since.is_some() && self.ending == Ending::Not;
         }
+        if !self.remaining_pause(now).is_zero() {
+            return false;
+        }
         let knows = |known: &BTreeSet<String>| classes.iter().all(|class| known.contains(&**class));
         let waited = is_stranger && self.ready_since.is_some_and(|since| now >= since + limits::ABSENCE_MAX);
         self.ready_since.is_some() && self.ending == Ending::Not && self.known.as_ref().map_or(waited, knows)
+    }
+
+    /// Records that it has stopped on command. Locust then sleeps for its stop timeout.
+    pub(super) fn record_pause(&mut self, now: Duration) {
+        let until = now + self.order.stop_timeout + limits::READY_WAIT;
+        self.paused_until = (self.program == Program::Locust).then_some(until);
+    }
+
+    /// How long it may still take to be ready again after a stop.
+    pub(super) fn remaining_pause(&self, now: Duration) -> Duration {
+        self.paused_until.map_or(Duration::ZERO, |until| until.saturating_sub(now))
     }
 
     /// The classes that it lacks, if it has reported its own.
@@ -214,8 +235,10 @@ impl Peer {
     /// Records that a spawn command was sent. Users that stop get `stop_timeout` to finish their tasks.
     pub(super) fn record_spawn_sent(&mut self, stop_timeout: Duration, now: Duration) {
         let order = &mut self.order;
+        order.stop_timeout = stop_timeout;
         if order.told.iter().zip(&self.target).any(|(before, target)| target < before) {
             order.leaving_until = now + stop_timeout + 3 * limits::SPAWN_AGAIN;
+            order.kills_at = Some(now + stop_timeout);
         }
         if order.is_done || order.told_at.is_none() {
             (order.done_users, order.pending_since) = (order.told.iter().sum(), now);
@@ -225,10 +248,22 @@ impl Peer {
         order.unheard = order.unheard.saturating_add(1);
     }
 
+    /// Records that it was told to stop all its users.
+    pub(super) fn record_stop_sent(&mut self, now: Duration) {
+        let has_users = self.order.told.iter().any(|count| *count > 0) || self.order.kills_at.is_some();
+        self.order.kills_at = has_users.then(|| now + self.order.stop_timeout);
+    }
+
+    /// Records that the users that were to stop are gone. Returns whether that took longer than their stop timeout.
+    pub(super) fn record_users_stopped(&mut self, now: Duration) -> bool {
+        self.order.kills_at.take().is_some_and(|at| now > at) && self.program == Program::Locust
+    }
+
     /// Skips the pending spawn command, because the users are stopped.
     pub(super) fn skip_order(&mut self) {
         self.order.told.clone_from(&self.target);
         (self.order.is_done, self.order.first_at, self.order.leaving_until) = (true, None, Duration::ZERO);
+        self.order.kills_at = None;
     }
 
     /// Records that it reported a completed spawn command, which may be an earlier one.

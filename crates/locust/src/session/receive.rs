@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_model::stats::metrics::builtin::STOP_TIMEOUTS;
+
 use super::peer::{Ending, Peer};
 use super::{Phase, Send, Session, send};
 use crate::log_line::LogLines;
@@ -37,7 +39,7 @@ impl Session {
         let peer = self.peers.get_mut(node)?;
         match said {
             FromWorker::ClientReady(program) => {
-                peer.program = program;
+                (peer.program, peer.paused_until) = (program, None);
                 if peer.ready_since.is_none() && is_stranger {
                     tracing::info!(%node, ?program, "a Locust worker is ready");
                 }
@@ -53,6 +55,9 @@ impl Session {
             FromWorker::SpawningComplete(users) => {
                 peer.reported = report::in_order(&self.run.classes, &users.user_classes_count);
                 peer.has_spawned();
+                if peer.order.is_done && peer.ending == Ending::Not {
+                    self.note_users_stopped(node, now);
+                }
                 None
             }
             FromWorker::Exception(exception) => {
@@ -62,8 +67,12 @@ impl Session {
                 None
             }
             FromWorker::ClientStopped => {
+                if is_stranger {
+                    peer.record_pause(now);
+                }
                 if peer.ending == Ending::Told {
                     peer.ending = Ending::Stopped;
+                    self.note_users_stopped(node, now);
                 }
                 None
             }
@@ -87,6 +96,12 @@ impl Session {
             }
             FromWorker::Logs(_) | FromWorker::Notice(_) | FromWorker::Captured(_) | FromWorker::Other(_) => None,
         }
+    }
+
+    /// Our own processes report what they cut off. Of the others, only the time that their stop took shows it.
+    fn note_users_stopped(&mut self, node: &Arc<str>, now: Duration) {
+        let is_late = self.peers.get_mut(node).is_some_and(|peer| peer.record_users_stopped(now));
+        self.measured.add(&STOP_TIMEOUTS, u64::from(is_late && !self.manners.end_with_run));
     }
 
     /// Merges a process's measurements. Returns the command, if any, for users that belong to no run here.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use akrida_model::stats::metrics::builtin::STOP_TIMEOUTS;
 use proptest::prelude::*;
 
 use super::*;
@@ -103,6 +104,7 @@ impl Stage {
                     self.processes[at].is_on = false;
                     self.processes[at].users.values_mut().for_each(|count| *count = 0);
                     self.say(send.to, FromWorker::ClientStopped);
+                    self.say(send.to, FromWorker::ClientReady(self.processes[at].program));
                 }
                 _ => {}
             }
@@ -537,6 +539,53 @@ proptest! {
         prop_assert!(stage.session.is_over());
         prop_assert_eq!(counted + stage.session.drain().total().requests(), stage.requests);
     }
+}
+
+#[test]
+fn a_stop_that_outlasts_its_timeout_is_counted_for_locusts_own_workers() {
+    let count = |manners, is_end, took_ms| {
+        let mut stage = Stage::new(1, manners);
+        let (connection, timeout) = (stage.processes[0].connection, Some(Duration::from_secs(1)));
+        stage.session.want(vec![2, 2], timeout, stage.now);
+        stage.pass();
+        stage.now += limits::SPAWN_EVERY;
+        let sends = if is_end {
+            stage.session.end(stage.now)
+        } else {
+            stage.session.want(vec![2, 0], timeout, stage.now);
+            stage.session.tick(stage.now)
+        };
+        assert!(sends.iter().any(|send| send.to == connection));
+        stage.now += Duration::from_millis(took_ms);
+        stage.obey(sends);
+        stage.session.drain().count(&STOP_TIMEOUTS)
+    };
+    for is_end in [false, true] {
+        assert_eq!(
+            [count(SERVING, is_end, 900), count(SERVING, is_end, 1_010), count(MANNERS, is_end, 1_010)],
+            [0, 1, 0]
+        );
+    }
+}
+
+#[test]
+fn a_worker_that_pauses_after_a_stop_takes_no_users_until_it_is_ready_again() {
+    let mut stage = Stage::new(1, SERVING);
+    let (connection, stop_timeout) = (stage.processes[0].connection, Duration::from_secs(300));
+    stage.session.want(vec![2, 2], Some(stop_timeout), stage.now);
+    stage.pass();
+    assert_eq!(stage.session.end(stage.now).len(), 1);
+    stage.processes[0].users.values_mut().for_each(|count| *count = 0);
+    stage.say(connection, FromWorker::ClientStopped);
+    stage.pass();
+    assert!(stage.session.is_over());
+
+    stage.session.begin(Run { classes: vec!["A".into(), "B".into()], ..Run::default() });
+    (0..100).for_each(|_| stage.pass());
+    assert_eq!(stage.session.ready(stage.now), 0);
+    assert!(stage.session.remaining_pause(stage.now) > Duration::from_secs(199));
+    stage.say(connection, FromWorker::ClientReady(Program::Locust));
+    assert_eq!((stage.session.ready(stage.now), stage.session.remaining_pause(stage.now)), (1, Duration::ZERO));
 }
 
 #[test]
