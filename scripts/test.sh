@@ -35,8 +35,8 @@ export PATH="$PWD/target/tools/bin:$PATH"
 
 # Cargo resolves features for the selected packages, so each profile has one selection and nothing is compiled twice.
 readonly WORKSPACE=(--locked --workspace)
-# Only there to end a step that hangs: on two slow cores that are shared, building alone can take more than half an hour.
-readonly STEP_TIME_MAX=45m
+# Only there to end a step that hangs: on two slow cores that are shared, the Rust tests of --full can take an hour.
+readonly STEP_TIME_MAX=90m
 readonly INSTRUCTIONS_PER_REQUEST_MAX=10500
 
 passed=0

@@ -313,7 +313,9 @@ class Visitor(FastHttpUser):
         );
 
         let empty = run(&with_locustfile("import locust\n"), &[]);
-        assert_eq!((empty.code, empty.stderr.as_str()), (Some(2), "akrida: locustfile.py has no user class\n"));
+        // A busy machine makes any import slow.
+        let said = empty.stderr.replace("akrida: waiting for the import of the locustfile\n", "");
+        assert_eq!((empty.code, said.as_str()), (Some(2), "akrida: locustfile.py has no user class\n"));
 
         let shape = "from locust import LoadTestShape\nclass Steps(LoadTestShape):\n    def tick(self):\n        \
                  return (self.users, 1)\n";
