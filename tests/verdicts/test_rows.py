@@ -1,5 +1,6 @@
 """A lack of rows for users fails a strict run, while the rows for tasks may run out."""
 
+import re
 import time
 
 import pytest
@@ -92,6 +93,17 @@ def test_the_rows_for_tasks_may_run_out_during_a_ramp(place, tmp_path, kind):
     with serve(lambda _: OK) as target:
         checks = place.run(tmp_path, target, text, "-u8", "-r1", "-t10s")["verdict"]["checks"]
     assert not {"load_shortfall", "users_not_reached", "users_gone"} & {check["code"] for check in checks}, checks
+    load = next(check["message"] for check in checks if check["code"] == "load_delivered")
+    assert float(re.search(r"([0-9.]+) % delivered", load)[1]) < 10, load
+
+
+@extended
+def test_users_without_an_account_stay_gone_while_a_ramp_goes_on(process, tmp_path):
+    (tmp_path / "ids.csv").write_text("id\n1\n2\n")
+    text = write_test_with_rows("locustfile", "user", "stop_user")
+    gaps, _ = run(process, tmp_path, lambda _: OK, text, "-u8", "-r1", "-t8s")
+    # Of 36 user-seconds, the first two users have 15.
+    assert int(re.search(r"cost (\d+) %", gaps["users_gone"])[1]) > 50, gaps
 
 
 @extended

@@ -69,7 +69,7 @@ class UserLifecycle(Group):  # type: ignore[misc]
         counts = missing = {name: max(count - out_of_rows[name], 0) for name, count in user_classes_spawn_count.items()}
         if is_step:
             counts = self.steps.begin_step(missing)
-            ledger.keep_ended({name: count - counts.get(name, 0) for name, count in missing.items()})
+            ledger.keep_ended({name: count - counts.get(name, 0) for name, count in user_classes_spawn_count.items()})
         is_timed = is_step and not wait
         if is_timed and not self.constructor_watchdog:
             # The next step may kill a slow one, so the time runs until a step is complete.
