@@ -247,8 +247,7 @@ pub(super) fn has_stop_timeouts(run: &Run) -> bool {
 /// Long tasks have the same effect as requests that hang, so it is a gap only if the responses have ceased too.
 fn check_stops(run: &Run) -> Option<Check> {
     let silence_s = has_stop_timeouts(run).then(|| Silence::find_possible_length_s(run))?;
-    let cause =
-        "users of a Locust worker outlasted the stop timeout, and Locust does not report the requests that it cuts off";
+    let cause = "a Locust worker was slow to stop, so it may have cut off requests, which Locust does not report";
     let (status, text) = match silence_s {
         Some(silence_s) => (Status::Gap, format!("no request ended in the last {silence_s:.0} s: {cause}")),
         None => (Status::Note, cause.to_owned()),

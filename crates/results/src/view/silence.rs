@@ -45,9 +45,15 @@ impl Silence {
         is_over.then(|| Self::at_the_end(&history::points(run), owed, progress::target_users(run))).flatten()
     }
 
-    /// How long one would have lasted, had a request been under way: for workers that do not tell.
+    /// How long one would have lasted, had a request been under way: for workers that do not tell. What follows the stop is
+    /// left out, since users that are killed still log out.
     pub(crate) fn find_possible_length_s(run: &Run) -> Option<f64> {
-        Self::at_the_end(&history::points(run), 1, progress::target_users(run)).map(|silence| silence.length_s)
+        let end_s = run.plan().ends_at_us().map_or(u64::MAX, |end_us| end_us / 1_000_000);
+        let mut points = history::points(run);
+        points.retain(|point| point.second < end_s);
+        let length_s = Self::at_the_end(&points, 1, progress::target_users(run))?.length_s;
+        // They report only every 3 s, so a short run can end before its first report.
+        (length_s >= limits::SILENCE_DEGRADED.as_secs_f64()).then_some(length_s)
     }
 
     /// The one at the end of a run, from the view of a master before 0.3.0.
