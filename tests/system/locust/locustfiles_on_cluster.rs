@@ -195,26 +195,52 @@ mod extended {
         assert!(of_own_host > 0);
     }
 
-    #[test]
-    fn a_strict_run_fails_when_the_requests_of_locust_workers_hang() {
-        let (target, mute) = (Target::start(&[]), TcpListener::bind("127.0.0.1:0").unwrap());
-        let directory = tempfile::tempdir().unwrap();
+    /// What a strict run says that fails on one of Locust's own workers. Its users run `task` after 20 requests.
+    fn fail_behind_bridge(task: &str) -> String {
+        let (target, directory) = (Target::start(&[]), tempfile::tempdir().unwrap());
         let file = locustfile_in(directory.path());
-        let hanging =
-            format!("[self.client.get(url) for url in ['/'] * 20 + ['http://{}/']]", mute.local_addr().unwrap());
-        fs::write(&file, LOCUSTFILE.replace("self.client.get('/')", &hanging).replace("FastHttpUser", "HttpUser"))
-            .unwrap();
+        let text = format!(
+            "from locust import HttpUser, task
+from locust.exception import StopUser
+
+class Visitor(HttpUser):
+    def on_stop(self):
+        self.client.get('/logout')
+
+    @task
+    def visit(self):
+        for _ in range(20):
+            self.client.get('/')
+        {task}
+"
+        );
+        fs::write(&file, text).unwrap();
         let port = free_ports(1)[0].to_string();
         let address = format!("127.0.0.1:{port}");
         let variables = vec![told("bridge", "AKRIDA_LISTEN", &address), told("bridge", "LOCUST_LOCUSTFILE", &file)];
         let cluster = Cluster::start(&Options { masters: 1, variables, ..Options::default() }, &["bridge"]);
         let _worker = PythonLocust::worker(directory.path(), "a", "-", &port);
 
-        let run = start_run(&cluster, &target, &file, &["-u", "2", "-r", "2", "-t", "20s", "--strict"]);
-        let ended = run.wait_with_output().unwrap();
+        let load = ["-u", "2", "-r", "2", "-t", "20s", "--strict", "--threshold", "fail_ratio < 20%"];
+        let ended = start_run(&cluster, &target, &file, &load).wait_with_output().unwrap();
         let said = format!("{}{}", String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
-        assert!(!ended.status.success() && said.contains("no request ended in the last"), "{said}\n{}", cluster.logs());
-        assert!(said.contains("Requests: 40 ended, 0 failed; more may be unreported"), "{said}");
+        assert!(!ended.status.success(), "{said}\n{}", cluster.logs());
+        said
+    }
+
+    #[test]
+    fn a_strict_run_fails_when_the_requests_of_locust_workers_hang() {
+        let mute = TcpListener::bind("127.0.0.1:0").unwrap();
+        let said = fail_behind_bridge(&format!("self.client.get('http://{}/')", mute.local_addr().unwrap()));
+        assert!(said.contains("no request ended in the last"), "{said}");
+        assert!(said.contains("Requests: 42 ended, 0 failed; more may be unreported"), "{said}");
+    }
+
+    #[test]
+    fn a_strict_run_fails_when_the_users_of_locust_workers_stop_after_a_failure() {
+        let fail = "with self.client.get('/', catch_response=True) as response: response.failure('no')";
+        let said = fail_behind_bridge(&format!("{fail}\n        raise StopUser"));
+        assert!(said.contains("[users_gone]") && !said.contains("100.0 % delivered"), "{said}");
     }
 
     #[test]

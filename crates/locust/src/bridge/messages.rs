@@ -252,12 +252,15 @@ impl Handler<Drain> for Bridge {
 
     fn handle(&mut self, _: Drain, context: &mut Context<Self>) -> Self::Result {
         let reported = done(self.pass_on_reset(context));
-        Box::pin(reported.into_actor(self).map(|(), bridge, _| Sealed {
-            users: bridge.session.users(),
-            cpu_permille: bridge.session.cpu_permille(),
-            measurements: bridge.session.drain(),
-            not_started_us: bridge.session.take_not_started_us(bridge.now()),
-            ..Sealed::default()
+        Box::pin(reported.into_actor(self).map(|(), bridge, _| {
+            bridge.session.count_user_time(bridge.now());
+            Sealed {
+                users: bridge.session.users(),
+                cpu_permille: bridge.session.cpu_permille(),
+                measurements: bridge.session.drain(),
+                not_started_us: bridge.session.take_not_started_us(bridge.now()),
+                ..Sealed::default()
+            }
         }))
     }
 }

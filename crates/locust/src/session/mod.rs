@@ -8,11 +8,13 @@
 //! - `receive`: handles the messages of processes
 //! - `master_side`: applies the actions of a run's master-side code to its processes
 //! - `command_times`: the timestamps of commands, as processes see them
+//! - `ended_users`: the time of the users of Locust's own workers
 //! - `peer`: the state of one process
 
 pub mod assignment;
 pub mod class_settings;
 mod command_times;
+mod ended_users;
 mod master_side;
 mod peer;
 mod receive;
@@ -111,6 +113,8 @@ pub struct Session {
     measured_before: Measurements,
     order_times: CommandTimes,
     not_started: MissingLoad,
+    /// Until when the time of users has been counted.
+    counted_at: Option<Duration>,
 }
 
 impl Session {
@@ -134,6 +138,7 @@ impl Session {
             measured: Measurements::default(),
             measured_before: Measurements::default(),
             not_started: MissingLoad::default(),
+            counted_at: None,
         }
     }
 
@@ -143,7 +148,7 @@ impl Session {
         self.stop_timeout = run.stop_timeout;
         (self.run, self.phase, self.measured) = (run, Phase::Running, Measurements::default());
         (self.is_launched, self.all_exist, self.quits, self.is_paused) = (false, None, 0, false);
-        self.not_started = MissingLoad::default();
+        (self.not_started, self.counted_at) = (MissingLoad::default(), None);
         let nobody = &self.wanted;
         self.peers.values_mut().for_each(|peer| peer.begin(nobody.clone()));
     }
@@ -458,7 +463,8 @@ impl Session {
             return;
         }
         self.phase = Phase::Over;
-        for (node, peer) in std::mem::take(&mut self.peers) {
+        for (node, mut peer) in std::mem::take(&mut self.peers) {
+            self.note_unfinished_stop(&node, &mut peer);
             if peer.owes_reports() {
                 tracing::error!(%node, "the last report of a Locust process did not come in time");
                 self.count_lost(&peer);

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::assignment::Counts;
 use super::class_settings::Past;
+use super::ended_users::EndedUsers;
 use crate::limits;
 use crate::message::from_worker::{Program, Report, Vitals};
 use crate::report::in_order;
@@ -40,6 +41,10 @@ pub(super) struct Peer {
     pub(super) target: Counts,
     /// The users that it last reported.
     pub(super) reported: Counts,
+    /// Kept only for Locust's own workers.
+    pub(super) ended: EndedUsers,
+    /// Whether it was still stopping its users when its run ended. It reads no command meanwhile.
+    pub(super) is_still_stopping: bool,
     pub(super) order: SpawnCommand,
     pub(super) ending: Ending,
     pub(super) past: Past,
@@ -106,6 +111,8 @@ impl Peer {
             users_measured: 0,
             target: nobody.clone(),
             reported: nobody.clone(),
+            ended: EndedUsers::default(),
+            is_still_stopping: false,
             order: SpawnCommand { told: nobody, ..SpawnCommand::default() },
             ending: Ending::Not,
             past: Past::default(),
@@ -114,7 +121,7 @@ impl Peer {
 
     /// Another run is to come.
     pub(super) fn begin(&mut self, nobody: Counts) {
-        self.users_measured = 0;
+        (self.users_measured, self.ended) = (0, EndedUsers::default());
         (self.target, self.reported, self.stalls) = (nobody.clone(), nobody.clone(), StallDetector::default());
         (self.order, self.ending) = (SpawnCommand { told: nobody, ..SpawnCommand::default() }, Ending::Not);
     }
@@ -125,7 +132,7 @@ impl Peer {
         if self.program == Program::Other {
             return self.ready_since.is_some() && self.ending == Ending::Not;
         }
-        if !self.remaining_pause(now).is_zero() {
+        if self.is_still_stopping || !self.remaining_pause(now).is_zero() {
             return false;
         }
         let knows = |known: &BTreeSet<String>| classes.iter().all(|class| known.contains(&**class));
@@ -136,7 +143,7 @@ impl Peer {
     /// Records that it has stopped on command. Locust then sleeps for its stop timeout.
     pub(super) fn record_pause(&mut self, now: Duration) {
         let until = now + self.order.stop_timeout + limits::READY_WAIT;
-        self.paused_until = (self.program == Program::Locust).then_some(until);
+        (self.paused_until, self.is_still_stopping) = ((self.program == Program::Locust).then_some(until), false);
     }
 
     /// How long it may still take to be ready again after a stop.

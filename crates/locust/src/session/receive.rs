@@ -9,7 +9,7 @@ use akrida_model::stats::metrics::builtin::STOP_TIMEOUTS;
 use super::peer::{Ending, Peer};
 use super::{Phase, Send, Session, send};
 use crate::log_line::LogLines;
-use crate::message::from_worker::{FromWorker, Report, Vitals};
+use crate::message::from_worker::{FromWorker, Program, Report, Vitals};
 use crate::message::to_worker::{Spawn, ToWorker};
 use crate::zmtp::router::ConnectionId;
 use crate::{limits, report};
@@ -39,7 +39,7 @@ impl Session {
         let peer = self.peers.get_mut(node)?;
         match said {
             FromWorker::ClientReady(program) => {
-                (peer.program, peer.paused_until) = (program, None);
+                (peer.program, peer.paused_until, peer.is_still_stopping) = (program, None, false);
                 if peer.ready_since.is_none() && is_stranger {
                     tracing::info!(%node, ?program, "a Locust worker is ready");
                 }
@@ -62,6 +62,7 @@ impl Session {
             }
             FromWorker::Exception(exception) => {
                 if is_run {
+                    peer.ended.note_exception();
                     self.measured.merge(&report::exception(&exception));
                 }
                 None
@@ -104,6 +105,15 @@ impl Session {
         self.measured.add(&STOP_TIMEOUTS, u64::from(is_late && !self.manners.end_with_run));
     }
 
+    /// A request in `on_stop` has no time limit, so one that hangs keeps one of Locust's own workers from stopping.
+    pub(super) fn note_unfinished_stop(&mut self, node: &str, peer: &mut Peer) {
+        if !self.manners.end_with_run && peer.ending == Ending::Told && peer.connection.is_some() {
+            tracing::warn!(%node, "a Locust worker is still stopping its users; it gets no run until it has, or is restarted");
+            peer.is_still_stopping = true;
+            self.measured.add(&STOP_TIMEOUTS, 1);
+        }
+    }
+
     /// Merges a process's measurements. Returns the command, if any, for users that belong to no run here.
     fn take_report(&mut self, node: &Arc<str>, report: &Report, now: Duration, plan_us: u64) -> Option<ToWorker> {
         let peer = self.peers.get_mut(node)?;
@@ -112,6 +122,10 @@ impl Session {
             Phase::Running | Phase::Ending { .. } => {
                 let mut measured = report::measurements(report, plan_us);
                 peer.stalls.add_unsent(node, report, &mut measured);
+                let is_locusts_own = !self.manners.end_with_run && peer.program == Program::Locust;
+                if is_locusts_own && peer.order.is_done && report.user_classes_count.is_some() {
+                    peer.ended.update(&peer.order.told, &peer.reported, measured.total().failures());
+                }
                 self.measured.merge(&measured);
             }
             // The bridge that it was behind is lost, and this one may join the run.

@@ -589,6 +589,24 @@ fn a_worker_that_pauses_after_a_stop_takes_no_users_until_it_is_ready_again() {
 }
 
 #[test]
+fn a_worker_that_is_still_stopping_gets_no_further_run() {
+    let mut stage = Stage::new(1, SERVING);
+    let connection = stage.processes[0].connection;
+    stage.want([2, 2]);
+    stage.pass();
+    assert_eq!(stage.session.end(stage.now).len(), 1);
+    (0..=stage.session.end_wait().as_secs()).for_each(|_| stage.pass());
+    assert!(stage.session.is_over());
+    assert_eq!(stage.session.drain().count(&STOP_TIMEOUTS), 1);
+
+    stage.session.begin(Run { classes: vec!["A".into(), "B".into()], ..Run::default() });
+    assert_eq!(stage.session.ready(stage.now), 0);
+    stage.say(connection, FromWorker::ClientStopped);
+    stage.say(connection, FromWorker::ClientReady(Program::Locust));
+    assert_eq!(stage.session.ready(stage.now), 1);
+}
+
+#[test]
 fn users_count_as_memory_until_their_process_is_measured_again() {
     let mut stage = Stage::new(1, MANNERS);
     let beat = |stage: &mut Stage, current_memory_usage| {
