@@ -205,7 +205,7 @@ from locust.exception import StopUser
 
 class Visitor(HttpUser):
     def on_stop(self):
-        self.client.get('/logout')
+        self.client.get('/', name='logout')
 
     @task
     def visit(self):
