@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use actix::{Actor, ActorFutureExt, AsyncContext, Context, SpawnHandle, WrapFuture};
 use akrida_cluster::limits::NOT_NOW_RETRY;
-use akrida_cluster::worker::{Input, Output, RunEvent, Sealed, WorkerCore};
+use akrida_cluster::worker::{Input, Output, Ramp, RunEvent, Sealed, WorkerCore};
 use akrida_model::assignment::Assignment;
 use akrida_model::ids::{Incarnation, RunId, WorkerId};
 use akrida_notice::Notices;
@@ -114,7 +114,13 @@ impl WorkerActor {
     /// Sets the profile that the worker reports to the leader.
     #[must_use]
     pub fn with_profile(self, profile: WorkerProfile) -> Self {
-        Self { core: WorkerCore::new(self.id.clone(), self.incarnation, profile), ..self }
+        Self { core: self.core.with_profile(profile), ..self }
+    }
+
+    /// Sets how it starts users.
+    #[must_use]
+    pub fn with_ramp(self, ramp: Ramp) -> Self {
+        Self { core: self.core.with_ramp(ramp), ..self }
     }
 
     /// The same with links to this many masters: when all of them are given up, the worker ends.

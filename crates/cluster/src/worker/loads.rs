@@ -10,9 +10,9 @@ use akrida_model::plan::loads::ClassLoad;
 use akrida_model::plan::slots::SlotSet;
 use akrida_model::rows::iterations::{IterationProgress, IterationTally};
 
-use super::Output;
 use super::open_load::handover_us;
 use super::users::Users;
+use super::{Output, Ramp};
 
 /// A command to the engine for one load of a plan that has several.
 #[derive(Clone, Debug, PartialEq)]
@@ -54,9 +54,9 @@ struct LoadUsers {
 }
 
 impl LoadUsers {
-    fn new(classes: ClassSequence, slots: SlotSet, load: Option<&ClassLoad>) -> Self {
+    fn new(classes: ClassSequence, slots: SlotSet, ramp: Ramp, load: Option<&ClassLoad>) -> Self {
         Self {
-            users: Users::none(classes, slots),
+            users: Users::none(classes, slots, ramp),
             first_user: load.map_or(0, ClassLoad::first_user),
             homes: 0,
             started: 0,
@@ -93,14 +93,14 @@ impl LoadUsers {
 
 impl Loads {
     /// Starts with no users.
-    pub(super) fn none(assignment: &Assignment) -> Self {
+    pub(super) fn none(assignment: &Assignment, ramp: Ramp) -> Self {
         let Assignment { plan, slots, position, .. } = assignment;
         let of_load = |load: &ClassLoad| {
             let slots = if load.iterations.is_some() { SlotSet::from_flags([]) } else { load.own_slots(slots) };
-            LoadUsers::new(assignment.for_load(load).to_class_sequence(), slots, Some(load))
+            LoadUsers::new(assignment.for_load(load).to_class_sequence(), slots, ramp, Some(load))
         };
         let each = match plan.loads() {
-            [] => vec![LoadUsers::new(assignment.to_class_sequence(), slots.clone(), None)],
+            [] => vec![LoadUsers::new(assignment.to_class_sequence(), slots.clone(), ramp, None)],
             loads => loads.iter().map(of_load).collect(),
         };
         let mut loads = Self { position: *position, slots: slots.clone(), each };

@@ -7,6 +7,7 @@
 //! - `run`: the worker's part of one run; `users` are those of its slots in one of its `loads`,
 //!   `sealing` is about their statistics,
 //!   and `meter` measures how much of the plan they were
+//! - [`Ramp`]: whether users start one by one, or in steps
 //! - [`outbox`]: sealed deltas that are not yet known to be safe
 //! - `hooks`: the setup, refresh or teardown that it was ordered to run
 //! - `rows`: requests for rows that only one user may have
@@ -22,6 +23,7 @@ mod loads;
 mod meter;
 pub mod open_load;
 pub mod outbox;
+mod ramp;
 mod rows;
 mod run;
 mod sealing;
@@ -41,6 +43,7 @@ pub use hooks::HookAction;
 use hooks::HookJobs;
 use lease::Lease;
 pub use loads::LoadOrder;
+pub use ramp::Ramp;
 use run::ActiveRun;
 use session::Session;
 
@@ -52,6 +55,7 @@ pub struct WorkerCore {
     id: WorkerId,
     incarnation: Incarnation,
     profile: WorkerProfile,
+    ramp: Ramp,
     now_us: u64,
     session: Session,
     lease: Lease,
@@ -86,6 +90,7 @@ impl WorkerCore {
             id,
             incarnation,
             profile,
+            ramp: Ramp::Even,
             now_us: 0,
             session: Session::NONE,
             lease: Lease::ENDLESS,
@@ -95,6 +100,18 @@ impl WorkerCore {
             may_start: true,
             stay: Stay::Staying,
         }
+    }
+
+    /// The same with another profile.
+    #[must_use]
+    pub fn with_profile(self, profile: WorkerProfile) -> Self {
+        Self { profile, ..self }
+    }
+
+    /// The same with another way to start users.
+    #[must_use]
+    pub fn with_ramp(self, ramp: Ramp) -> Self {
+        Self { ramp, ..self }
     }
 
     /// Decides what to do about an input. Time never goes back: an earlier one counts as the last.
@@ -362,7 +379,7 @@ impl WorkerCore {
         let abandoned = self.abandon();
         self.hooks.begin_run(assignment.has_hooks);
         // A run that it was in before as well: it has a new place in it, where deltas are numbered from 1.
-        self.run = Some(ActiveRun::new(&assignment, self.may_start));
+        self.run = Some(ActiveRun::new(&assignment, self.ramp, self.may_start));
         abandoned.into_iter().chain([Output::Prepare(Box::new(assignment))]).collect()
     }
 

@@ -20,7 +20,7 @@ use super::loads::Loads;
 use super::outbox::Outbox;
 use super::rows::RowRequests;
 use super::sealing::{Pressure, Sealing};
-use super::{Output, Sealed};
+use super::{Output, Ramp, Sealed};
 use crate::limits;
 
 /// A run that a worker takes part in.
@@ -86,8 +86,8 @@ enum Release {
 
 impl ActiveRun {
     /// A run that is to be prepared, in which users may start or not.
-    pub(super) fn new(assignment: &Assignment, may_start: bool) -> Self {
-        let mut users = Loads::none(assignment);
+    pub(super) fn new(assignment: &Assignment, ramp: Ramp, may_start: bool) -> Self {
+        let mut users = Loads::none(assignment, ramp);
         users.let_start(may_start);
         Self {
             id: assignment.run,

@@ -12,7 +12,7 @@ use akrida_model::plan::rate::SpawnRate;
 use akrida_model::plan::slots::{SLOTS_U64, SlotSet};
 
 use super::meter::Level;
-use super::{Output, UserStart};
+use super::{Output, Ramp, UserStart};
 use crate::limits;
 
 /// The users of a worker in a run.
@@ -20,6 +20,7 @@ use crate::limits;
 pub(super) struct Users {
     classes: ClassSequence,
     slots: SlotSet,
+    ramp: Ramp,
     /// Every own user below this index runs, or is missing.
     reached: u64,
     missing: BTreeSet<u64>,
@@ -41,8 +42,17 @@ struct SpawnSchedule {
 
 impl Users {
     /// Starts with no users.
-    pub(super) fn none(classes: ClassSequence, slots: SlotSet) -> Self {
-        Self { classes, slots, reached: 0, missing: BTreeSet::new(), pace: None, may_start: true, is_restarting: false }
+    pub(super) fn none(classes: ClassSequence, slots: SlotSet, ramp: Ramp) -> Self {
+        Self {
+            classes,
+            slots,
+            ramp,
+            reached: 0,
+            missing: BTreeSet::new(),
+            pace: None,
+            may_start: true,
+            is_restarting: false,
+        }
     }
 
     /// The worker's slots.
@@ -132,7 +142,7 @@ impl Users {
     }
 
     fn wanted_at(&self, plan: &Plan, now_us: u64) -> u64 {
-        let users = plan.users_at(now_us);
+        let users = self.ramp.count_users(plan, now_us, self.reached);
         self.classes.users_max().map_or(users, |most| users.min(most))
     }
 

@@ -16,6 +16,7 @@ use akrida_actors::engine::{Compile, EngineOptions, Prepared, RowOrigin};
 use akrida_actors::worker::{AwaitEnd, Drain, Inspect, Retire, WorkerActor, WorkerEnd};
 use akrida_cluster::exit::Exit;
 use akrida_cluster::limits;
+use akrida_cluster::worker::Ramp;
 use akrida_config::WorkerConfig;
 use akrida_config::worker::Performance;
 use akrida_enrollment::identity::Identity;
@@ -139,11 +140,13 @@ fn start_worker(
     let id = WorkerId(role.config.node_id.as_str().into());
     let allowed = role.config.memory_bytes.into_iter().chain(container::usable_memory_bytes());
     let (masters, memory_bytes) = (role.config.masters.len(), allowed.min());
+    let ramp = if role.listen.is_some() { Ramp::InSteps } else { Ramp::Even };
     WorkerActor::start_in_arbiter(&Arbiter::new().handle(), move |_| {
         let debug_user = debug_user::create_runner(&options);
         let worker = WorkerActor::new(id, incarnation, options)
             .with_debug_user(debug_user)
             .with_profile(profile)
+            .with_ramp(ramp)
             .with_chunks(Arc::new(chunks));
         worker.with_masters(masters).with_memory_limit(memory_bytes).with_log(akrida_telemetry::logging::recent_lines)
     })
