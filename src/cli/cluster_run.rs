@@ -87,8 +87,8 @@ fn cluster_run(own: Vec<OsString>, environment: &Environment) -> Result<ClusterR
     let masters = line.args.masters.named(environment).map_err(problem)?;
     let masters = masters.ok_or_else(|| {
         problem(
-            "this command needs --masters or AKRIDA_MASTERS; without a cluster's options, 'akrida run FILE' runs on this \
-             machine"
+            "this command needs --masters or AKRIDA_MASTERS; without -f and a cluster's options, 'akrida run FILE' \
+             runs on this machine"
                 .to_owned(),
         )
     })?;
