@@ -36,7 +36,7 @@ export PATH="$PWD/target/tools/bin:$PATH"
 # Cargo resolves features for the selected packages, so each profile has one selection and nothing is compiled twice.
 readonly WORKSPACE=(--locked --workspace)
 # Only there to end a step that hangs: on two slow cores that are shared, the Rust tests of --full can take an hour.
-readonly STEP_TIME_MAX=90m
+find_step_time_max() { if "$is_full"; then echo 90m; else echo 45m; fi; }
 readonly INSTRUCTIONS_PER_REQUEST_MAX=10500
 
 passed=0
@@ -49,7 +49,7 @@ trap 'stop_early_build; rm -f "$log"' EXIT
 # start_early_build STEP COMMAND...: begins the compiling of a later step, which goes on from there and shows any error.
 start_early_build() {
   is_selected "$1" || return 0
-  timeout "$STEP_TIME_MAX" "${@:2}" &>/dev/null &
+  timeout "$(find_step_time_max)" "${@:2}" &>/dev/null &
   early_build="$!"
 }
 
@@ -65,7 +65,7 @@ run() {
   # In the background, where `timeout` puts a command, sudo cannot ask for a password.
   if [[ "$name" == tools ]]; then limit+=(--foreground); fi
   printf '\n== %s\n' "$name"
-  "${limit[@]}" "$STEP_TIME_MAX" "$@" 2>&1 | tee "$log" || status=$?
+  "${limit[@]}" "$(find_step_time_max)" "$@" 2>&1 | tee "$log" || status=$?
   printf -- '-- %s: %s s\n' "$name" "$((SECONDS - began))"
   return "$status"
 }
