@@ -47,7 +47,7 @@ pub fn locust_talk(bytes: &[u8]) {
     orders.check(session.end(now));
     for _ in 0..MESSAGES_MAX {
         if session.is_over() {
-            let _ = (session.users(), session.cpu_permille(), session.drain().total().latency());
+            let _ = (session.users(), session.cpu_permille(), session.drain(now).total().latency());
             return;
         }
         now = session.next_tick().expect("it waits for something").max(now);

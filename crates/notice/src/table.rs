@@ -217,7 +217,7 @@ codes! {
         "If that origin needs them, request its URL directly.",
     IterationsInterrupted "iterations_interrupted" Requests Gap 7:
         "k6 or a Locust worker behind a bridge cut off tasks after a long silence: their requests hung, or a sleep outlasts the run. Without a silence, a note."
-        "Set a request `timeout`, or run longer. Behind a bridge, set `--stop-timeout` above the longest task.",
+        "Set a request `timeout`, or run longer. Behind a bridge, set `--stop-timeout` to cover the longest task, `on_stop` and `test_stop`.",
     OlderWorker "older_worker" Requests Note 7:
         "A worker of an earlier release took part. What it cannot report is judged as in its release." "Upgrade it.",
     NameNeverSucceeded "name_never_succeeded" Names Gap 7 request:

@@ -1,7 +1,8 @@
 //! The time span that a run's statistics cover.
 
 use akrida_model::stats::endpoint::EndpointKind;
-use akrida_model::stats::metrics::builtin::{INTERRUPTED, SCHEDULE_LAG};
+use akrida_model::stats::histogram::Histogram;
+use akrida_model::stats::metrics::builtin::{INTERRUPTED, LAST_REPORT_DELAY, SCHEDULE_LAG};
 use akrida_model::stats::series::Point;
 use akrida_model::stop_reason::StopReason;
 
@@ -57,6 +58,7 @@ impl Run {
     /// When the last request of the last point ended. If nothing was cut off, the run was over with it. Otherwise the point
     /// goes on for a part of a second more, and the request was probably sent just before the plan ended, unless it is too
     /// late for that. The last report of Locust's processes takes a while, too, so they say how long their users went on.
+    /// Behind a bridge, the point is later than its requests by the wait for the last report.
     fn last_request_us(&self, point: &Point, plan_end_us: u64) -> u64 {
         let measured = &self.stats().total;
         if self.phase() == RunPhase::Ended && measured.count(&INTERRUPTED) == 0 && !self.has_locust_users() {
@@ -70,7 +72,9 @@ impl Run {
         if last_us < point.from_us && !self.has_locust_users() && self.rules_version() >= RELEASE_0_5 {
             return point.to_us;
         }
-        last_us.min(point.to_us).max(point.from_us)
+        let delay_us = measured.times(&LAST_REPORT_DELAY).and_then(Histogram::max_us);
+        let delay_us = delay_us.filter(|_| self.rules_version() >= RELEASE_0_5).unwrap_or(0);
+        last_us.min(point.to_us).max(point.from_us.saturating_sub(delay_us))
     }
 
     /// Inferred, because a run that has ended no longer has its bundle. Stock Locust workers report no schedule lag.

@@ -172,8 +172,22 @@ mod extended {
         let (target, own) = (Target::start(&[]), Target::start(&[]));
         let directory = tempfile::tempdir().unwrap();
         let file = locustfile_in(directory.path());
-        let with_host = LOCUSTFILE.replace("    wait_time", &format!("    host = '{}'\n    wait_time", own.url()));
-        fs::write(&file, with_host).unwrap();
+        // Locust can kill a user whose wait ends with the stop, despite the stop timeout. Its task must not have sent by then.
+        let text = format!(
+            "import time
+from locust import FastHttpUser, task
+
+class Visitor(FastHttpUser):
+    host = '{}'
+
+    @task
+    def home(self):
+        time.sleep(0.05)
+        self.client.get('/')
+",
+            own.url()
+        );
+        fs::write(&file, text).unwrap();
         let port = free_ports(1)[0].to_string();
         let address = format!("127.0.0.1:{port}");
         let variables = vec![told("bridge", "AKRIDA_LISTEN", &address), told("bridge", "LOCUST_LOCUSTFILE", &file)];
@@ -195,8 +209,8 @@ mod extended {
         assert!(of_own_host > 0);
     }
 
-    /// What a strict run says that fails on one of Locust's own workers. Its users run `task` after 20 requests.
-    fn fail_behind_bridge(task: &str) -> String {
+    /// Whether a strict run passes on one of Locust's own workers, and what it says. Its users run `task` after 20 requests.
+    fn run_behind_bridge(task: &str) -> (bool, String) {
         let (target, directory) = (Target::start(&[]), tempfile::tempdir().unwrap());
         let file = locustfile_in(directory.path());
         let text = format!(
@@ -221,26 +235,30 @@ class Visitor(HttpUser):
         let cluster = Cluster::start(&Options { masters: 1, variables, ..Options::default() }, &["bridge"]);
         let _worker = PythonLocust::worker(directory.path(), "a", "-", &port);
 
-        let load = ["-u", "2", "-r", "2", "-t", "20s", "--strict", "--threshold", "fail_ratio < 20%"];
+        let load = ["-u", "4", "-r", "4", "-t", "20s", "--strict", "--threshold", "fail_ratio < 20%"];
         let ended = start_run(&cluster, &target, &file, &load).wait_with_output().unwrap();
         let said = format!("{}{}", String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
-        assert!(!ended.status.success(), "{said}\n{}", cluster.logs());
-        said
+        (ended.status.success(), format!("{said}\n{}", cluster.logs()))
     }
 
     #[test]
     fn a_strict_run_fails_when_the_requests_of_locust_workers_hang() {
         let mute = TcpListener::bind("127.0.0.1:0").unwrap();
-        let said = fail_behind_bridge(&format!("self.client.get('http://{}/')", mute.local_addr().unwrap()));
-        assert!(said.contains("no request ended in the last"), "{said}");
-        assert!(said.contains("Requests: 42 ended, 0 failed; more may be unreported"), "{said}");
+        let (has_passed, said) =
+            run_behind_bridge(&format!("self.client.get('http://{}/')", mute.local_addr().unwrap()));
+        assert!(!has_passed && said.contains("no request ended in the last"), "{said}");
+        assert!(said.contains("Requests: 84 ended, 0 failed; more may be unreported"), "{said}");
     }
 
     #[test]
-    fn a_strict_run_fails_when_the_users_of_locust_workers_stop_after_a_failure() {
-        let fail = "with self.client.get('/', catch_response=True) as response: response.failure('no')";
-        let said = fail_behind_bridge(&format!("{fail}\n        raise StopUser"));
-        assert!(said.contains("[users_gone]") && !said.contains("100.0 % delivered"), "{said}");
+    fn users_that_end_on_locust_workers_run_once_and_do_not_count_as_delivered() {
+        let (has_passed, said) = run_behind_bridge("raise StopUser");
+        assert!(has_passed && said.contains("Requests: 84 ended"), "{said}");
+        assert!(
+            said.contains("% ended (Locust's workers do not report why)") && said.contains("[users_ended]"),
+            "{said}"
+        );
+        assert!(!said.contains("100.0 % delivered"), "{said}");
     }
 
     #[test]

@@ -168,7 +168,7 @@ impl Handler<Begin> for Bridge {
         self.session.begin(run);
         let within = match self.processes.count() {
             0 if self.session.is_deserted() => limits::FIRST_WAIT,
-            0 => limits::READY_WAIT + self.session.remaining_pause(self.now()),
+            0 => limits::READY_WAIT.max(self.session.remaining_pause(self.now())),
             _ => limits::START_WAIT,
         };
         let ready = self.wait_for(Awaited::Ready(processes), within);
@@ -252,15 +252,12 @@ impl Handler<Drain> for Bridge {
 
     fn handle(&mut self, _: Drain, context: &mut Context<Self>) -> Self::Result {
         let reported = done(self.pass_on_reset(context));
-        Box::pin(reported.into_actor(self).map(|(), bridge, _| {
-            bridge.session.count_user_time(bridge.now());
-            Sealed {
-                users: bridge.session.users(),
-                cpu_permille: bridge.session.cpu_permille(),
-                measurements: bridge.session.drain(),
-                not_started_us: bridge.session.take_not_started_us(bridge.now()),
-                ..Sealed::default()
-            }
+        Box::pin(reported.into_actor(self).map(|(), bridge, _| Sealed {
+            users: bridge.session.users(),
+            cpu_permille: bridge.session.cpu_permille(),
+            measurements: bridge.session.drain(bridge.now()),
+            not_started_us: bridge.session.take_not_started_us(bridge.now()),
+            ..Sealed::default()
         }))
     }
 }

@@ -8,16 +8,17 @@
 //! - `receive`: handles the messages of processes
 //! - `master_side`: applies the actions of a run's master-side code to its processes
 //! - `command_times`: the timestamps of commands, as processes see them
-//! - `ended_users`: the time of the users of Locust's own workers
+//! - `user_time`: the time of the users of Locust's own workers
 //! - `peer`: the state of one process
 
 pub mod assignment;
 pub mod class_settings;
 mod command_times;
-mod ended_users;
 mod master_side;
+mod options;
 mod peer;
 mod receive;
+mod user_time;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,26 +29,14 @@ use serde_json::Value;
 
 use crate::limits;
 use crate::message::from_worker::Program;
-use crate::message::to_worker::{File, Locustfile, Spawn, ToWorker};
+use crate::message::to_worker::{Spawn, ToWorker};
 use crate::missing_load::MissingLoad;
 use crate::zmtp::router::ConnectionId;
 use assignment::Counts;
 use class_settings::ClassSettings;
 use command_times::CommandTimes;
+pub use options::SessionOptions;
 use peer::{Ending, Peer};
-
-/// How Locust processes are treated.
-#[derive(Clone, Debug, PartialEq)]
-pub struct SessionOptions {
-    /// Whether they end with the run. Others stop their users, and wait for the next run.
-    pub end_with_run: bool,
-    /// How long the users of a process whose connection has ended wait for it before others take them over.
-    pub absence_max: Duration,
-    /// Seconds since 1970 when the session began.
-    pub began_s: f64,
-    /// What those get that ask for a locustfile.
-    pub files: Vec<File>,
-}
 
 /// The settings of a run that are sent to Locust processes.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -343,7 +332,7 @@ impl Session {
     #[must_use]
     pub fn users(&self) -> Counts {
         let mut users = vec![0; self.wanted.len()];
-        let live = self.peers.values().filter(|peer| !matches!(peer.ending, Ending::Stopped | Ending::Over));
+        let live = self.peers.values().filter(|peer| !matches!(peer.ending, Ending::Stopped { .. } | Ending::Over));
         live.for_each(|peer| peer.reported.iter().zip(&mut users).for_each(|(reported, sum)| *sum += reported));
         users
     }
@@ -379,7 +368,8 @@ impl Session {
     }
 
     /// Takes out what was measured since the last time.
-    pub fn drain(&mut self) -> Measurements {
+    pub fn drain(&mut self, now: Duration) -> Measurements {
+        self.count_user_time(now);
         std::mem::take(&mut self.measured)
     }
 
@@ -477,15 +467,6 @@ impl Session {
     fn count_lost(&mut self, peer: &Peer) {
         let lost = self.measured.generator_errors.entry(LOST_WITH_PROCESS.into()).or_default();
         *lost += peer.reported.iter().sum::<u64>().max(1);
-    }
-}
-
-impl SessionOptions {
-    fn locustfile(&self) -> Locustfile {
-        if self.files.is_empty() {
-            return Locustfile::Error("the bridge was started without -f and has no locustfile".to_owned());
-        }
-        Locustfile::Locustfiles(self.files.clone())
     }
 }
 

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use super::assignment::Counts;
 use super::class_settings::Past;
-use super::ended_users::EndedUsers;
 use crate::limits;
 use crate::message::from_worker::{Program, Report, Vitals};
 use crate::report::in_order;
@@ -24,8 +23,7 @@ pub(super) struct Peer {
     pub(super) heard_at: Duration,
     /// Since when it takes users; `None` if it has not asked for any.
     pub(super) ready_since: Option<Duration>,
-    /// After a stop, Locust reads no command until it says that it is ready again, which is expected by then.
-    pub(super) paused_until: Option<Duration>,
+    pub(super) activity: Activity,
     pub(super) program: Program,
     /// Its user classes, once it has reported them.
     pub(super) known: Option<BTreeSet<String>>,
@@ -41,13 +39,22 @@ pub(super) struct Peer {
     pub(super) target: Counts,
     /// The users that it last reported.
     pub(super) reported: Counts,
-    /// Kept only for Locust's own workers.
-    pub(super) ended: EndedUsers,
-    /// Whether it was still stopping its users when its run ended. It reads no command meanwhile.
-    pub(super) is_still_stopping: bool,
     pub(super) order: SpawnCommand,
     pub(super) ending: Ending,
     pub(super) past: Past,
+}
+
+/// Whether it reads commands. One of Locust's own workers reads none from a command to stop until it is ready again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Activity {
+    Listening,
+    /// It was still stopping its users when its run ended.
+    Stopping,
+    /// It has stopped them, and sleeps for its stop timeout.
+    Paused {
+        /// It is expected to be ready by then.
+        until: Duration,
+    },
 }
 
 /// The state of the spawn commands sent to a process.
@@ -88,7 +95,7 @@ pub(super) enum Ending {
     /// It was sent a command to stop.
     Told,
     /// It has no users, and its last report is to come.
-    Stopped,
+    Stopped { at: Duration },
     /// All that it measured is here, or will never be.
     Over,
 }
@@ -101,7 +108,7 @@ impl Peer {
             connection: Some(connection),
             heard_at: now,
             ready_since: None,
-            paused_until: None,
+            activity: Activity::Listening,
             program: Program::default(),
             known: None,
             last_line: None,
@@ -111,8 +118,6 @@ impl Peer {
             users_measured: 0,
             target: nobody.clone(),
             reported: nobody.clone(),
-            ended: EndedUsers::default(),
-            is_still_stopping: false,
             order: SpawnCommand { told: nobody, ..SpawnCommand::default() },
             ending: Ending::Not,
             past: Past::default(),
@@ -121,7 +126,7 @@ impl Peer {
 
     /// Another run is to come.
     pub(super) fn begin(&mut self, nobody: Counts) {
-        (self.users_measured, self.ended) = (0, EndedUsers::default());
+        self.users_measured = 0;
         (self.target, self.reported, self.stalls) = (nobody.clone(), nobody.clone(), StallDetector::default());
         (self.order, self.ending) = (SpawnCommand { told: nobody, ..SpawnCommand::default() }, Ending::Not);
     }
@@ -132,7 +137,7 @@ impl Peer {
         if self.program == Program::Other {
             return self.ready_since.is_some() && self.ending == Ending::Not;
         }
-        if self.is_still_stopping || !self.remaining_pause(now).is_zero() {
+        if self.activity == Activity::Stopping || !self.remaining_pause(now).is_zero() {
             return false;
         }
         let knows = |known: &BTreeSet<String>| classes.iter().all(|class| known.contains(&**class));
@@ -140,15 +145,15 @@ impl Peer {
         self.ready_since.is_some() && self.ending == Ending::Not && self.known.as_ref().map_or(waited, knows)
     }
 
-    /// Records that it has stopped on command. Locust then sleeps for its stop timeout.
+    /// Records that one of Locust's own workers has stopped on command.
     pub(super) fn record_pause(&mut self, now: Duration) {
-        let until = now + self.order.stop_timeout + limits::READY_WAIT;
-        (self.paused_until, self.is_still_stopping) = ((self.program == Program::Locust).then_some(until), false);
+        self.activity = Activity::Paused { until: now + self.order.stop_timeout + limits::READY_WAIT };
     }
 
     /// How long it may still take to be ready again after a stop.
     pub(super) fn remaining_pause(&self, now: Duration) -> Duration {
-        self.paused_until.map_or(Duration::ZERO, |until| until.saturating_sub(now))
+        let Activity::Paused { until } = self.activity else { return Duration::ZERO };
+        until.saturating_sub(now)
     }
 
     /// The classes that it lacks, if it has reported its own.
@@ -194,7 +199,7 @@ impl Peer {
         match self.ending {
             // One that has connected after the end has none.
             Ending::Not => self.reported.iter().any(|count| *count > 0),
-            Ending::Emptied { .. } | Ending::Told | Ending::Stopped => true,
+            Ending::Emptied { .. } | Ending::Told | Ending::Stopped { .. } => true,
             Ending::Over => false,
         }
     }
@@ -263,7 +268,7 @@ impl Peer {
 
     /// Records that the users that were to stop are gone. Returns whether that took longer than their stop timeout.
     pub(super) fn record_users_stopped(&mut self, now: Duration) -> bool {
-        self.order.kills_at.take().is_some_and(|at| now > at) && self.program == Program::Locust
+        self.order.kills_at.take().is_some_and(|at| now > at)
     }
 
     /// Skips the pending spawn command, because the users are stopped.

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_model::stats::metrics::builtin::STOP_TIMEOUTS;
+use akrida_model::stats::metrics::Fixed;
+use akrida_model::stats::metrics::builtin::{LAST_REPORT_DELAY, STOP_TIMEOUTS};
 
-use super::peer::{Ending, Peer};
+use super::peer::{Activity, Ending, Peer};
 use super::{Phase, Send, Session, send};
 use crate::log_line::LogLines;
-use crate::message::from_worker::{FromWorker, Program, Report, Vitals};
+use crate::message::from_worker::{FromWorker, Report, Vitals};
 use crate::message::to_worker::{Spawn, ToWorker};
 use crate::zmtp::router::ConnectionId;
 use crate::{limits, report};
@@ -39,7 +40,7 @@ impl Session {
         let peer = self.peers.get_mut(node)?;
         match said {
             FromWorker::ClientReady(program) => {
-                (peer.program, peer.paused_until, peer.is_still_stopping) = (program, None, false);
+                (peer.program, peer.activity) = (program, Activity::Listening);
                 if peer.ready_since.is_none() && is_stranger {
                     tracing::info!(%node, ?program, "a Locust worker is ready");
                 }
@@ -62,17 +63,16 @@ impl Session {
             }
             FromWorker::Exception(exception) => {
                 if is_run {
-                    peer.ended.note_exception();
                     self.measured.merge(&report::exception(&exception));
                 }
                 None
             }
             FromWorker::ClientStopped => {
-                if is_stranger {
+                if self.manners.is_locusts_own(peer) {
                     peer.record_pause(now);
                 }
                 if peer.ending == Ending::Told {
-                    peer.ending = Ending::Stopped;
+                    peer.ending = Ending::Stopped { at: now };
                     self.note_users_stopped(node, now);
                 }
                 None
@@ -101,15 +101,15 @@ impl Session {
 
     /// Our own processes report what they cut off. Of the others, only the time that their stop took shows it.
     fn note_users_stopped(&mut self, node: &Arc<str>, now: Duration) {
-        let is_late = self.peers.get_mut(node).is_some_and(|peer| peer.record_users_stopped(now));
-        self.measured.add(&STOP_TIMEOUTS, u64::from(is_late && !self.manners.end_with_run));
+        let peer = self.peers.get_mut(node).filter(|peer| self.manners.is_locusts_own(peer));
+        self.measured.add(&STOP_TIMEOUTS, u64::from(peer.is_some_and(|peer| peer.record_users_stopped(now))));
     }
 
     /// A request in `on_stop` has no time limit, so one that hangs keeps one of Locust's own workers from stopping.
     pub(super) fn note_unfinished_stop(&mut self, node: &str, peer: &mut Peer) {
-        if !self.manners.end_with_run && peer.ending == Ending::Told && peer.connection.is_some() {
+        if self.manners.is_locusts_own(peer) && peer.ending == Ending::Told && peer.connection.is_some() {
             tracing::warn!(%node, "a Locust worker is still stopping its users; it gets no run until it has, or is restarted");
-            peer.is_still_stopping = true;
+            peer.activity = Activity::Stopping;
             self.measured.add(&STOP_TIMEOUTS, 1);
         }
     }
@@ -122,10 +122,6 @@ impl Session {
             Phase::Running | Phase::Ending { .. } => {
                 let mut measured = report::measurements(report, plan_us);
                 peer.stalls.add_unsent(node, report, &mut measured);
-                let is_locusts_own = !self.manners.end_with_run && peer.program == Program::Locust;
-                if is_locusts_own && peer.order.is_done && report.user_classes_count.is_some() {
-                    peer.ended.update(&peer.order.told, &peer.reported, measured.total().failures());
-                }
                 self.measured.merge(&measured);
             }
             // The bridge that it was behind is lost, and this one may join the run.
@@ -142,15 +138,17 @@ impl Session {
             }
             Phase::Over => {}
         }
-        match peer.ending {
-            Ending::Stopped => peer.ending = Ending::Over,
-            Ending::Emptied { by } if now >= by => {
-                peer.ending = Ending::Over;
-                return Some(ToWorker::Stop);
-            }
-            Ending::Not | Ending::Emptied { .. } | Ending::Told | Ending::Over => {}
+        let (stopped_at, command) = match peer.ending {
+            Ending::Stopped { at } => (at, None),
+            Ending::Emptied { by } if now >= by => (by, Some(ToWorker::Stop)),
+            Ending::Not | Ending::Emptied { .. } | Ending::Told | Ending::Over => return None,
+        };
+        peer.ending = Ending::Over;
+        // Our own processes report as they stop. Others wait for their next regular report.
+        if !self.manners.end_with_run && matches!(self.phase, Phase::Ending { .. }) {
+            self.measured.record(&LAST_REPORT_DELAY, Fixed(now.saturating_sub(stopped_at).as_micros() as i128));
         }
-        None
+        command
     }
 }
 

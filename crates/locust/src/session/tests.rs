@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use akrida_model::stats::metrics::builtin::STOP_TIMEOUTS;
+use akrida_model::stats::metrics::builtin::{INTERVALS_WITH_UNEXPLAINED_ENDS, LAST_REPORT_DELAY, STOP_TIMEOUTS};
 use proptest::prelude::*;
 
 use super::*;
@@ -186,7 +186,11 @@ fn users_of_a_lost_process_start_on_the_others_and_on_the_next_one() {
     stage.kill(0);
     stage.pass();
     assert_eq!((stage.live(), stage.session.users()), (vec![5, 3], vec![5, 3]));
-    assert_eq!(stage.session.drain().generator_errors.values().sum::<u64>(), 4, "a request of each of its users");
+    assert_eq!(
+        stage.session.drain(stage.now).generator_errors.values().sum::<u64>(),
+        4,
+        "a request of each of its users"
+    );
     stage.start();
     stage.pass();
     assert_eq!((stage.live(), stage.processes[1].users["A"] + stage.processes[1].users["B"]), (vec![5, 3], 4));
@@ -200,7 +204,7 @@ fn what_a_process_did_not_send_while_it_stood_still_is_told() {
     let mut unsent_after = |seconds| {
         let report = Report { seconds_since_report: Some(seconds), ..Report::default() };
         stage.say(stage.processes[0].connection, FromWorker::Stats(Box::new(report)));
-        stage.session.drain().generator_errors.values().sum::<u64>()
+        stage.session.drain(stage.now).generator_errors.values().sum::<u64>()
     };
     assert_eq!([7.0, 4.0, 1.5].map(&mut unsent_after), [35, 20, 0], "five requests a second");
 }
@@ -219,7 +223,7 @@ fn users_of_a_process_that_quits_start_on_the_others_until_all_have_quit() {
     assert!(stage.session.has_been_left_by(2));
     let sends = stage.session.end(stage.now);
     assert!(sends.is_empty() && stage.session.is_over(), "nobody is left to be heard");
-    let measured = stage.session.drain();
+    let measured = stage.session.drain(stage.now);
     assert_eq!((measured.total().requests(), measured.generator_errors.len()), (stage.requests, 0));
 }
 
@@ -359,7 +363,7 @@ fn processes_that_stay_are_asked_to_stop_and_heard_to_the_end() {
     assert!(!stage.session.is_over(), "the last report is to come");
     stage.pass();
     assert!(stage.session.is_over());
-    assert_eq!(stage.session.drain().total().requests(), stage.requests);
+    assert_eq!(stage.session.drain(stage.now).total().requests(), stage.requests);
     stage.session.begin(Run { classes: vec!["A".into(), "B".into()], ..Run::default() });
     stage.want([0, 2]);
     stage.pass();
@@ -378,7 +382,7 @@ fn a_process_that_comes_after_the_end_is_not_waited_for_and_quits() {
         stage.obey(sends);
         stage.report(0);
         assert!(stage.session.is_over());
-        assert!(stage.session.drain().generator_errors.is_empty(), "nothing is lost");
+        assert!(stage.session.drain(stage.now).generator_errors.is_empty(), "nothing is lost");
         let last = stage.processes[stage.processes.len() - 1].connection;
         stage.say(last, FromWorker::Heartbeat(Vitals::default()));
         assert_eq!(stage.processes.len(), left);
@@ -400,7 +404,7 @@ fn a_program_that_reports_nothing_once_it_stopped_is_heard_before() {
     assert!(!stage.session.is_over() && stage.processes[0].is_on, "the last report is to come");
     stage.pass();
     assert!(stage.session.is_over() && !stage.processes[0].is_on);
-    let measured = stage.session.drain();
+    let measured = stage.session.drain(stage.now);
     assert_eq!((measured.total().requests(), measured.generator_errors.len()), (stage.requests, 0));
 }
 
@@ -410,7 +414,7 @@ fn what_was_measured_behind_a_lost_bridge_belongs_to_the_run_that_the_next_one_j
         let mut stage = Stage::new(1, SERVING);
         stage.want([3, 0]);
         stage.pass();
-        let before = stage.session.drain().total().requests();
+        let before = stage.session.drain(stage.now).total().requests();
         stage.session = Session::new(SERVING);
         stage.session.join("host_1", stage.processes[0].connection, stage.now);
         stage.pass();
@@ -418,7 +422,7 @@ fn what_was_measured_behind_a_lost_bridge_belongs_to_the_run_that_the_next_one_j
         let unknown = stage.requests - before;
         stage.session.begin(Run { classes: vec!["A".into(), "B".into()], ..Run::default() });
         stage.session.launched(is_older);
-        assert_eq!(stage.session.drain().total().requests(), if is_older { unknown } else { 0 });
+        assert_eq!(stage.session.drain(stage.now).total().requests(), if is_older { unknown } else { 0 });
         stage.want([3, 0]);
         stage.pass();
         assert_eq!(stage.live(), [3, 0]);
@@ -532,12 +536,12 @@ proptest! {
             }
             stage.pass();
             prop_assert_eq!(stage.live(), wanted.to_vec());
-            counted += stage.session.drain().total().requests();
+            counted += stage.session.drain(stage.now).total().requests();
         }
         let sends = stage.session.end(stage.now);
         stage.obey(sends);
         prop_assert!(stage.session.is_over());
-        prop_assert_eq!(counted + stage.session.drain().total().requests(), stage.requests);
+        prop_assert_eq!(counted + stage.session.drain(stage.now).total().requests(), stage.requests);
     }
 }
 
@@ -558,7 +562,7 @@ fn a_stop_that_outlasts_its_timeout_is_counted_for_locusts_own_workers() {
         assert!(sends.iter().any(|send| send.to == connection));
         stage.now += Duration::from_millis(took_ms);
         stage.obey(sends);
-        stage.session.drain().count(&STOP_TIMEOUTS)
+        stage.session.drain(stage.now).count(&STOP_TIMEOUTS)
     };
     for is_end in [false, true] {
         assert_eq!(
@@ -566,6 +570,37 @@ fn a_stop_that_outlasts_its_timeout_is_counted_for_locusts_own_workers() {
             [0, 1, 0]
         );
     }
+}
+
+#[test]
+fn users_that_have_ended_on_locusts_own_workers_count_as_finished_for_an_unknown_reason() {
+    let count = |manners| {
+        let mut stage = Stage::new(1, manners);
+        stage.want([4, 2]);
+        stage.pass();
+        stage.session.drain(stage.now);
+        stage.processes[0].users.insert("A".to_owned(), 1);
+        stage.pass();
+        let measured = stage.session.drain(stage.now);
+        let seconds = measured.user_time.0.values().map(|time| [time.live_us, time.finished_us, time.gone_us]);
+        let seconds = Vec::from_iter(seconds.map(|all_us| all_us.map(|us| us / 1_000_000)));
+        (seconds, measured.count(&INTERVALS_WITH_UNEXPLAINED_ENDS))
+    };
+    assert_eq!(count(SERVING), (vec![[1, 3, 0], [2, 0, 0]], 1));
+    assert_eq!(count(MANNERS), (Vec::new(), 0), "our own processes report that time");
+}
+
+#[test]
+fn the_wait_for_the_last_report_of_locusts_own_workers_is_measured() {
+    let mut stage = Stage::new(1, SERVING);
+    stage.want([2, 2]);
+    stage.pass();
+    let sends = stage.session.end(stage.now);
+    stage.now += Duration::from_millis(300);
+    stage.obey(sends);
+    stage.pass();
+    let measured = stage.session.drain(stage.now);
+    assert_eq!(measured.times(&LAST_REPORT_DELAY).and_then(|delays| delays.max_us()), Some(1_000_000));
 }
 
 #[test]
@@ -597,7 +632,7 @@ fn a_worker_that_is_still_stopping_gets_no_further_run() {
     assert_eq!(stage.session.end(stage.now).len(), 1);
     (0..=stage.session.end_wait().as_secs()).for_each(|_| stage.pass());
     assert!(stage.session.is_over());
-    assert_eq!(stage.session.drain().count(&STOP_TIMEOUTS), 1);
+    assert_eq!(stage.session.drain(stage.now).count(&STOP_TIMEOUTS), 1);
 
     stage.session.begin(Run { classes: vec!["A".into(), "B".into()], ..Run::default() });
     assert_eq!(stage.session.ready(stage.now), 0);

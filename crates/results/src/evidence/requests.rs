@@ -7,7 +7,7 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements, NO_MEMORY_FOR_USERS, STATISTICS_LOST};
 use akrida_model::stats::metrics::builtin::{
     AUTH_RETRIES, BUSY_LOOP_PAUSES, CREDENTIALS_WITHHELD, INTERRUPTED, INTERRUPTED_ITERATIONS, ITERATION_STALLS,
-    REJECTED_REFRESHES, STOP_TIMEOUTS,
+    LAST_REPORT_DELAY, REJECTED_REFRESHES, STOP_TIMEOUTS,
 };
 use akrida_model::stats::unanswered::RequestState;
 use akrida_model::stop_reason::StopReason;
@@ -62,11 +62,12 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let uncounted = total.omissions.uncounted().map(|(_, count)| count).fold(0, u64::saturating_add);
     let sent = ended.saturating_add(unanswered);
     // Neither a script nor Locust's own worker reports the requests that it had in flight.
-    let knows_unanswered = !run.spec().is_segmented() && !has_stop_timeouts(run);
+    let is_behind_bridge = has_stop_timeouts(run) || total.times(&LAST_REPORT_DELAY).is_some();
+    let knows_unanswered = !run.spec().is_segmented() && !is_behind_bridge;
     let verb = if knows_unanswered { "sent" } else { "ended" };
     let mut text = format!("{} {verb}, {} failed", grouped(sent), grouped(view.total.failures));
     let rest = [
-        (unanswered, "unanswered", knows_unanswered || (has_stop_timeouts(run) && unanswered > 0)),
+        (unanswered, "unanswered", knows_unanswered || (is_behind_bridge && unanswered > 0)),
         (
             total.count(&INTERRUPTED_ITERATIONS),
             "iterations interrupted",

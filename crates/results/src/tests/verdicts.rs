@@ -4,7 +4,7 @@ use akrida_criteria::threshold::parse::{Options, parse};
 use akrida_model::hooks::{Hook, HookEnd, HookOutcome};
 use akrida_model::stats::breakdown::Counts;
 use akrida_model::stats::metrics::Fixed;
-use akrida_model::stats::metrics::builtin::{INTERRUPTED, SCHEDULE_LAG};
+use akrida_model::stats::metrics::builtin::{INTERRUPTED, LAST_REPORT_DELAY, SCHEDULE_LAG};
 use akrida_model::stats::unanswered::RequestState::{self, Pending, Streaming, Waiting, WithinTimeout};
 use akrida_model::stats::user_time::ClassTime;
 use akrida_model::stop_reason::StopReason;
@@ -258,4 +258,18 @@ fn tasks_that_go_on_until_they_are_cut_off_extend_the_run_by_all_their_time() {
     };
     assert_eq!([RELEASE_0_4, RELEASE_0_5].map(|version| measure(version, None, 63)), [62.0, 63.0]);
     assert_eq!([800_000, 0].map(|after_end_us| measure(RELEASE_0_5, Some(after_end_us), 61)), [60.8, 60.001]);
+}
+
+#[test]
+fn the_wait_for_the_last_report_behind_a_bridge_does_not_extend_the_run() {
+    let measure = |version: u32, delay_us: i128| {
+        let view = finish(&mut super::evidence::launch(version, "0.5.0", gated(&[])), 63, |second, measured| {
+            if second == 62 {
+                measured.record(&LAST_REPORT_DELAY, Fixed(delay_us));
+            }
+        });
+        view.elapsed_s
+    };
+    assert_eq!([0, 1_000_000, 2_500_000].map(|delay_us| measure(RELEASE_0_5, delay_us)), [62.0, 61.0, 60.001]);
+    assert_eq!(measure(RELEASE_0_4, 2_500_000), 62.0);
 }

@@ -65,6 +65,10 @@ pub const INTERVALS_WITHOUT_USER_ROWS: Builtin = Builtin::counter("akrida.interv
 /// Stops of users that took one of Locust's own workers longer than the stop timeout. It then kills them, and reports
 /// neither their open requests nor how long they had waited.
 pub const STOP_TIMEOUTS: Builtin = Builtin::counter("akrida.stop_timeouts");
+/// Intervals in which such a worker lacked users that had ended. It does not report why they have.
+pub const INTERVALS_WITH_UNEXPLAINED_ENDS: Builtin = Builtin::counter("akrida.intervals_with_unexplained_ends");
+/// How long after its stop the last report of such a worker came.
+pub const LAST_REPORT_DELAY: Builtin = Builtin::time("akrida.last_report_delay");
 
 const ALL: &[Builtin] = &[
     SENT_BEFORE_RESET,
@@ -102,6 +106,8 @@ const INTERNAL: &[Builtin] = &[
     SCRIPT_PAUSED_S,
     INTERVALS_WITHOUT_USER_ROWS,
     STOP_TIMEOUTS,
+    INTERVALS_WITH_UNEXPLAINED_ENDS,
+    LAST_REPORT_DELAY,
 ];
 
 fn has_arrivals(all: &Measurements) -> bool {

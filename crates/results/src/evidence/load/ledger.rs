@@ -1,6 +1,6 @@
 //! What became of the planned time of users: it is delivered, unless they had finished, were gone or were stuck.
 
-use akrida_model::stats::metrics::builtin::ITERATION_STALLS;
+use akrida_model::stats::metrics::builtin::{INTERVALS_WITH_UNEXPLAINED_ENDS, ITERATION_STALLS};
 use akrida_model::stats::user_time::{ClassTime, Timeline};
 use akrida_notice::Code;
 use akrida_state::cluster_version::RELEASE_0_5;
@@ -32,6 +32,8 @@ pub(crate) struct Ledger<'r> {
     in_requests: Vec<Stuck>,
     /// Whether a user that has finished was to go on. One of a load that counts iterations was not.
     plans_finished: bool,
+    /// Whether some that count as finished may be gone.
+    has_unexplained_ends: bool,
 }
 
 struct Class<'r> {
@@ -59,6 +61,7 @@ impl<'r> Ledger<'r> {
             classes: total.user_time.0.iter().map(to_class).collect(),
             in_requests: stalls::list_stuck(run).into_iter().chain(of_script).collect(),
             plans_finished: run.plan().loads().iter().all(|load| load.iterations.is_none()),
+            has_unexplained_ends: total.count(&INTERVALS_WITH_UNEXPLAINED_ENDS) > 0,
         })
     }
 
@@ -87,10 +90,12 @@ impl<'r> Ledger<'r> {
         let missed = 1.0 - paced_us / (paced_us + self.sum(|class| class.time.overrun_us));
         let show = |share: f64| (share >= SHOWN_SHARE_MIN).then_some(100.0 * share);
         let gone = show(self.find_share(|class| class.time.gone_us));
+        let finished =
+            if self.has_unexplained_ends { "ended (Locust's workers do not report why)" } else { "finished" };
         let parts = [
             stuck,
             gone.map(|percent| format!("{percent:.0} % gone since {:.0} s", to_s(gone_since_us))),
-            show(self.find_finished_share()).map(|percent| format!("{percent:.0} % finished")),
+            show(self.find_finished_share()).map(|percent| format!("{percent:.0} % {finished}")),
             show(missed).map(|percent| format!("pacing at {:.0} % of its rate", 100.0 - percent)),
         ];
         parts.into_iter().flatten().collect()
