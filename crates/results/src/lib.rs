@@ -7,6 +7,7 @@
 //! Nothing here is stored, and nothing here changes the state.
 
 pub mod baseline;
+mod bridge;
 pub mod check;
 mod evidence;
 pub mod headline;

@@ -27,6 +27,8 @@ pub struct Circumstances {
     pub is_too_slow: bool,
     /// Whether its failures were more than allowed. Even a few then count.
     pub has_too_many_failures: bool,
+    /// How long its workers may take from one report of requests to the next, if that is more than a point of its series.
+    pub report_interval_us: u64,
     pub generator: Generator,
 }
 
@@ -55,7 +57,7 @@ pub fn find(
             max_us: 0,
         },
     });
-    let points: Vec<_> = points.collect();
+    let points = join_points(points, circumstances.report_interval_us);
     // A generator at its limit causes these, too.
     let plan = run.plan.filter(|_| run.facts.validity != "INVALID");
     let mut periods = periods::find(run, stats, circumstances);
@@ -68,6 +70,21 @@ pub fn find(
     ];
     let own = periods.into_iter().flatten().chain(others.into_iter().flatten()).chain(further);
     compared.iter().cloned().chain(own).take(FINDINGS_MAX).collect()
+}
+
+/// Requests are dated by their report, so a point that is narrower than the time between two has no true rate.
+fn join_points(points: impl Iterator<Item = Point>, width_min_us: u64) -> Vec<Point> {
+    let mut joined = Vec::<Point>::new();
+    for point in points {
+        match joined.last_mut().filter(|last| last.span.width_us() < width_min_us) {
+            Some(last) => {
+                last.span.to_us = point.span.to_us;
+                last.counts.merge(point.counts);
+            }
+            None => joined.push(point),
+        }
+    }
+    joined
 }
 
 fn find_slow_connections(run: &MeasuredRun<'_>) -> Option<Finding> {
@@ -95,4 +112,22 @@ fn find_slow_connections(run: &MeasuredRun<'_>) -> Option<Finding> {
 pub fn clock(seconds: u64) -> String {
     let (hours, minutes, seconds) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
     if hours > 0 { format!("{hours}:{minutes:02}:{seconds:02}") } else { format!("{minutes}:{seconds:02}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn joined_points_have_the_rate_of_workers_that_report_every_third_second() {
+        let points = (0..).zip([0, 60, 0, 0, 60, 0]).map(|(second, requests)| Point {
+            span: Span { segment: 0, from_us: second * 1_000_000, to_us: (second + 1) * 1_000_000 },
+            counts: Counts { requests, ..Counts::default() },
+        });
+        let list_rates = |width_min_us| {
+            let joined = join_points(points.clone(), width_min_us);
+            Vec::from_iter(joined.iter().map(|point| point.counts.requests * 1_000_000 / point.span.width_us()))
+        };
+        assert_eq!((list_rates(3_000_000), list_rates(0)), (vec![20, 20], vec![0, 60, 0, 0, 60, 0]));
+    }
 }

@@ -7,17 +7,17 @@ use akrida_model::stats::endpoint::{EndpointKey, EndpointKind};
 use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements, NO_MEMORY_FOR_USERS, STATISTICS_LOST};
 use akrida_model::stats::metrics::builtin::{
     AUTH_RETRIES, BUSY_LOOP_PAUSES, CREDENTIALS_WITHHELD, INTERRUPTED, INTERRUPTED_ITERATIONS, ITERATION_STALLS,
-    LAST_REPORT_DELAY, REJECTED_REFRESHES, STOP_TIMEOUTS,
+    REJECTED_REFRESHES,
 };
 use akrida_model::stats::unanswered::RequestState;
 use akrida_model::stop_reason::StopReason;
 use akrida_notice::Code;
-use akrida_state::cluster_version::RELEASE_0_5;
 use akrida_state::limits::GENERATOR_ERRORS_INVALID_PERMILLE;
 use akrida_state::run::Run;
 use akrida_text::numbers::grouped;
 
 use super::{Scope, count_of, has_reports, judge_loss};
+use crate::bridge::{has_stop_timeouts, is_behind_bridge};
 use crate::check::{Check, Status, to_s};
 use crate::view::RunView;
 use crate::view::silence::Silence;
@@ -62,12 +62,11 @@ pub(super) fn summarize(run: &Run, view: &RunView) -> Option<Check> {
     let uncounted = total.omissions.uncounted().map(|(_, count)| count).fold(0, u64::saturating_add);
     let sent = ended.saturating_add(unanswered);
     // Neither a script nor Locust's own worker reports the requests that it had in flight.
-    let is_behind_bridge = has_stop_timeouts(run) || total.times(&LAST_REPORT_DELAY).is_some();
-    let knows_unanswered = !run.spec().is_segmented() && !is_behind_bridge;
+    let knows_unanswered = !run.spec().is_segmented() && !is_behind_bridge(run);
     let verb = if knows_unanswered { "sent" } else { "ended" };
     let mut text = format!("{} {verb}, {} failed", grouped(sent), grouped(view.total.failures));
     let rest = [
-        (unanswered, "unanswered", knows_unanswered || (is_behind_bridge && unanswered > 0)),
+        (unanswered, "unanswered", knows_unanswered || (is_behind_bridge(run) && unanswered > 0)),
         (
             total.count(&INTERRUPTED_ITERATIONS),
             "iterations interrupted",
@@ -238,11 +237,6 @@ fn check_iterations(total: &Measurements) -> Option<Check> {
         "{count} had been without progress for up to {longest_s:.1} s when interrupted: requests hung, or an unusually long sleep outlasts the run"
     );
     Some(Check::new(Code::IterationsInterrupted, Status::Gap, text).with_counts(0, stalls.count()))
-}
-
-/// Whether one of Locust's own workers may have killed users in the middle of a task.
-pub(super) fn has_stop_timeouts(run: &Run) -> bool {
-    run.rules_version() >= RELEASE_0_5 && run.stats().total.count(&STOP_TIMEOUTS) > 0
 }
 
 /// Long tasks have the same effect as requests that hang, so it is a gap only if the responses have ceased too.

@@ -6,6 +6,7 @@ use akrida_notice::Code;
 use akrida_state::run::Run;
 
 use super::RunView;
+use crate::bridge::{self, is_behind_bridge};
 use crate::check::Status;
 use crate::validity::Verdict;
 
@@ -22,6 +23,7 @@ pub(super) fn collect(run: &Run, view: &RunView) -> Circumstances {
         is_scripted,
         is_too_slow: is_missed(false),
         has_too_many_failures: is_missed(true) || (view.total.failures > 0 && !allows_failures),
+        report_interval_us: if is_behind_bridge(run) { bridge::REPORT_INTERVAL_US } else { 0 },
         generator: inspect_generator(run, view),
     }
 }

@@ -18,8 +18,8 @@ use akrida_text::numbers::grouped;
 
 use self::ledger::Ledger;
 use self::users::Users;
-use super::requests::has_stop_timeouts;
 use super::{Scope, count_of, has_reports};
+use crate::bridge::has_stop_timeouts;
 use crate::check::{Check, Status, to_s};
 use crate::view::RunView;
 use crate::view::search::{Outcome, SearchView, cause};
