@@ -76,7 +76,7 @@ pub(crate) fn compare_workers(outline: &Outline, options: &RunOptions) -> Notice
     let differences = [
         (
             has_shape || (params.users >= 2 && params.spawn_rate_per_s >= 2.0),
-            "workers spread the new users of each second over that second; Locust's start them at once",
+            "Akrida's workers spread the new users of each second over that second; Locust's start them at once",
         ),
         (
             has_shape,

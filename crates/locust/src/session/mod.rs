@@ -24,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements};
+use akrida_model::stats::measurements::Measurements;
 use serde_json::Value;
 
 use crate::limits;
@@ -343,14 +343,15 @@ impl Session {
         self.not_started.take_us()
     }
 
-    /// Users that are wanted and that no process has been given or has started in time, unless the locustfile's code has
-    /// stopped them.
+    /// Users that are wanted and that no connected process has been given or has started in time, unless the locustfile's
+    /// code has stopped them.
     fn users_not_started(&self, now: Duration) -> u64 {
         if self.phase != Phase::Running || self.is_paused || self.quits > 0 {
             return 0;
         }
-        let assigned: u64 = self.peers.values().flat_map(|peer| &peer.target).sum();
-        let late: u64 = self.peers.values().map(|peer| peer.count_late_users(now)).sum();
+        let present = self.peers.values().filter(|peer| peer.connection.is_some() && peer.ending != Ending::Over);
+        let assigned: u64 = present.clone().flat_map(|peer| &peer.target).sum();
+        let late: u64 = present.map(|peer| peer.count_late_users(now)).sum();
         self.wanted.iter().sum::<u64>().saturating_sub(assigned - late)
     }
 
@@ -439,7 +440,7 @@ impl Session {
             let Some(peer) = self.peers.remove(&node) else { continue };
             if peer.owes_reports() {
                 tracing::warn!(%node, "a Locust process is gone; its unreported statistics are lost");
-                self.count_lost(&peer);
+                peer.count_lost(&mut self.measured);
             }
         }
         self.deal(now);
@@ -457,16 +458,10 @@ impl Session {
             self.note_unfinished_stop(&node, &mut peer);
             if peer.owes_reports() {
                 tracing::error!(%node, "the last report of a Locust process did not come in time");
-                self.count_lost(&peer);
+                peer.count_lost(&mut self.measured);
             }
             self.peers.insert(node, peer);
         }
-    }
-
-    /// Counts a process's unreported requests as lost, at least one per user, so that the run's report shows the gap.
-    fn count_lost(&mut self, peer: &Peer) {
-        let lost = self.measured.generator_errors.entry(LOST_WITH_PROCESS.into()).or_default();
-        *lost += peer.reported.iter().sum::<u64>().max(1);
     }
 }
 

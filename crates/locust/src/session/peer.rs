@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use akrida_model::stats::measurements::{LOST_WITH_PROCESS, Measurements};
+
 use super::assignment::Counts;
 use super::class_settings::Past;
 use crate::limits;
@@ -202,6 +204,12 @@ impl Peer {
             Ending::Emptied { .. } | Ending::Told | Ending::Stopped { .. } => true,
             Ending::Over => false,
         }
+    }
+
+    /// Counts its unreported requests as lost, at least one per user, so that the run's report shows the gap.
+    pub(super) fn count_lost(&self, measured: &mut Measurements) {
+        *measured.generator_errors.entry(LOST_WITH_PROCESS.into()).or_default() +=
+            self.reported.iter().sum::<u64>().max(1);
     }
 
     /// When its next spawn command is due; `None` if it needs none.

@@ -78,7 +78,13 @@ impl Session {
                 None
             }
             FromWorker::Quit => {
-                let has_quit_by_itself = self.phase == Phase::Running && peer.ending == Ending::Not;
+                // Only our own processes send a last report before they quit.
+                let is_lost = is_stranger && is_run && peer.owes_reports();
+                if is_lost {
+                    tracing::warn!(%node, "a Locust worker has quit; its unreported statistics are lost");
+                    peer.count_lost(&mut self.measured);
+                }
+                let has_quit_by_itself = self.phase == Phase::Running && peer.ending == Ending::Not && !is_lost;
                 self.quits += usize::from(has_quit_by_itself);
                 (peer.ending, peer.ready_since) = (Ending::Over, None);
                 None

@@ -228,6 +228,32 @@ fn users_of_a_process_that_quits_start_on_the_others_until_all_have_quit() {
 }
 
 #[test]
+fn one_of_locusts_own_workers_that_quits_with_users_is_lost() {
+    let mut stage = Stage::new(1, SERVING);
+    stage.want([5, 3]);
+    stage.pass();
+    stage.session.take_not_started_us(stage.now);
+    stage.quit(0);
+    stage.pass();
+    assert_eq!(stage.session.drain(stage.now).generator_errors.values().sum::<u64>(), 8);
+    assert_eq!((stage.session.quits(), stage.session.take_not_started_us(stage.now)), (0, 8_000_000));
+}
+
+#[test]
+fn users_are_missing_while_they_wait_for_a_worker_that_has_disconnected() {
+    let mut stage = Stage::new(2, SERVING);
+    stage.want([4, 2]);
+    stage.pass();
+    stage.session.take_not_started_us(stage.now);
+    stage.kill(0);
+    let missing = [(); 7].map(|()| {
+        stage.pass();
+        stage.session.take_not_started_us(stage.now) / 1_000_000
+    });
+    assert_eq!(missing, [3, 3, 3, 3, 0, 0, 0]);
+}
+
+#[test]
 fn a_process_that_dies_or_was_told_to_end_has_not_quit() {
     let mut stage = Stage::new(2, MANNERS);
     stage.session.launched(false);
