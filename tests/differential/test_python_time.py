@@ -149,8 +149,10 @@ assert not ticks
 signal.setitimer(signal.ITIMER_PROF, 0.02, 0.02)
 report()
 profiler.timer.stop()
-compute(0.1)
-assert ticks and signal.setitimer(signal.ITIMER_PROF, 0)[1]
+# Linux advances this timer only when its own tick meets the process, which on a busy machine is seldom.
+while not ticks:
+    assert signal.getitimer(signal.ITIMER_PROF)[1]
+assert signal.setitimer(signal.ITIMER_PROF, 0)[1]
 """
     execute(tmp_path, timer + code)
 
